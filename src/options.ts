@@ -118,7 +118,7 @@ export interface HoldfastOptions {
    * the same rules. They do not restrict the code in a node's own process. Default: every client may do everything.
    */
   readonly auth?: string | AccessRules | undefined;
-  /** `host:port` of an HTTP server for `/livez`, `/readyz` and `/metrics`. Default: none. */
+  /** `host:port` of an HTTP server for `/livez`, `/readyz`, `/can-stop` and `/metrics`. Default: none. */
   readonly healthListen?: string | undefined;
   /**
    * Path of a trace file for debugging, created with mode 0600 if absent. It gets one JSON line for each applied log

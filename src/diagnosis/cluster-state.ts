@@ -1,4 +1,4 @@
-import type { NodeStatus } from '../gateway/index.ts';
+import { type NodeStatus, silentMsMax } from '../gateway/index.ts';
 import { checkupOf, type Observation, type Reply, repliesIn, type Silence, silencesIn } from './observation.ts';
 
 type ListedMember = NodeStatus['members'][number];
@@ -22,21 +22,21 @@ export interface MemberState {
   readonly address: string;
   readonly isVoter: boolean;
   /**
+   * - `stalled`: it is connected, but does not store new entries in time.
    * - `cut-off`: it answers the observer, but the leader does not hear it.
    * - `returning`: it has lost its data, and gets them again.
    * - `blank`: it has lost its data.
    * - `halted`: it answers, but is quarantined, has failed or is closed.
    */
-  readonly state: 'running' | 'cut-off' | 'returning' | 'blank' | 'halted' | 'down';
+  readonly state: 'running' | 'stalled' | 'cut-off' | 'returning' | 'blank' | 'halted' | 'down';
+  /** Why it is `stalled`, as a phrase that follows its name. */
+  readonly fault?: string;
   readonly reply: Reply | undefined;
   /** Set if it has no reply although it was asked at its address. */
   readonly silence: Silence | undefined;
   /** A node that reaches it. Its address may be valid only inside its network, while the observer uses a tunnel. */
   readonly witness: string | undefined;
 }
-
-/** A member that the leader has not heard for this long, and for an election timeout, does not answer. In milliseconds. */
-const silentMsMax = 3_000;
 
 export function stateOf(observation: Observation): ClusterState {
   const replies = distinct(repliesIn(observation.answers));
@@ -48,8 +48,10 @@ export function stateOf(observation: Observation): ClusterState {
   const informed = replies.filter(({ status }) => status.role !== 'blank' && status.members.length > 0);
   const [best] = informed.toSorted(byKnowledge);
   if (best === undefined || clusters.length !== 1) return { ...known, members: [], leader: undefined };
-  const members = onePerNode(best).map((member) => memberState(member, best, known));
-  const leader = members.find(({ id, state }) => id === best.status.leader && state === 'running');
+  const members = onePerNode(best).map((member) => withFault(memberState(member, best, known), member));
+  const leader = members.find(
+    ({ id, state }) => id === best.status.leader && (state === 'running' || state === 'stalled'),
+  );
   return { ...known, members, leader };
 }
 
@@ -63,7 +65,7 @@ export function contactOf(
   if (member.levels === undefined) return 'none';
   if (nodeId !== leader) return 'connected';
   const { silentMs = Number.POSITIVE_INFINITY } = member;
-  return silentMs <= Math.max(silentMsMax, electionTimeoutMs) ? 'answers' : 'none';
+  return silentMs <= silentMsMax(electionTimeoutMs) ? 'answers' : 'none';
 }
 
 const isHeardBy = (reply: Reply, member: ListedMember): boolean =>
@@ -123,6 +125,18 @@ function memberState(
   if (isHeard || !hasLeaderView) return { ...known, state: 'running' };
   const hasSuccessor = best.members.filter((each) => each.id === id).length > 1;
   return { ...known, state: hasSuccessor ? 'returning' : 'cut-off' };
+}
+
+/** The nodes judge who works. What a member says of itself is more exact than what the leader sees of it. */
+function withFault(member: MemberState, listed: ListedMember): MemberState {
+  const fault = (member.reply && ownFault(member.reply.status)) ?? listed.fault;
+  return member.state === 'running' && fault !== undefined ? { ...member, state: 'stalled', fault } : member;
+}
+
+function ownFault({ nodeId, members, sickness }: NodeStatus): string | undefined {
+  // Release 0.4.0 reports a hanging disk only in these words.
+  if (sickness?.startsWith('waits for its disk') === true) return sickness;
+  return members.find(({ id, levels }) => id === nodeId && levels !== undefined)?.fault;
 }
 
 const connectedTo = (nodeId: string, replies: readonly Reply[]): string | undefined =>

@@ -16,3 +16,4 @@ export {
   type Silence,
 } from './observation.ts';
 export { summaryOf } from './rules/availability.ts';
+export { stopObstacle } from './stop-obstacle.ts';

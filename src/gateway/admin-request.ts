@@ -27,6 +27,7 @@ export type GeneralAdminRequest =
   | MemberRequest
   | JoinRequest
   | TransferRequest
+  | StopQuestion
   | LeadQuestion;
 
 /**
@@ -56,6 +57,12 @@ export interface CutOffMember {
   readonly ms: number;
 }
 
+/** Asks the leader whether the other working voters are a majority without this node. A refusal names the missing ones. */
+interface StopQuestion {
+  readonly kind: 'can-stop';
+  readonly nodeId: string;
+}
+
 /** A leader asks a voter whether it can take over. */
 export interface LeadQuestion {
   readonly kind: 'can-lead';
@@ -66,6 +73,11 @@ export interface LeadQuestion {
    * delay will do. Release 0.3.0 ignores this.
    */
   readonly delayMax?: Delay | 'healthy' | 'steady';
+  /**
+   * In place of `delayMax`: the voter only has to stay, and to reach a majority without the node of this id. Releases up to
+   * 0.4.0 ignore this.
+   */
+  readonly without?: string;
 }
 
 /** What a node waits for, and how long. */
@@ -150,12 +162,13 @@ export const adminCells = (request: GeneralAdminRequest): readonly Cell[] => {
     case 'policy':
       return [request.kind, request.hasAutoVoters ?? null, request.replacesDead ?? null, request.deadAfterMs ?? null];
     case 'leave':
+    case 'can-stop':
     case 'join':
       return [request.kind, request.nodeId];
     case 'transfer':
       return [request.kind, request.term, request.to ?? null, ...cutOffCells(request)];
     case 'can-lead':
-      return [request.kind, request.mayAvoid, ...delayCells(request)];
+      return [request.kind, request.mayAvoid, ...demandCells(request)];
     default:
       return request satisfies never;
   }
@@ -194,13 +207,14 @@ export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest |
       };
     }
     case 'leave':
+    case 'can-stop':
     case 'join':
       return isNodeId(first) ? { kind, nodeId: first } : undefined;
     case 'transfer':
       if (!isWhole(first, Number.MAX_SAFE_INTEGER) || (second !== null && !isNodeId(second))) return undefined;
       return { kind, term: first, to: second ?? undefined, ...cutOffIn(third, fourth) };
     case 'can-lead':
-      return typeof first === 'boolean' ? { kind, mayAvoid: first, ...delayIn(second, third) } : undefined;
+      return typeof first === 'boolean' ? { kind, mayAvoid: first, ...demandIn(second, third) } : undefined;
     default:
       return undefined;
   }
@@ -212,16 +226,18 @@ const cutOffCells = ({ cutOff }: TransferRequest): readonly Cell[] =>
 const cutOffIn = (nodeId: unknown, ms: unknown): Pick<TransferRequest, 'cutOff'> =>
   isNodeId(nodeId) && isWhole(ms, Number.MAX_SAFE_INTEGER) ? { cutOff: { nodeId, ms } } : {};
 
-function delayCells({ delayMax }: LeadQuestion): readonly Cell[] {
+function demandCells({ delayMax, without }: LeadQuestion): readonly Cell[] {
+  if (without !== undefined) return ['without', without];
   if (delayMax === undefined) return [];
   return typeof delayMax === 'string' ? [delayMax] : [delayMax.cause, delayMax.ms];
 }
 
 /** A cause that only a later version knows is ignored. */
-function delayIn(name: unknown, ms: unknown): Pick<LeadQuestion, 'delayMax'> {
+function demandIn(name: unknown, value: unknown): Pick<LeadQuestion, 'delayMax' | 'without'> {
+  if (name === 'without' && isNodeId(value)) return { without: value };
   if (name === 'healthy' || name === 'steady') return { delayMax: name };
   const cause = delayCauses.find((each) => each === name);
-  return cause !== undefined && isWhole(ms, Number.MAX_SAFE_INTEGER) ? { delayMax: { cause, ms } } : {};
+  return cause !== undefined && isWhole(value, Number.MAX_SAFE_INTEGER) ? { delayMax: { cause, ms: value } } : {};
 }
 
 function partIn(cells: readonly unknown[]): RestorePart | undefined {

@@ -93,3 +93,4 @@ export {
 } from './outage.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
 export { isLapsing, lapsingNonce } from './session-nonce.ts';
+export { cannotBeSpared, silentMsMax } from './voters.ts';

@@ -30,6 +30,11 @@ export interface NodeStatus {
     readonly silentMs?: number | undefined;
     /** Says that the member answers slowly or not at all, in words for people. Known only to the leader. */
     readonly sickness?: string | undefined;
+    /**
+     * Why the member does not work, in words for people: it is not connected, or does not store new entries in time. The leader
+     * knows it of all members, and another node only of itself.
+     */
+    readonly fault?: string | undefined;
     /** The feature levels that the member knows. Absent if this node has no connection to it. */
     readonly levels?: LevelRange | undefined;
   }[];
@@ -102,6 +107,7 @@ const nodeStatus = z.object({
       observer: z.boolean().optional(),
       matchIndex: z.number().optional(),
       silentMs: z.number().optional(),
+      fault: z.string().optional(),
       sickness: z.string().optional(),
       levels: levelRange.optional(),
     }),

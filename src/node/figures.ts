@@ -1,4 +1,3 @@
-import type { Configuration, CoreStatus, Member } from '../../raft/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
 import type { ClusterFigures, NodeFigures } from '../metrics/index.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -41,12 +40,8 @@ export function figuresOf({ options, status, replica }: FigureParts): NodeFigure
   };
 }
 
-function clusterFigures(
-  { clock, timings }: RuntimeOptions,
-  members: NodeStatus['members'],
-  { applier, status }: Replica,
-): ClusterFigures {
-  const { views } = applier.table;
+function clusterFigures({ clock }: RuntimeOptions, members: NodeStatus['members'], replica: Replica): ClusterFigures {
+  const { views } = replica.applier.table;
   const { holds, waiters, sessions, tokens } = views.counts();
   const voters = members.filter(({ voter }) => voter).length;
   const observers = members.filter(({ observer }) => observer === true).length;
@@ -59,18 +54,6 @@ function clusterFigures(
     results: views.results,
     oldestWaitMs: () => Math.max(0, clock.wall() - (views.oldestWait() ?? Number.POSITIVE_INFINITY)),
     members: { voter: voters, standby: members.length - voters - observers, observer: observers },
-    spareVoters: spareVoters(status, clock.now() - timings.electionTimeoutMs),
+    spareVoters: replica.voters.spare,
   };
-}
-
-/** How many voters can fail in addition to those that have been silent since `since`. Only the leader knows them. */
-function spareVoters({ role, self, configuration, progress }: CoreStatus, since: number): number | undefined {
-  if (role !== 'leader') return undefined;
-  const alive = new Set([self]);
-  for (const { id, reverted, contactAt } of progress) if (!reverted && contactAt >= since) alive.add(id);
-  const spareOf = (voters: readonly Member[]): number =>
-    voters.filter(({ id }) => alive.has(id)).length - (Math.floor(voters.length / 2) + 1);
-  const { voters, outgoing }: Configuration = configuration;
-  // While one set of voters replaces another, both need a majority.
-  return Math.max(0, outgoing.length === 0 ? spareOf(voters) : Math.min(spareOf(voters), spareOf(outgoing)));
 }

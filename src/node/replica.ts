@@ -43,6 +43,7 @@ import { DiskWatch } from './status/disk-watch.ts';
 import { RoleReports } from './status/role-reports.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
 import { LimitClock } from './time-limits/limit-clock.ts';
+import type { WorkingVoters } from './voters/working-voters.ts';
 
 export interface ReplicaDeps {
   readonly options: RuntimeOptions;
@@ -196,6 +197,10 @@ export class Replica {
     return this.#leaderServices.fitness;
   }
 
+  get voters(): WorkingVoters {
+    return this.#leaderServices.voters;
+  }
+
   /** Queries of the lock table. */
   get views(): TableReader {
     return this.#applier.table.views;
@@ -319,6 +324,7 @@ export class Replica {
       limitClock: () => this.#limitClock,
       connections: this.connections,
       sendPresence: (to, message) => this.#sendPresence(to, message),
+      sendOverdue: (to, index) => this.#forwarder.sendOverdue(to, index),
       askMember: (member, request, done) => this.#forwarder.sendAdmin(member, request, done),
     });
   }
@@ -394,6 +400,7 @@ export class Replica {
       administer: (request, done) => this.#leaderServices.administer(request, done),
       address: (process) => members.reported(process) && changed(),
       presence: (from, message) => this.#presenceReceived(from, message),
+      overdue: (index) => this.voters.owes(index),
       malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message is malformed'),
     };
   }

@@ -101,6 +101,23 @@ export class Runtime implements Gateway {
     return this.#lifecycle.isReady;
   }
 
+  /** Whether this node lacks entries that the majority has had for too long. */
+  get isBehind(): boolean {
+    return this.#replica?.voters.isBehind === true;
+  }
+
+  /**
+   * Succeeds if the other working voters are a majority without this node. Fails with `UPGRADE_PENDING` if the leader runs a
+   * release that cannot tell.
+   */
+  canStop(done: (outcome: AdminOutcome) => void): void {
+    this.administer({ kind: 'can-stop', nodeId: this.#options.nodeId }, (outcome) => {
+      const replica = this.#lifecycle.phase === 'member' ? this.#replica : undefined;
+      if (outcome.ok || replica === undefined || replica.fitness.reachesLeader) return done(outcome);
+      done({ ok: false, failure: { code: 'NOT_READY', text: replica.voters.outage || outcome.failure.text } });
+    });
+  }
+
   /** Whether the admission of this node is complete, so that the next node can be restarted. */
   get hasPlace(): boolean {
     return this.#replica !== undefined && hasPlace(this.#replica.status, this.#replica.applied);
@@ -185,6 +202,7 @@ export class Runtime implements Gateway {
       reason,
       levelsOf: (member) => this.#levelsOf(member),
       sicknessOf: (member) => fitness?.sicknessOf(member),
+      faultOf: (member, core) => (phase === 'member' ? replica?.voters.faultOf(member, core) : undefined),
       level: table?.level,
       levels: this.#options.levels ?? knownLevels,
       settings: table?.memberSettings,

@@ -26,7 +26,10 @@ export async function readIdentity(
   }
   const identity = parseIdentity(layout.identity, text);
   if (identity.nodeId !== nodeId) {
-    const message = `${layout.root} belongs to node ${identity.nodeId}, not to ${nodeId}: give each node its own directory`;
+    const remedy =
+      `to go on with its data, keep the node id ${identity.nodeId}, also when you add nodes (see "From one node to three" in ` +
+      'docs/administration.md). Only a further node needs a directory of its own';
+    const message = `${layout.root} belongs to node ${identity.nodeId}, not to ${nodeId}: ${remedy}`;
     throw new StorageError('WRONG_NODE', message);
   }
   if (identity.level !== undefined && identity.level > levelMax) {

@@ -1,6 +1,13 @@
 import { expect, it } from 'vitest';
 import { healthOf } from '../../src/dashboard/health.ts';
-import { type Answer, diagnose, type Finding, stateOf } from '../../src/diagnosis/index.ts';
+import {
+  type Answer,
+  type ClusterState,
+  diagnose,
+  type Finding,
+  stateOf,
+  stopObstacle,
+} from '../../src/diagnosis/index.ts';
 import { checkupIn, decodeStatus, withoutConfiguration } from '../../src/gateway/index.ts';
 import { SimulatedCluster, simulatedTimings } from '../../src/testing/index.ts';
 import { grantedTo, openOn, readyCluster, three } from '../node/client.ts';
@@ -8,7 +15,10 @@ import { laggingFollower, untilCaughtUp } from '../node/forwarding/lagging-follo
 import { limitCommands } from '../node/time-limits/limit-commands.ts';
 
 /** Errors and warnings. Simulated nodes have no options to report, so those checks are always unknown. */
-function findingsOf(cluster: SimulatedCluster): readonly Finding[] {
+const findingsOf = (cluster: SimulatedCluster): readonly Finding[] =>
+  diagnose(survey(cluster)).filter(({ severity }) => severity !== 'unknown');
+
+function survey(cluster: SimulatedCluster): ClusterState {
   const answers: Answer[] = [];
   for (const id of three) {
     const endpoint = `${id}:7400`;
@@ -21,7 +31,7 @@ function findingsOf(cluster: SimulatedCluster): readonly Finding[] {
     }
   }
   cluster.time.until(() => answers.length === three.length, 1_000, 'all have answered');
-  return diagnose(stateOf({ answers })).filter(({ severity }) => severity !== 'unknown');
+  return stateOf({ answers });
 }
 
 const shortly = (findings: readonly Finding[]): readonly string[] =>
@@ -43,6 +53,39 @@ it('warns of a member that is down and of the missing spare, and finds an error 
   cluster.kill(followers[1]);
   cluster.time.advance(5_000);
   expect(findingsOf(cluster)[0]).toMatchObject({ severity: 'error', check: 'majority' });
+});
+
+it('has no spare beside one hanging disk, and finds an error with two', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const client = openOn(cluster, leader, 1, { ttlMs: 60_000 });
+  const hang = (nodeId: string): void => {
+    cluster.diskMs.set(nodeId, 60_000);
+    client.acquire(nodeId);
+    cluster.time.advance(5_000);
+  };
+
+  hang(followers[0]);
+  expect(shortly(findingsOf(cluster))).toEqual([`warning member ${followers[0]}`, 'warning spare']);
+
+  hang(followers[1]);
+  expect(findingsOf(cluster)[0]).toMatchObject({ severity: 'error', check: 'majority' });
+  expect(healthOf(cluster.runtime(leader).status(), 0).level).toBe('bad');
+});
+
+it('tells from two surveys whether a node can stop, before any node reports a fault', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const obstacleFor = (nodeId: string): string | undefined => stopObstacle(nodeId, survey(cluster), survey(cluster));
+  cluster.time.advance(1_000);
+  expect(three.map(obstacleFor)).toEqual([undefined, undefined, undefined]);
+  expect(obstacleFor('stranger')).toContain('not of one cluster');
+
+  cluster.diskMs.set(followers[0], 60_000);
+  openOn(cluster, leader, 1);
+  expect(obstacleFor(leader)).toContain(`${followers[0]} lacks committed entries`);
+  expect(obstacleFor(followers[0])).toBeUndefined();
+
+  cluster.kill(leader);
+  expect(obstacleFor(followers[0])).toContain(`${leader} does not answer`);
 });
 
 it('finds nothing in an idle cluster whose long election timeout makes heartbeats rare', () => {
@@ -196,11 +239,17 @@ it('warns of snapshots that keep failing, in the log once a minute, until one is
 
   cluster.heal();
   cluster.time.advance(10_000);
-  expect(shortly(findingsOf(cluster))).toEqual([`warning snapshots ${lagging}`]);
+  expect(shortly(findingsOf(cluster))).toEqual([
+    `warning member ${lagging}`,
+    'warning spare',
+    `warning snapshots ${lagging}`,
+  ]);
   expect(lines).toEqual([expect.stringContaining(`the snapshot for node ${lagging} has failed`)]);
 
   cluster.linkMs = () => 1;
   untilCaughtUp(cluster, lagging);
+  // Its acknowledgement has yet to reach the leader.
+  cluster.time.advance(10);
   expect(findingsOf(cluster)).toEqual([]);
 });
 

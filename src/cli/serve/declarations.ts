@@ -7,6 +7,9 @@ import type { ServeFlags, ServeSettings } from './settings.ts';
 
 const healthTimeoutMs = 2_000;
 
+/** The node may first finish another such question, and the leader waits some seconds for each. */
+const canStopTimeoutMs = 10_000;
+
 /** `holdfast serve`. Its flags come from the table of settings. */
 export function addServe(root: Command, end: End): void {
   const serve = root
@@ -38,11 +41,22 @@ export function addHealth(root: Command): void {
     .description("ask a node's health port, for container health checks")
     .option('--address <host:port>', 'default: from HOLDFAST_HEALTH_LISTEN or HOLDFAST_LISTEN, else 127.0.0.1:8400')
     .option('--live', 'check that the process is alive, not that it can serve')
-    .addOption(durationOption('--timeout', 'how long to wait for one answer', healthTimeoutMs))
-    .addOption(durationOption('--wait', 'how long to wait until the node is ready', 0))
+    .addOption(
+      new Option('--can-stop', 'check that the other working voters are a majority without this node')
+        .conflicts('live')
+        .implies({ timeout: canStopTimeoutMs }),
+    )
+    .addOption(durationOption('--timeout', 'how long to wait for one answer; 10s with --can-stop', healthTimeoutMs))
+    .addOption(durationOption('--wait', 'how long to wait until the check passes', 0))
     .addHelpText(
       'after',
-      examples(['Wait up to a minute until the node on this machine is ready', 'holdfast health --wait 60s']),
+      examples(
+        ['Wait up to a minute until the node on this machine is ready', 'holdfast health --wait 60s'],
+        [
+          'Restart it only if the cluster can spare it',
+          'holdfast health --can-stop --wait 60s && systemctl restart holdfast',
+        ],
+      ),
     )
     .action(async (flags: HealthFlags) => {
       const { checkHealth } = await import('./health.ts');

@@ -2,14 +2,19 @@ import { get } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { type Address, formatAddress } from '../../platform/index.ts';
 
+export type HealthCheck = 'livez' | 'readyz' | 'can-stop';
+
 export interface HealthReply {
   readonly code: number | undefined;
   readonly body: string;
 }
 
 /** Returns the URL of a health check for a health port at this address. */
-export const healthUrl = ({ host, port }: Address, check: 'livez' | 'readyz'): string =>
-  `http://${formatAddress({ host: reachable.get(host) ?? host, port })}/${check}`;
+export const healthUrl = (address: Address, check: HealthCheck): string =>
+  `http://${formatAddress(reachableAt(address))}/${check}`;
+
+/** Where this machine reaches a server that listens at this address. */
+export const reachableAt = ({ host, port }: Address): Address => ({ host: reachable.get(host) ?? host, port });
 
 /** Addresses to connect to if the node listens on all interfaces. */
 const reachable: ReadonlyMap<string, string> = new Map([

@@ -3,13 +3,15 @@ import { quotedAddress, variableIn } from '../../config/index.ts';
 import { type Address, messageOf, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
-import { askHealth, healthUrl } from './health-request.ts';
+import { askHealth, type HealthCheck, type HealthReply, healthUrl } from './health-request.ts';
 
 export interface HealthFlags {
   /** `host:port` of the health port of a node. */
   readonly address?: string;
   /** Checks whether the process is alive (`/livez`) and not whether it can serve (`/readyz`). */
   readonly live?: boolean;
+  /** Checks whether the other working voters are a majority without the node (`/can-stop`). */
+  readonly canStop?: boolean;
   /** Time limit for one answer, in milliseconds. */
   readonly timeout: number;
   /** How long to repeat the question until the answer is 200, in milliseconds. Default: it is asked once. */
@@ -20,12 +22,16 @@ export interface HealthFlags {
 const pauseMs = 250;
 
 /** Queries the health port of a node, for container health checks and scripts. Throws unless the answer is 200. */
-export async function checkHealth({ address, live = false, timeout, wait = 0 }: HealthFlags): Promise<void> {
-  const url = healthUrl(healthAddressFrom(address, process.env), live ? 'livez' : 'readyz');
+export async function checkHealth(flags: HealthFlags): Promise<void> {
+  const { live = false, canStop = false, timeout, wait = 0 } = flags;
+  const address = healthAddressFrom(flags.address, process.env);
+  const check = canStop ? 'can-stop' : live ? 'livez' : 'readyz';
   const giveUpAt = performance.now() + wait;
   for (;;) {
     const leftMs = giveUpAt - performance.now();
-    const answer = await answerOf(url, wait === 0 ? timeout : Math.max(1, Math.min(timeout, Math.ceil(leftMs))));
+    // A refusal to stop can take seconds. If the last one were cut short, it would not name the missing voters.
+    const timeoutMs = wait === 0 || canStop ? timeout : Math.max(1, Math.min(timeout, Math.ceil(leftMs)));
+    const answer = await answerOf(address, check, timeoutMs);
     if (answer.isHealthy) return print(answer.text);
     if (answer.isFinal || giveUpAt - performance.now() <= pauseMs) {
       throw new CommandFailure(exitCodes.unavailable, answer.text);
@@ -41,9 +47,18 @@ interface Answer {
   readonly text: string;
 }
 
-async function answerOf(url: string, timeoutMs: number): Promise<Answer> {
+async function replyOf(address: Address, check: HealthCheck, timeoutMs: number): Promise<HealthReply> {
+  const reply = await askHealth(healthUrl(address, check), timeoutMs);
+  if (check !== 'can-stop' || reply.code === 200) return reply;
+  // It needs the whole client, which a container's frequent health check should not load.
+  const { withEarlierReleases } = await import('./stop-survey.ts');
+  return await withEarlierReleases(reply, address, timeoutMs);
+}
+
+async function answerOf(address: Address, check: HealthCheck, timeoutMs: number): Promise<Answer> {
+  const url = healthUrl(address, check);
   try {
-    const { code, body } = await askHealth(url, timeoutMs);
+    const { code, body } = await replyOf(address, check, timeoutMs);
     if (code === 200) return { isHealthy: true, isFinal: true, text: body === '' ? 'ok' : body };
     return { isHealthy: false, isFinal: code !== 503, text: `${url} answered ${code}: ${body}` };
   } catch (error) {

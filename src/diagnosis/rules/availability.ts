@@ -29,7 +29,7 @@ export function summaryOf(state: ClusterState): string {
   const { voters, missing, spare, noun } = votesIn(state);
   const { leader } = state;
   if (voters.length === 1) return `the only ${noun}, ${leader?.id}, answers`;
-  const verb = leader?.reply === undefined ? 'are connected' : 'answer';
+  const verb = missing.some(isStalled) ? 'work' : leader?.reply === undefined ? 'are connected' : 'answer';
   const start = `${voters.length - missing.length} of ${voters.length} ${noun}s ${verb}, ${leader?.id} leads`;
   if (missing.length === 0) return `${start}; ${numberWord(spare)} may fail`;
   return `${start}; ${spare > 0 ? `${numberWord(spare)} more` : 'no other'} may fail`;
@@ -52,17 +52,21 @@ function votesIn({ members, leader }: ClusterState): Votes {
   const missing = voters.filter(({ state }) => state !== 'running');
   const needed = Math.floor(voters.length / 2) + 1;
   const seen = voters.length - missing.length - needed;
+  const atBest = voters.length - missing.filter(isStalled).length - needed;
   // A leader without a majority steps down, so one that was not asked may reach voters that its followers do not.
-  const spare = leader !== undefined && leader.reply === undefined ? Math.max(0, seen) : seen;
+  const spare = leader !== undefined && leader.reply === undefined ? Math.max(Math.min(0, atBest), seen) : seen;
   return { voters, missing, needed, spare, noun: voters.length === members.length ? 'member' : 'voter' };
 }
+
+const isStalled = ({ state }: MemberState): boolean => state === 'stalled';
 
 const idsOf = (members: readonly MemberState[]): string => listOf(members.map(({ id }) => id));
 
 function withoutMajority(votes: Votes, isFleet: boolean): Finding {
   const { voters, missing, needed, spare } = votes;
-  const count = `${voters.length - missing.length} of ${voters.length} voters run, and ${needed} are needed`;
-  const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not answer`;
+  const [run, answer] = missing.some(isStalled) ? ['work', 'work'] : ['run', 'answer'];
+  const count = `${voters.length - missing.length} of ${voters.length} voters ${run}, and ${needed} are needed`;
+  const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not ${answer}`;
   return {
     check: 'majority',
     severity: 'error',
@@ -91,8 +95,10 @@ function majorityRemedy({ voters, missing, needed }: Votes, isFleet: boolean): s
 
 function stepsToReturn(members: readonly MemberState[]): string {
   const distrusted = members.filter(({ silence }) => isDistrust(silence));
-  const down = members.filter((member) => !distrusted.includes(member));
+  const stalled = members.filter(isStalled);
+  const down = members.filter((member) => !distrusted.includes(member) && !isStalled(member));
   return [
+    ...(stalled.length > 0 ? [`check the disks and links of ${idsOf(stalled)}`] : []),
     ...(down.length > 0 ? [`start ${idsOf(down)} again, or mend the network`] : []),
     ...(distrusted.length > 0 ? [mendCredentials(idsOf(distrusted))] : []),
   ].join('; ');

@@ -5,6 +5,8 @@ import { mendCredentials } from '../wording.ts';
 
 const warning = { check: 'member', severity: 'warning' } as const;
 
+const checkMachine = 'check its machine and its links: see "A node is sick" in docs/troubleshooting.md';
+
 /** Nodes that are down, sick, without their data, or out of the observer's reach. */
 export function members(state: ClusterState): readonly Finding[] {
   const isMember = (reply: Reply): boolean => state.members.some((member) => member.reply === reply);
@@ -23,6 +25,13 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
   switch (member.state) {
     case 'running':
       return outOfReach(member);
+    case 'stalled':
+      return {
+        ...found,
+        message: `${nodeId} ${member.fault}`,
+        remedy: checkMachine,
+        brief: `sick: it ${member.fault}`,
+      };
     case 'down':
       return down(member, state);
     case 'blank':
@@ -120,7 +129,7 @@ function sickNodes({ replies, members: all, leader }: ClusterState): readonly Fi
     leader !== undefined && replies.length > 1 && replies.every(({ status }) => status.sickness !== undefined);
   const remedy = areAllSlow
     ? 'all nodes are slow: relieve their machines, or raise electionTimeout if they are far apart'
-    : 'check its machine and its links: see "A node is sick" in docs/troubleshooting.md';
+    : checkMachine;
   const isAbsent = (nodeId: string): boolean => all.some(({ id, state }) => id === nodeId && state !== 'running');
   return [...ofItself, ...ofLeader]
     .filter(({ nodeId }) => !isAbsent(nodeId))

@@ -159,6 +159,12 @@ export class JoiningProcess {
       status: () => ({ nodeId, role: 'client', leader, term: 0, appliedIndex: 0, reason }),
       isReady: outage === undefined,
       hasPlace: !isFounder && !this.#isListed,
+      isBehind: false,
+      canStop: (done) => {
+        if (runtime !== undefined) return runtime.canStop(done);
+        // This process has no node, so a cluster that serves it does not need it.
+        done(outage === undefined ? { ok: true } : { ok: false, failure: outage });
+      },
       isDiskLow: false,
       writeMs: runtime?.writeMs ?? 0,
     };

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { NodeStatus } from '../../gateway/index.ts';
+import type { AdminOutcome, NodeStatus } from '../../gateway/index.ts';
 import { contentTypes, formatFor, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { type Address, type Clock, limitConnections, systemClock } from '../../platform/index.ts';
 import type { Application, NodeSettings } from '../../settings.ts';
@@ -37,6 +37,10 @@ export interface CheckedNode {
   status(): HealthStatus;
   /** Whether it can serve: it has caught up, and reaches a leader. */
   readonly isReady: boolean;
+  /** Whether it lacks entries that the majority has had for too long. */
+  readonly isBehind: boolean;
+  /** Succeeds if the other working voters are a majority without it. */
+  canStop(done: (outcome: AdminOutcome) => void): void;
   /** False while the cluster waits for this node to become a member or to replace its lost disk. */
   readonly hasPlace: boolean;
   /** Whether the disk has too little free space for new locks. */
@@ -65,6 +69,7 @@ type HealthStatus = Pick<
   'nodeId' | 'leader' | 'term' | 'appliedIndex' | 'reason' | 'isSealed' | 'sickness'
 > & {
   readonly role: NodeStatus['role'] | 'client';
+  readonly members?: NodeStatus['members'];
 };
 
 interface Check {
@@ -82,8 +87,8 @@ const writeMsMax = 30_000;
 
 /**
  * The HTTP endpoint for health checks and metrics. `/livez`: whether the process works; if not, restart it. It does not
- * depend on a quorum. `/readyz`: whether the node can serve requests, and the next one may be restarted. Both answer 200
- * or 503, with the results of the single checks as JSON. `/metrics`: text for Prometheus.
+ * depend on a quorum. `/readyz`: whether the node can serve requests. `/can-stop`: whether the cluster can spare it. All
+ * answer 200 or 503, with the results of the single checks as JSON. `/metrics`: text for Prometheus.
  */
 export class Health {
   readonly #options: HealthOptions;
@@ -91,6 +96,9 @@ export class Health {
   #sampledAt: number;
   #isStopping = false;
   #isClosed = false;
+  #isAsking = false;
+  /** Requests for `/can-stop` that share the next question. The answer to one that is under way may be too old for them. */
+  readonly #unasked = new Set<ServerResponse>();
 
   constructor(options: HealthOptions) {
     this.#options = options;
@@ -137,27 +145,39 @@ export class Health {
   #answer(request: IncomingMessage, response: ServerResponse): void {
     const path = (request.url ?? '').split('?', 1)[0];
     const { metrics } = this.#options;
-    const isKnown = path === '/livez' || path === '/readyz' || (path === '/metrics' && metrics !== undefined);
-    if (!isKnown) return reply(response, 404, { error: 'try /livez, /readyz or /metrics' });
+    const isKnown =
+      path === '/livez' || path === '/readyz' || path === '/can-stop' || (path === '/metrics' && metrics !== undefined);
+    if (!isKnown) return reply(response, 404, { error: 'try /livez, /readyz, /can-stop or /metrics' });
     if (request.method !== 'GET' && request.method !== 'HEAD') return reply(response, 405, { error: 'GET or HEAD' });
     if (path === '/metrics' && metrics !== undefined) {
       const format = formatFor(request.headers.accept);
       const type = contentTypes[format];
       return void Promise.resolve(metrics(format)).then((body) => send(response, 200, { type, body }));
     }
+    if (path === '/can-stop') {
+      this.#unasked.add(response);
+      response.once('close', () => this.#unasked.delete(response));
+      return this.#askCanStop();
+    }
     const node = this.#options.node();
     const status = node.status();
-    const checks = path === '/livez' ? this.#liveness(node, status) : this.#readiness(node, status);
-    const isOk = checks.every((check) => check.ok);
-    const { nodeId, role, leader, term, appliedIndex } = status;
-    reply(response, isOk ? 200 : 503, {
-      status: isOk ? 'ok' : 'failing',
-      nodeId,
-      role,
-      leader,
-      term,
-      appliedIndex,
-      checks,
+    report(response, status, {
+      checks: path === '/livez' ? this.#liveness(node, status) : this.#readiness(node, status),
+    });
+  }
+
+  #askCanStop(): void {
+    if (this.#isAsking || this.#unasked.size === 0) return;
+    const responses = [...this.#unasked];
+    const node = this.#options.node();
+    this.#unasked.clear();
+    this.#isAsking = true;
+    node.canStop((outcome) => {
+      const status = node.status();
+      for (const response of responses) report(response, status, stopVerdict(outcome, status));
+      this.#isAsking = false;
+      // The answer comes within a turn of the node, which must not be called from there.
+      this.#options.clock.soon(() => this.#askCanStop());
     });
   }
 
@@ -185,6 +205,7 @@ export class Health {
         node.isReady,
         ['has not caught up with the cluster', status.sickness ?? []].flat().join(', and '),
       ),
+      check('entries', !node.isBehind, 'lacks entries that the majority has stored seconds ago'),
       check('place', node.hasPlace, status.reason ?? 'has not taken its place among the members yet'),
       writing(node, this.#options.diskStallTimeoutMs),
       check('disk', !node.isDiskLow, 'too little room for new locks'),
@@ -203,6 +224,26 @@ export class Health {
     this.#sampledAt = this.#options.clock.now();
     this.#options.clock.after(lagSampleMs, () => this.#sample());
   }
+}
+
+interface Verdict {
+  readonly checks: readonly Check[];
+  /** The address of this node, if the caller must ask the members itself because the leader runs an earlier release. */
+  readonly endpoint?: string | undefined;
+}
+
+function report(response: ServerResponse, status: HealthStatus, verdict: Verdict): void {
+  const isOk = verdict.checks.every(({ ok }) => ok);
+  const { nodeId, role, leader, term, appliedIndex } = status;
+  const body = { status: isOk ? 'ok' : 'failing', nodeId, role, leader, term, appliedIndex, ...verdict };
+  reply(response, isOk ? 200 : 503, body);
+}
+
+function stopVerdict(outcome: AdminOutcome, { nodeId, leader, members }: HealthStatus): Verdict {
+  const failure = outcome.ok ? undefined : outcome.failure;
+  if (failure?.code !== 'UPGRADE_PENDING') return { checks: [check('can-stop', outcome.ok, failure?.text)] };
+  const text = `the leader ${leader} runs an earlier release, so only the command "holdfast health --can-stop" can tell`;
+  return { checks: [check('can-stop', false, text)], endpoint: members?.find(({ id }) => id === nodeId)?.address };
 }
 
 const check = (name: string, ok: boolean, text: string | undefined): Check =>

@@ -222,6 +222,7 @@ export class NodeHost implements Host {
 
   drain(): void {
     this.#health?.retire();
+    this.runtime.retire();
   }
 
   /** Announces that the node is about to close: health checks report it, and clients change to another node. */

@@ -109,8 +109,12 @@ export class Fitness {
   }
 
   get reachesMajority(): boolean {
+    return this.#reachesMajorityWithout(undefined);
+  }
+
+  #reachesMajorityWithout(nodeId: string | undefined): boolean {
     const { voters } = this.#deps.status().configuration;
-    return 2 * voters.filter(({ id }) => this.#reaches(id)).length > voters.length;
+    return 2 * voters.filter(({ id }) => nodeIdOf(id) !== nodeId && this.#reaches(id)).length > voters.length;
   }
 
   /** Says that the disk hangs; undefined if it does not. */
@@ -178,13 +182,13 @@ export class Fitness {
   }
 
   /** Answers a leader that looks for a successor. A refusal says why, and has the code `SHUTTING_DOWN` if this node stops. */
-  answer({ mayAvoid, delayMax }: Demand): AdminOutcome {
+  answer({ mayAvoid, delayMax, without }: Demand): AdminOutcome {
     const { nodeId, avoidsLeadership, clock } = this.#deps.options;
     const now = clock.now();
     const isUnwilling = avoidsLeadership === true && !mayAvoid;
     const reason = isUnwilling
       ? 'has the option avoidLeadership (--avoid-leadership)'
-      : (this.#inability(now) ?? this.#delayAbove(delayMax, now));
+      : (this.#inability(now, without) ?? this.#delayAbove(delayMax, now));
     const code = this.#isStopping ? 'SHUTTING_DOWN' : 'NOT_READY';
     if (reason !== undefined) return { ok: false, failure: { code, text: `${nodeId} ${reason}` } };
     // Of the demands of a slow leader, the one with `mayAvoid` tells its delay.
@@ -207,10 +211,11 @@ export class Fitness {
     return slowness.ms < fasterBy * this.#relieved.ms;
   }
 
-  #inability(now: number): string | undefined {
+  #inability(now: number, without: string | undefined): string | undefined {
     const { options, hasJustReturned } = this.#deps;
     if (this.#isStopping) return 'is stopping';
-    if (!this.reachesMajority) return 'is not connected to a majority of the voters';
+    if (!this.#reachesMajorityWithout(without)) return 'is not connected to a majority of the voters';
+    if (without !== undefined) return undefined;
     const disk = this.#lackOfSpace ?? this.#writeAbove(options.timings.diskStallTimeoutMs / 2);
     if (disk !== undefined) return disk;
     return hasJustReturned(now) ? 'has just started, and would open no session for some seconds' : undefined;

@@ -33,8 +33,9 @@ export class PendingAdminRequests {
 
   add(id: number, to: MemberId, { kind }: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     if (this.#open.size >= openMax) this.failAll('too many requests to the leader are pending');
-    // A question is answered at once, and asked often. Those whose answers are lost must not pile up.
-    this.#open.set(id, { to, done, doneMs: kind === 'can-lead' ? takenMs : doneMs, timer: this.#fails(id, takenMs) });
+    // A question is answered soon, and asked often. Those whose answers are lost must not pile up.
+    const isQuestion = kind === 'can-lead' || kind === 'can-stop';
+    this.#open.set(id, { to, done, doneMs: isQuestion ? takenMs : doneMs, timer: this.#fails(id, takenMs) });
   }
 
   /** The leader has received the request. */

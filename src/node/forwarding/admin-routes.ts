@@ -23,14 +23,14 @@ export interface AdminRoutesDeps {
 
 const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
 
-/** A transfer works at any feature level, and whatever the other members run. */
-function cannotTransfer(leader: string): Failure {
+/** These requests work at any feature level, and whatever the other members run. */
+function unknownToLeader(leader: string): Failure {
   const text = `the leader ${leader} runs an earlier version of holdfast, which does not know this request`;
   return { code: 'UPGRADE_PENDING', text: `${text}: upgrade that node, which hands leadership on when it is stopped` };
 }
 
 /** Requests after which nobody reads the table of this node. One that has left could not even catch up. */
-const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer']);
+const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer', 'can-stop']);
 
 /**
  * Takes the requests of administrators to the leader. A follower reports a success only when it has caught up, so that its
@@ -74,7 +74,7 @@ export class AdminRoutes implements RequestSource {
     const hello = members.introductionOf(leader);
     if (hello === undefined) return { code: 'CONNECTION', text: 'the leader is not connected' };
     if (levelsOf(hello).max < level) {
-      if (kind === 'transfer') return cannotTransfer(hello.nodeId);
+      if (kind === 'transfer' || kind === 'can-stop') return unknownToLeader(hello.nodeId);
       return upgradePending(level, membersBelow(level, core.configuration, members));
     }
     return undefined;

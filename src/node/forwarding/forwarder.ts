@@ -44,6 +44,8 @@ export interface ForwardHandlers {
   /** A follower has met a member at another address than that in the configuration. */
   address(process: ProcessAddress): void;
   presence(from: MemberId, message: PresenceMessage): void;
+  /** This node should have the entries up to `index` by now. */
+  overdue(index: number): void;
   /** A peer sent a message that no version of Holdfast sends. */
   malformed(from: MemberId, reason: string): void;
 }
@@ -140,6 +142,11 @@ export class Forwarder {
     this.#send(to, false, ['address', member, run, address]);
   }
 
+  /** Only for a member that announces the level of this message. */
+  sendOverdue(to: MemberId, index: number): void {
+    this.#send(to, false, ['overdue', index]);
+  }
+
   /**
    * Sends the receipts of accepted batches. Once per heartbeat interval is enough: they only keep the peer from
    * repeating requests that take long, and most requests have their outcome before that.
@@ -196,6 +203,8 @@ export class Forwarder {
         return this.#receiveAdmin(from, second, Array.isArray(third) ? adminRequestOf(third) : undefined);
       case 'address':
         return this.#receiveAddress(second, third, fourth);
+      case 'overdue':
+        return this.#receiveOverdue(second);
       case 'replaced':
         return this.#receiveAnswer(second, third, [fourth, fifth]);
       case 'disconnects':
@@ -277,6 +286,12 @@ export class Forwarder {
   #receivePresence(from: MemberId, message: PresenceMessage | undefined): string | undefined {
     if (message === undefined) return 'its sessions or members are invalid';
     this.#handlers.presence(from, message);
+    return undefined;
+  }
+
+  #receiveOverdue(index: unknown): string | undefined {
+    if (!isCounter(index)) return 'its index is invalid';
+    this.#handlers.overdue(index);
     return undefined;
   }
 

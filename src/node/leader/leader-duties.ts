@@ -22,6 +22,7 @@ import { VoterKeeper } from '../membership/voter-keeper.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { Absences, type AbsencesDeps } from '../presence/absences.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
+import { StopChecks, type StopChecksDeps } from '../voters/stop-checks.ts';
 import { ExpiryLog } from './expiry-log.ts';
 import { LeaderTransfers, type LeaderTransfersDeps } from './leader-transfers.ts';
 import { LimitDeadlines, type LimitDeadlinesDeps } from './limit-deadlines.ts';
@@ -32,6 +33,7 @@ export interface LeaderDutiesDeps
   extends DutyDeps,
     LimitDeadlinesDeps,
     Pick<LeaderTransfersDeps, 'handTo'>,
+    Pick<StopChecksDeps, 'voters' | 'proposeEmpty'>,
     Pick<AbsencesDeps, 'connections' | 'sendPresence'> {
   readonly fitness: Fitness;
   readonly core: Pick<Core, 'term' | 'leads'>;
@@ -58,6 +60,7 @@ export class LeaderDuties {
   readonly #keeper: VoterKeeper;
   readonly #automatic: AutomaticMembers;
   readonly #changes: MemberChanges;
+  readonly #stopChecks: StopChecks;
   readonly #duties: readonly Duty[];
   /** For the methods that are called often: the duties that have them. Undefined until this leader has caught up. */
   #having: Readonly<Record<'flush' | 'onEvent' | 'executed' | 'turnEnded', readonly Duty[]>> | undefined;
@@ -86,6 +89,7 @@ export class LeaderDuties {
     this.#keeper = new VoterKeeper(membership);
     this.#automatic = new AutomaticMembers(membership, deps.replacements, this.#levelled);
     this.#changes = new MemberChanges(membership, this.#levelled);
+    this.#stopChecks = new StopChecks(deps);
     // Duties are called in this order, and closed in the reverse order.
     this.#duties = [
       this.#deadlines,
@@ -104,6 +108,7 @@ export class LeaderDuties {
       // Closed before `MemberChanges`, which may wait for its answer.
       this.#levelled,
       this.transfers,
+      this.#stopChecks,
     ];
   }
 
@@ -135,6 +140,8 @@ export class LeaderDuties {
         this.#automatic.cancel(request.nodeId);
         this.#leaves.start(request.nodeId, now, done);
         return this.#deps.wake();
+      case 'can-stop':
+        return this.#stopChecks.start(request.nodeId, now, done);
       case 'transfer':
         this.#keeper.beforeHandover(now);
         return this.transfers.request(request, now, done);

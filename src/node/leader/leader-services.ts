@@ -13,7 +13,9 @@ import type { PeerRegistry } from '../peers/peer-registry.ts';
 import type { Absences } from '../presence/absences.ts';
 import type { PendingRequests } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
+import { encodeBatch } from '../state/batch-codec.ts';
 import { isDiskLow, makesTableGrow } from '../status/disk-watch.ts';
+import { WorkingVoters, type WorkingVotersDeps } from '../voters/working-voters.ts';
 import { EnqueueDelay } from './enqueue-delay.ts';
 import { type DutyRequest, LeaderDuties, type LeaderDutiesDeps } from './leader-duties.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
@@ -22,6 +24,7 @@ import { TakeoverRequests } from './takeover-requests.ts';
 
 export interface LeaderServicesDeps
   extends Pick<DutyDeps, 'options' | 'table' | 'askMember'>,
+    Pick<WorkingVotersDeps, 'sendOverdue'>,
     Pick<LeaderDutiesDeps, 'limitClock' | 'connections' | 'sendPresence'> {
   readonly core: Core;
   readonly driver: Driver;
@@ -45,6 +48,7 @@ const notLeader: AdminOutcome = {
 export class LeaderServices {
   readonly proposals: ProposalBatcher;
   readonly fitness: Fitness;
+  readonly voters: WorkingVoters;
   readonly #deps: LeaderServicesDeps;
   readonly #bootstrap: Bootstrap;
   readonly #replacements: Replacements;
@@ -69,6 +73,7 @@ export class LeaderServices {
     const hasJustReturned = (now: number): boolean => this.#bootstrap.hasJustReturned(now);
     const fitness = new Fitness({ ...dutyDeps, members, driver, hasJustReturned });
     this.fitness = fitness;
+    this.voters = new WorkingVoters({ ...deps, status: dutyDeps.status, fitness });
     this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });
     this.#takeovers = new TakeoverRequests({ ...dutyDeps, fitness, members });
     this.#dutiesDeps = {
@@ -77,6 +82,8 @@ export class LeaderServices {
       core,
       members,
       proposeChange,
+      proposeEmpty: () => this.#proposeEmpty(),
+      voters: this.voters,
       reads: deps.reads,
       limitClock: deps.limitClock,
       connections: deps.connections,
@@ -123,6 +130,7 @@ export class LeaderServices {
     const own = requests.takeBeats();
     if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
     this.#duties?.flush(now);
+    this.voters.flush(now);
   }
 
   onEvent(event: TableEvent): void {
@@ -153,6 +161,7 @@ export class LeaderServices {
     this.#replacements.sweep(now);
     this.#duties?.sweep(now);
     this.fitness.sweep(status, now);
+    this.voters.sweep(status, now);
     this.#search.sweep(status, this.#duties?.transfers, now);
     this.#takeovers.sweep(status, now);
   }
@@ -205,6 +214,12 @@ export class LeaderServices {
         }),
       wake: () => driver.wake(),
     };
+  }
+
+  #proposeEmpty(): void {
+    const { driver, options } = this.#deps;
+    const payload = encodeBatch(Math.max(0, Math.round(options.clock.wall())), []);
+    driver.feed({ kind: 'propose', id: this.proposals.expect(() => undefined), payload });
   }
 
   #newBatcher(): ProposalBatcher {

@@ -22,6 +22,7 @@ interface StatusParts {
   /** The feature levels that a member has announced on an open connection. */
   readonly levelsOf: (member: MemberId) => LevelRange | undefined;
   readonly sicknessOf: (member: MemberId) => string | undefined;
+  readonly faultOf: (member: MemberId, core: CoreStatus) => string | undefined;
   /** Replaces the role in the Raft core. */
   readonly stoppedAs: 'quarantined' | 'failed' | 'stopped' | undefined;
   readonly reason: string | undefined;
@@ -98,10 +99,12 @@ function membersIn(
     addressOf,
     levelsOf,
     sicknessOf,
+    faultOf,
     now,
     applied,
     observers,
-  }: Pick<StatusParts, 'addressOf' | 'levelsOf' | 'sicknessOf' | 'now' | 'applied'> & Pick<MemberSettings, 'observers'>,
+  }: Pick<StatusParts, 'addressOf' | 'levelsOf' | 'sicknessOf' | 'faultOf' | 'now' | 'applied'> &
+    Pick<MemberSettings, 'observers'>,
 ): NodeStatus['members'] {
   const matches = new Map(core.progress.map((peer) => [peer.id, peer.match]));
   if (core.role === 'leader') matches.set(core.self, core.durableIndex);
@@ -114,6 +117,7 @@ function membersIn(
     matchIndex: matches.get(member.id),
     ...silence(silences.get(member.id)),
     ...sicknessField(sicknessOf(member.id)),
+    ...faultField(faultOf(member.id, core)),
     levels: levelsOf(member.id),
   }));
 }
@@ -121,6 +125,8 @@ function membersIn(
 /** Absent if the node is healthy. */
 export const sicknessField = (sickness: string | undefined): Pick<NodeStatus, 'sickness'> =>
   sickness === undefined ? {} : { sickness };
+
+const faultField = (fault: string | undefined): { readonly fault?: string } => (fault === undefined ? {} : { fault });
 
 /** Absent if the member was never heard. */
 const silence = (ms: number | undefined): { readonly silentMs?: number } =>

@@ -46,7 +46,14 @@ const alone = async (): Promise<{ readonly node: HoldfastNode; readonly port: nu
   return { node, port };
 };
 
-const serving = { isReady: true, hasPlace: true, isDiskLow: false, writeMs: 0 };
+const serving = {
+  isReady: true,
+  isBehind: false,
+  canStop: () => undefined,
+  hasPlace: true,
+  isDiskLow: false,
+  writeMs: 0,
+};
 
 describe('health', () => {
   it('is alive and ready at a serving node', async () => {
@@ -57,6 +64,15 @@ describe('health', () => {
 
     expect(live).toMatchObject({ code: 200, body: { status: 'ok', nodeId: 'node' } });
     expect(ready).toMatchObject({ code: 200, body: { status: 'ok', role: 'leader' } });
+  });
+
+  it('answers each of many requests for /can-stop, with 503 at the only voter', async () => {
+    const { port } = await alone();
+
+    const replies = await Promise.all(Array.from({ length: 20 }, () => ask(port, '/can-stop')));
+
+    const checks = [{ name: 'can-stop', ok: false, text: expect.stringContaining('too few voters') }];
+    for (const reply of replies) expect(reply).toMatchObject({ code: 503, body: { checks } });
   });
 
   it('is alive but not ready without a quorum', async () => {

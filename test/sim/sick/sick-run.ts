@@ -11,6 +11,7 @@ import { Probe } from './probe.ts';
 import { checkRest } from './rest-oracle.ts';
 import { ServiceOracle, type ServiceRule } from './service-oracle.ts';
 import type { SickConditions } from './sick-conditions.ts';
+import { VoterOracle } from './voter-oracle.ts';
 
 /** Pauses between pairs. A busy client goes to the leader, and an idle one has only its heartbeats to judge by. */
 const pausesMs = { busy: 350, calm: 2_000, idle: 12_000 };
@@ -26,6 +27,7 @@ export class SickRun {
   readonly #machines: SickMachines;
   readonly #disturbances: Disturbances;
   readonly #oracle: ServiceOracle;
+  readonly #voters: VoterOracle;
   readonly #probes = new Map<Worker, Probe>();
   /** New clients that no node has served yet, and when they began. Users wait for that before their first call. */
   readonly #connecting = new Map<string, number>();
@@ -46,6 +48,13 @@ export class SickRun {
     this.#disturbances = new Disturbances(simulation, journal);
     const count = (event: string): void => this.#count(event);
     this.#oracle = new ServiceOracle({ time, journal, rules, ttlMs: conditions.cluster.ttl, count });
+    this.#voters = new VoterOracle({
+      simulation,
+      journal,
+      count,
+      machines: this.#machines,
+      away: this.#disturbances.away,
+    });
     cluster.logged = (who, text, context) => {
       logged(who, text, context);
       journal.note(who, text, context);
@@ -123,6 +132,7 @@ export class SickRun {
       const healthy = nodeIds.filter((nodeId) => this.#isHealthy(nodeId));
       if (2 * healthy.length <= nodeIds.length || this.#disturbances.isRigged) this.#oracle.lacksMajority();
       this.#oracle.checkPairs();
+      this.#voters.check();
       this.#noteLeader();
       return false;
     });

@@ -18,6 +18,10 @@ export const expectedSickEvents: readonly string[] = [
   'moves for sickness',
   'stops',
   'crashes',
+  'stops that were approved',
+  'stops that were refused',
+  'questions beside a voter that cannot store',
+  'sick nodes that were behind',
 ];
 
 /** Runs `seed` with a lasting sickness. `logs` prints what nodes and clients have logged. */

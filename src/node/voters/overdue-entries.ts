@@ -1,0 +1,40 @@
+import type { LogIndex } from '../../../raft/index.ts';
+
+/** In limits: the most time that a slow commit adds. */
+const allowanceMax = 3;
+
+/**
+ * Which log entries a member must have stored by now. The time counts from the commit, and a slow commit adds as much as it
+ * took itself. So a member is compared with the majority, and nobody is late just because the whole cluster is slow or idle.
+ */
+export class OverdueEntries {
+  readonly #limitMs: number;
+  /** Committed entries whose time is not over yet. Each call of `observe` adds at most one. */
+  #due: readonly { readonly index: LogIndex; readonly at: number }[] = [];
+  /** An entry whose commit is being timed. */
+  #sample: { readonly index: LogIndex; readonly since: number } | undefined;
+  #commitIndex: LogIndex = 0;
+  #index: LogIndex = 0;
+
+  constructor(limitMs: number) {
+    this.#limitMs = limitMs;
+  }
+
+  /** The last entry whose time is over. It is committed, and never falls. */
+  get index(): LogIndex {
+    return this.#index;
+  }
+
+  observe(commitIndex: LogIndex, lastIndex: LogIndex, now: number): void {
+    if (commitIndex > this.#commitIndex) {
+      const allowanceMs = Math.min(now - (this.#sample?.since ?? now), allowanceMax * this.#limitMs);
+      this.#due = [...this.#due, { index: commitIndex, at: now + this.#limitMs + allowanceMs }];
+      this.#commitIndex = commitIndex;
+    }
+    if (this.#sample === undefined || this.#sample.index <= commitIndex) {
+      this.#sample = lastIndex > commitIndex ? { index: lastIndex, since: now } : undefined;
+    }
+    for (const { index, at } of this.#due) if (at <= now) this.#index = Math.max(this.#index, index);
+    this.#due = this.#due.filter(({ index }) => index > this.#index);
+  }
+}

@@ -1,0 +1,167 @@
+import type { CoreStatus, LogIndex, MemberId, Term } from '../../../raft/index.ts';
+import { levelOfMessage } from '../../commands/index.ts';
+import { silentMsMax } from '../../gateway/index.ts';
+import type { Fitness } from '../fitness/fitness.ts';
+import { type Introductions, levelsOf } from '../levels/level-support.ts';
+import type { RuntimeOptions } from '../options.ts';
+import type { ReadBarriers } from '../requests/read-barriers.ts';
+import { describeFaults, faults, spareAmong, votersIn } from './faults.ts';
+import { OverdueEntries } from './overdue-entries.ts';
+import { VoterLog } from './voter-log.ts';
+
+export interface WorkingVotersDeps {
+  readonly options: RuntimeOptions;
+  readonly status: () => CoreStatus;
+  readonly members: Introductions;
+  readonly fitness: Pick<Fitness, 'stall'>;
+  readonly reads: Pick<ReadBarriers, 'ask'>;
+  /** Tells a member that it should have the entries up to `index` by now. */
+  readonly sendOverdue: (to: MemberId, index: LogIndex) => void;
+}
+
+const noticeLevel = levelOfMessage('forwardedMessages', 'overdue');
+
+/**
+ * Decides which voters work: those that are connected, and store new entries in time. Readiness, the status, the metrics
+ * and the log all ask here.
+ *
+ * Only the leader sees what the others store. A follower cannot know of entries that never reach it, so the leader tells it
+ * which ones are overdue. A leader of an earlier release does not, so its followers ask for its commit index, as for a read.
+ */
+export class WorkingVoters {
+  readonly #deps: WorkingVotersDeps;
+  readonly #limitMs: number;
+  readonly #log: VoterLog;
+  /** For how long this process has run, without its long pauses. Those are not the fault of others. */
+  #runMs = 0;
+  #sweptAt: number;
+  /** Each term begins anew, because a new leader has yet to learn what its followers have. */
+  #term: Term = 0;
+  #overdue: OverdueEntries;
+  /** The first uncommitted entry of this leader. */
+  #waiting: { readonly index: LogIndex; readonly since: number } | undefined;
+  /** This node must have the entries up to here. They are committed, so that stays true under every later leader. */
+  #owed: LogIndex = 0;
+  /** The newest commit index that a read has returned. */
+  #readIndex: LogIndex = 0;
+  #readAt = 0;
+  #isReadDue = false;
+
+  constructor(deps: WorkingVotersDeps) {
+    const { timings, logger, clock } = deps.options;
+    this.#deps = deps;
+    // An entry can wait for one write and then needs another, both of which may take almost `diskStallTimeout`.
+    this.#limitMs = 3 * Math.max(1_000, timings.electionTimeoutMs, timings.diskStallTimeoutMs);
+    this.#log = new VoterLog(logger, 3 * Math.max(1_000, timings.electionTimeoutMs));
+    this.#overdue = new OverdueEntries(this.#limitMs);
+    this.#sweptAt = clock.now();
+  }
+
+  /** Whether this node lacks entries that the majority has had for too long. */
+  get isBehind(): boolean {
+    return this.#isBehind(this.#deps.status());
+  }
+
+  /** How many working voters can fail. Only the leader knows. */
+  get spare(): number | undefined {
+    const status = this.#deps.status();
+    if (status.role !== 'leader') return undefined;
+    return Math.max(
+      0,
+      spareAmong(status.configuration, (id) => this.faultOf(id, status) === undefined),
+    );
+  }
+
+  /** Why nothing is committed, for a leader or a node that knows none. */
+  get outage(): string {
+    const status = this.#deps.status();
+    const found = describeFaults(
+      votersIn(status.configuration),
+      (id) => this.faultOf(id, status) ?? this.#holdUpBy(id, status),
+    );
+    return [...(status.leader === undefined ? ['this node knows no leader'] : []), ...found].join('; ');
+  }
+
+  /** Why a member does not work. A node that does not lead knows that only of itself. */
+  faultOf(member: MemberId, status: CoreStatus): string | undefined {
+    const { fitness, members, options } = this.#deps;
+    if (member === status.self) return fitness.stall ?? (this.#isBehind(status) ? faults.late : undefined);
+    const peer = status.progress.find(({ id }) => id === member);
+    if (peer === undefined) return undefined;
+    if (members.introductionOf(member) === undefined) return faults.disconnected;
+    if (peer.reverted) return faults.reverted;
+    if (options.clock.now() - peer.contactAt > silentMsMax(options.timings.electionTimeoutMs)) return faults.silent;
+    return status.term === this.#term && peer.match < this.#dueIndex ? faults.late : undefined;
+  }
+
+  /** A leader says that this node should have the entries up to `index` by now. */
+  owes(index: LogIndex): void {
+    this.#owed = Math.max(this.#owed, index);
+  }
+
+  /** Call it in each turn. */
+  flush(now: number): void {
+    if (!this.#isReadDue) return;
+    this.#isReadDue = false;
+    this.#readAt = this.#runMs;
+    this.#deps.reads.ask(now, (read) => {
+      if (read.ok) this.#readIndex = Math.max(this.#readIndex, read.index);
+    });
+  }
+
+  /** Call it once per heartbeat interval. */
+  sweep(status: CoreStatus, now: number): void {
+    this.#runMs += Math.min(now - this.#sweptAt, this.#deps.options.timings.electionTimeoutMs / 2);
+    this.#sweptAt = now;
+    if (status.term !== this.#term) {
+      this.#term = status.term;
+      this.#overdue = new OverdueEntries(this.#limitMs);
+      this.#waiting = undefined;
+    }
+    if (status.role === 'leader') this.#watchFollowers(status);
+    else if (status.leader !== undefined && this.#knowsNotices(status.leader) === false) this.#watchItself();
+    this.#log.checkVoters(status, (id) => this.faultOf(id, status), this.#runMs);
+    this.#log.checkCommits(status, () => this.outage, this.#runMs);
+  }
+
+  #watchFollowers({ commitIndex, lastIndex, progress }: CoreStatus): void {
+    this.#overdue.observe(commitIndex, lastIndex, this.#runMs);
+    if (this.#waiting?.index !== commitIndex + 1) {
+      this.#waiting = lastIndex > commitIndex ? { index: commitIndex + 1, since: this.#runMs } : undefined;
+    }
+    const { index } = this.#overdue;
+    for (const { id, match } of progress) {
+      if (match < index && this.#knowsNotices(id) === true) this.#deps.sendOverdue(id, index);
+    }
+  }
+
+  #watchItself(): void {
+    this.#overdue.observe(this.#readIndex, this.#readIndex, this.#runMs);
+    this.owes(this.#overdue.index);
+    this.#isReadDue = this.#runMs - this.#readAt >= this.#limitMs / 2;
+  }
+
+  /** If commits stand still, there is no majority to compare with. Then all that lack the next entry are late. */
+  get #dueIndex(): LogIndex {
+    const waiting = this.#waiting;
+    return waiting !== undefined && this.#runMs - waiting.since >= this.#limitMs ? waiting.index : this.#overdue.index;
+  }
+
+  /** Entries beyond the commit index may be those of a former leader. */
+  #isBehind({ durableIndex, commitIndex }: CoreStatus): boolean {
+    return Math.min(durableIndex, commitIndex) < this.#owed;
+  }
+
+  /** How a voter without a known fault contributes to an outage. */
+  #holdUpBy(voter: MemberId, { self, progress, durableIndex, lastIndex }: CoreStatus): string | undefined {
+    if (voter !== self && this.#deps.members.introductionOf(voter) === undefined) return faults.disconnected;
+    const stored = voter === self ? durableIndex : progress.find(({ id }) => id === voter)?.match;
+    return stored !== undefined && stored < lastIndex ? faults.late : undefined;
+  }
+
+  /** Undefined if the member is not connected. */
+  #knowsNotices(member: MemberId): boolean | undefined {
+    const hello = this.#deps.members.introductionOf(member);
+    return hello && Math.min(levelsOf(hello).max, this.#deps.options.levels?.max ?? noticeLevel) >= noticeLevel;
+  }
+}

@@ -1,0 +1,203 @@
+import { describe, expect, it } from 'vitest';
+import { SimulatedCluster } from '../../../src/testing/index.ts';
+import { grantedTo, openOn, three } from '../client.ts';
+
+const hourMs = 3_600_000;
+
+/** The nodes in `earlier` know only the feature levels up to `max`. Node a leads. */
+function start({ ids = three, earlier = [] as readonly string[], max = 5 } = {}) {
+  const cluster = new SimulatedCluster(ids);
+  for (const id of earlier) cluster.levelsOf.set(id, { min: 1, max });
+  const { arrivals } = cluster;
+  const withoutEntries = new Set<string>();
+  cluster.arrivals = (from, to, packet) => {
+    const message = packet?.kind === 'raft' ? packet.message : undefined;
+    const isDropped = message?.kind === 'append' && message.entries.length > 0 && withoutEntries.has(to);
+    return isDropped || (message?.kind === 'pre-vote' && from !== 'a') ? [] : arrivals(from, to, packet);
+  };
+  cluster.startAll();
+  expect(cluster.untilReady()).toBe('a');
+  const client = openOn(cluster, 'a', 1, { isHome: false, ttlMs: hourMs });
+  cluster.time.advance(1_000);
+  const log: string[] = [];
+  cluster.logged = (id, text) => log.push(`${id}: ${text}`);
+  return { cluster, client, withoutEntries, log };
+}
+
+/** `yes`, or the reason. */
+function canStop(cluster: SimulatedCluster, nodeId: string): string | undefined {
+  let answer: string | undefined;
+  cluster.runtime(nodeId).canStop((outcome) => {
+    answer = outcome.ok ? 'yes' : outcome.failure.text;
+  });
+  cluster.time.until(() => answer !== undefined, 6_000, 'the answer');
+  return answer;
+}
+
+const faultsAt = (cluster: SimulatedCluster, nodeId: string): readonly string[] =>
+  cluster
+    .runtime(nodeId)
+    .status()
+    .members.flatMap(({ id, fault }) => (fault === undefined ? [] : [`${id} ${fault}`]));
+
+const spareVoters = (cluster: SimulatedCluster): number | undefined =>
+  cluster.runtime('a').figures().member?.cluster.spareVoters;
+
+describe('a follower that gets heartbeats but no entries', () => {
+  it.each([
+    ['this', []],
+    ['an earlier', ['a']],
+  ])('does not work until it has them, under a leader of %s release', (_, earlier) => {
+    const { cluster, client, withoutEntries, log } = start({ earlier });
+    withoutEntries.add('b');
+    grantedTo(cluster, client, 'x');
+    cluster.time.advance(8_000);
+
+    expect(three.map((id) => cluster.runtime(id).isBehind)).toEqual([false, true, false]);
+    for (const id of ['a', 'b']) expect(faultsAt(cluster, id)).toEqual(['b does not store new entries in time']);
+    expect(spareVoters(cluster)).toBe(0);
+    expect(log).toContain('a: voter b does not work: it does not store new entries in time');
+
+    withoutEntries.clear();
+    cluster.time.advance(1_000);
+    expect(cluster.runtime('b').isBehind).toBe(false);
+    expect(spareVoters(cluster)).toBe(1);
+    expect(log).toContain('a: voter b works again');
+  });
+
+  it('is sent no notice if it runs an earlier release', () => {
+    const { cluster, client, withoutEntries } = start({ earlier: ['b'] });
+    const kinds = new Set<unknown>();
+    cluster.leaving = (_from, _to, packet) => {
+      if (packet.kind === 'forward' && Array.isArray(packet.body)) kinds.add(packet.body[0]);
+    };
+    withoutEntries.add('b');
+    grantedTo(cluster, client, 'x');
+    cluster.time.advance(8_000);
+
+    expect(spareVoters(cluster)).toBe(0);
+    expect(kinds).not.toContain('overdue');
+  });
+});
+
+it.each([
+  ['idle', 1, 300],
+  ['busy', 1, 1],
+  ['slow as a whole', 950, 1],
+])('all voters work in a cluster that is %s', (_, writeMs, stepsPerLock) => {
+  const { cluster, client, log } = start();
+  for (const id of three) cluster.diskMs.set(id, writeMs);
+
+  for (let step = 0; step < 700; step += 1) {
+    if (step % stepsPerLock === 0) client.acquire(`lock-${step}`);
+    cluster.time.advance(50);
+    expect(three.flatMap((id) => faultsAt(cluster, id))).toEqual([]);
+  }
+
+  expect(log.filter((line) => /committed|does not work/.test(line))).toEqual([]);
+  expect(canStop(cluster, 'b')).toBe('yes');
+});
+
+describe('the log says why nothing is committed', () => {
+  it('if the disks of the followers hang, and says when that is over', () => {
+    const { cluster, client, log } = start();
+    for (const id of ['b', 'c']) cluster.diskMs.set(id, 10_000);
+    client.acquire('x');
+    cluster.time.advance(5_000);
+    cluster.diskMs.clear();
+    cluster.time.advance(10_000);
+
+    expect(log.filter((line) => line.includes('committed'))).toEqual([
+      'a: nothing can be committed: b does not store new entries in time; c does not store new entries in time',
+      'a: entries can be committed again',
+    ]);
+  });
+
+  it('if the majority is down', () => {
+    const { cluster, log } = start();
+    for (const id of ['a', 'c']) cluster.kill(id);
+    cluster.time.advance(7_000);
+
+    expect(log).toContain(
+      'b: nothing can be committed: this node knows no leader; a is not connected; c is not connected',
+    );
+  });
+
+  it('if the disk of the only node hangs', () => {
+    const { cluster, client, log } = start({ ids: ['a'] });
+    cluster.diskMs.set('a', hourMs);
+    client.acquire('x');
+    cluster.time.advance(7_000);
+
+    expect(log).toContainEqual(expect.stringMatching(/nothing can be committed: .*a waits for its disk/));
+  });
+});
+
+describe('the question whether a node can stop', () => {
+  it.each([1, 3, 5, 6])('gets a yes and reserves nothing, beside a voter that knows level %i', (max) => {
+    const { cluster } = start({ earlier: ['c'], max });
+
+    expect(['a', 'b', 'a'].map((id) => canStop(cluster, id))).toEqual(['yes', 'yes', 'yes']);
+  });
+
+  type Situation = ReturnType<typeof start>;
+
+  it.each<[string, (situation: Situation) => unknown]>([
+    ['has died', ({ cluster }) => cluster.kill('c')],
+    ['was paused', ({ cluster }) => cluster.pause('c')],
+    ['was cut off', ({ cluster }) => cluster.isolate('c')],
+    ['began to stop', ({ cluster }) => cluster.runtime('c').retire()],
+    ['got a hanging disk', ({ cluster }) => cluster.diskMs.set('c', hourMs)],
+    ['ceased to get entries', ({ withoutEntries }) => withoutEntries.add('c')],
+  ])('names a voter of an idle cluster that %s a moment ago', (_, harm) => {
+    for (const asked of ['a', 'b']) {
+      const situation = start();
+      harm(situation);
+
+      expect(canStop(situation.cluster, asked)).toMatch(/are no majority: c [^;]+$/);
+    }
+  });
+
+  it('gets a yes for the voter that does not work', () => {
+    const { cluster } = start();
+    cluster.diskMs.set('c', hourMs);
+
+    expect(canStop(cluster, 'c')).toBe('yes');
+  });
+
+  it('counts on no leader that is stopping', () => {
+    const { cluster } = start();
+    cluster.runtime('a').retire();
+
+    expect(canStop(cluster, 'b')).toContain('a is stopping');
+  });
+
+  it('allows two of five voters to be away, but not three', () => {
+    const { cluster } = start({ ids: [...three, 'd', 'e'] });
+    cluster.kill('e');
+    expect(canStop(cluster, 'd')).toBe('yes');
+
+    cluster.kill('d');
+    expect(canStop(cluster, 'c')).toContain('d is not connected; e is not connected');
+  });
+
+  it('gets a no for a leader whose followers do not reach each other', () => {
+    const { cluster } = start();
+    cluster.cut('b', 'c', 'dial');
+    cluster.breakLink('b', 'c');
+    cluster.breakLink('c', 'b');
+    cluster.time.advance(1_000);
+
+    expect(canStop(cluster, 'a')).toContain('no other voter could lead');
+    expect(canStop(cluster, 'b')).toBe('yes');
+  });
+
+  it('gets a no from the only voter, and from a node without a leader', () => {
+    expect(canStop(start({ ids: ['a'] }).cluster, 'a')).toContain('the cluster has too few voters');
+
+    const { cluster } = start();
+    for (const id of ['a', 'c']) cluster.kill(id);
+    cluster.time.advance(3_000);
+    expect(canStop(cluster, 'b')).toContain('a is not connected; c is not connected');
+  });
+});
