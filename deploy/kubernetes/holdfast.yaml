@@ -75,8 +75,10 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # The pod of a drained machine waits, instead of moving beside another voter for good. Keep this equal to
+          # the replicas. For a trial on fewer machines, delete it.
+          minDomains: 3
           # Otherwise a tainted machine, such as a control plane, counts as an empty one, and no other may have two pods.
-          # With fewer machines than nodes, some share one.
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: { app: holdfast }

@@ -38,6 +38,7 @@ async function stop() {
   const gracePeriod = 20_000;
   const signal = AbortSignal.timeout(gracePeriod);
   signal.addEventListener('abort', () => server.closeAllConnections());
+  holdfast.drain(); // the other replicas no longer count on this one
   server.maxRequestsPerSocket = 1; // keeps no connection alive
   setInterval(() => server.closeIdleConnections(), 100).unref();
   await new Promise((resolve) => server.close(resolve)); // the requests finish first

@@ -77,7 +77,7 @@ it('deploy/kubernetes/embedded handles requests under a lock, and keeps working 
 });
 
 it.each(['holdfast.yaml', 'embedded/app.yaml', 'autoscaled/app.yaml'])(
-  'deploy/kubernetes/%s spreads pods only over machines that take them, and runs no node as process 1',
+  'deploy/kubernetes/%s keeps voters apart on machines that take them, and runs no node as process 1',
   (path) => {
     const manifest = new Manifest(`deploy/kubernetes/${path}`);
 
@@ -86,6 +86,11 @@ it.each(['holdfast.yaml', 'embedded/app.yaml', 'autoscaled/app.yaml'])(
         shareProcessNamespace: 'true',
         topologySpreadConstraints: [{ nodeTaintsPolicy: 'Honor' }],
       });
+    }
+    for (const voters of manifest.all('StatefulSet')) {
+      expect(at(voters, 'spec.template.spec.topologySpreadConstraints')).toMatchObject([
+        { whenUnsatisfiable: 'DoNotSchedule', minDomains: at(voters, 'spec.replicas') },
+      ]);
     }
   },
 );

@@ -1,10 +1,8 @@
 // Commands from the manual, so that the test types what an operator would.
 import { readFileSync } from 'node:fs';
 
-const page = 'docs/backup.md';
-
 /** The shell blocks of a procedure that are meant for this manifest, changed as the manual tells the reader to. */
-export function blocksOf(heading, { isFleet, adapt }) {
+export function blocksOf(heading, { isFleet, adapt }, page = 'docs/backup.md') {
   const mode = isFleet ? 'kubernetes-fleet' : 'kubernetes';
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
   const section = text.split(`\n${heading}\n`)[1]?.split(/^## /m)[0] ?? '';

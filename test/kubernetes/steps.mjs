@@ -10,7 +10,7 @@ export const steps = [
   { title: 'lost volume', kind: 'fault', act: lostVolume },
   { title: 'deletion of all pods', kind: 'outage', act: deletionOfAll },
   { title: 'restore', kind: 'outage', act: restore },
-  { title: 'rollout after the restore', kind: 'planned', act: rollout },
+  { title: 'rollout after the restore', kind: 'planned', act: (cluster) => rollout(cluster, applyToOnePodFirst) },
 ];
 
 async function firstStart(cluster) {
@@ -20,14 +20,30 @@ async function firstStart(cluster) {
 }
 
 /** The change that the manual asks for after a first start and after a restore. The application is updated with it. */
-async function rollout(cluster) {
+async function rollout(cluster, apply = applyToAll) {
   const { deployment, running } = cluster.manifest;
   const former = await cluster.pods();
   cluster.copy.set(running);
-  await cluster.apply();
+  await apply(cluster, blocksOf('### Changing the pods', cluster.manifest, 'docs/deployment.md'));
   if (deployment) await cluster.namespace.kubectl(['rollout', 'restart', `deployment/${deployment}`]);
   await cluster.rolledOut();
   await cluster.ready(former);
+}
+
+async function applyToAll(cluster, [check]) {
+  await cluster.namespace.paste(check);
+  await cluster.apply();
+}
+
+async function applyToOnePodFirst(cluster, [check, pauseRestarts, resumeRestarts]) {
+  const { namespace, manifest } = cluster;
+  const first = (await cluster.pods()).find(({ name }) => name === `${manifest.nodes}-0`);
+  await namespace.paste(pauseRestarts);
+  await cluster.apply();
+  await namespace.kubectl(['delete', 'pod', first.name]);
+  await cluster.ready([first]);
+  await namespace.paste(check);
+  await namespace.paste(resumeRestarts);
 }
 
 async function eviction(cluster) {

@@ -17,7 +17,7 @@ export class WorkingCopy {
       mkdirSync(dirname(join(this.directory, path)), { recursive: true });
       writeFileSync(join(this.directory, path), text);
     };
-    copy(manifest.path, (text) => text);
+    copy(manifest.path, (text) => text.replace(/^ +minDomains: 3\n/m, ''));
     copy('deploy/kubernetes/volume.yaml', manifest.adapt);
   }
 

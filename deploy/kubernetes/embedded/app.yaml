@@ -68,6 +68,9 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # The pod of a drained machine waits, instead of moving beside another voter for good. Keep this equal to
+          # the replicas. For a trial on fewer machines, delete it.
+          minDomains: 3
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: { app: shop }
