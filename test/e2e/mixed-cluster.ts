@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { checkJournals, type JournalViolation } from '../linearizability/journals.ts';
+import { checkJournals } from '../linearizability/journals.ts';
 import { ProcessGroup } from '../support/process-group.ts';
 import { Subprocess } from '../support/subprocess.ts';
 
@@ -73,13 +73,9 @@ export class MixedCluster implements AsyncDisposable {
   /** The contradictions between the debug traces of all nodes and all their runs. */
   disagreements(): readonly string[] {
     const traces = this.#processes.names.map((id) => readFileSync(this.#journal(id), 'utf8'));
-    const { violations, states } = checkJournals(traces);
+    const { violations, states } = checkJournals(traces, this.#notFounders);
     if (states === 0 && violations.length === 0) return ['no table was compared'];
-    // A process of a fleet that is not a founder can leave, and join again with an empty directory. It then counts its runs
-    // from 1 and applies the log from the start, which its trace does not tell from a fault.
-    const beginsAgain = ({ rule, text }: JournalViolation): boolean =>
-      (rule === 'repeat' || rule === 'gap') && this.#notFounders.some((id) => text.includes(` of ${id} applied `));
-    return violations.filter((violation) => !beginsAgain(violation)).map(({ rule, text }) => `${rule}: ${text}`);
+    return violations.map(({ rule, text }) => `${rule}: ${text}`);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -24,6 +24,25 @@ function written(lines: readonly Line[]): readonly string[] {
   return nodes.map((node) => lines.flatMap((line) => (line['node'] === node ? [JSON.stringify(line)] : [])).join('\n'));
 }
 
+describe('the journal of a node that may join again', () => {
+  const before = [applied('d', 1), applied('d', 2), applied('d', 3), applied('d', 7, { run: 2 })];
+  const rulesOf = (after: readonly Line[], rejoining = ['d']): readonly string[] =>
+    checkJournals(written([...before, ...after]), rejoining).violations.map(({ rule }) => rule);
+
+  it.each([applied('d', 1), snapshot('d', 1)])('may begin anew with $ev, unlike that of another node', (first) => {
+    const after = [first, applied('d', 2), applied('d', 2, { run: 2 })];
+
+    expect(rulesOf(after)).toEqual([]);
+    expect(rulesOf(after, ['e'])).toContain('repeat');
+  });
+
+  it('may neither skip nor repeat an entry, before or after a new start', () => {
+    expect(rulesOf([applied('d', 9, { run: 2 })])).toEqual(['gap']);
+    expect(rulesOf([applied('d', 7, { run: 2 })])).toEqual(['repeat']);
+    expect(rulesOf([applied('d', 1), applied('d', 3)])).toEqual(['gap']);
+  });
+});
+
 describe('node journals', () => {
   it('pass if they agree, across restarts, snapshots and missing state hashes', () => {
     const { state: _, ...bare } = applied('n2', 2);

@@ -48,13 +48,14 @@ type Apply = Line & { readonly ev: 'apply' };
 
 /**
  * Compares the debug traces of all nodes, with one text for all runs of a node. Throws a `HistoryFormatError` for an
- * invalid line. An incomplete last line is ignored, because a killed process can leave one.
+ * invalid line. An incomplete last line is ignored, because a killed process can leave one. The nodes in `rejoining`
+ * may leave, and join again with an empty directory.
  */
-export function checkJournals(texts: Iterable<string>): JournalVerdict {
+export function checkJournals(texts: Iterable<string>, rejoining: readonly string[] = []): JournalVerdict {
   const lines = [...texts].flatMap(linesOf);
   const applied = lines.filter((each): each is Apply => each.ev === 'apply');
   const agreement = agreementOf(applied);
-  const violations = [...elections(lines), ...agreement.violations, ...sequences(lines), ...fallingTerms(applied)];
+  const violations = [...elections(lines), ...agreement.violations, ...sequences(lines, rejoining), ...fallingTerms(applied)];
   const { compared, states } = agreement;
   return { passed: violations.length === 0, violations, compared, states };
 }
@@ -138,14 +139,19 @@ function agreementOf(applied: readonly Apply[]): {
   return { violations, compared: compared.size, states: states.size };
 }
 
-/** Within a run, indexes are consecutive, except after a snapshot. */
-function sequences(lines: readonly Line[]): readonly JournalViolation[] {
-  const last = new Map<string, number>();
+/**
+ * Within a run, indexes are consecutive, except after a snapshot. A node that joins again counts its runs anew, and begins
+ * with the first entry or with a snapshot.
+ */
+function sequences(lines: readonly Line[], rejoining: readonly string[]): readonly JournalViolation[] {
+  const runsOf = new Map<string, Map<number, number>>();
   return lines.flatMap((each): readonly JournalViolation[] => {
     if (each.ev !== 'apply' && each.ev !== 'snapshot') return [];
-    const key = `${each.run} ${each.node}`;
-    const before = last.get(key);
-    last.set(key, Math.max(before ?? 0, each.index));
+    const last = runsOf.get(each.node) ?? new Map<number, number>();
+    runsOf.set(each.node, last);
+    if (rejoining.includes(each.node) && (each.ev === 'snapshot' || each.index === 1)) last.clear();
+    const before = last.get(each.run);
+    last.set(each.run, Math.max(before ?? 0, each.index));
     if (each.ev === 'snapshot' || before === undefined || each.index === before + 1) return [];
     const text = `run ${each.run} of ${each.node} applied index ${each.index} after ${before}`;
     return [{ rule: each.index > before ? 'gap' : 'repeat', text }];
