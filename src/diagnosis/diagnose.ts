@@ -12,6 +12,7 @@ import { members } from './rules/members.ts';
 import { releases } from './rules/releases.ts';
 import { resources } from './rules/resources.ts';
 import { stuckHolds } from './rules/stuck-holds.ts';
+import { unusedLevel } from './rules/unused-level.ts';
 
 const rules: readonly ((state: ClusterState) => readonly Finding[])[] = [
   endpoints,
@@ -22,6 +23,7 @@ const rules: readonly ((state: ClusterState) => readonly Finding[])[] = [
   resources,
   clocks,
   releases,
+  unusedLevel,
   configuration,
   stuckHolds,
   losses,

@@ -16,6 +16,7 @@ export const checks = [
   'event-loop',
   'clock',
   'releases',
+  'level',
   'plaintext',
   'permissions',
   'second-cluster',

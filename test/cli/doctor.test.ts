@@ -5,6 +5,7 @@ import { showStatus } from '../../src/cli/inspect/status.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
 import { quick, RealCluster } from '../api/real-cluster.ts';
+import { DirectoriesCopy } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts, portOf } from '../support/ports.ts';
 import { TcpProxy } from '../support/proxy.ts';
@@ -48,6 +49,22 @@ describe('a single node', () => {
     expect(code).toBe(0);
     expect(node.status()).toMatchObject({ commitIndex: before.commitIndex, level: before.level });
     expect(await printedBy(() => showStatus(flagsFor([endpoint])))).toMatchObject({ code: 0, errors: '' });
+  });
+
+  it('that was upgraded is told to raise its level, unless that is frozen or raised', async () => {
+    using copy = new DirectoriesCopy({ release: '0.4.0', name: 'one-node-stopped' });
+    const [port] = await freePorts(1);
+    const listen = `127.0.0.1:${port}`;
+    await using node = await Holdfast.open({ nodeId: 'a', dataDir: copy.of('a'), listen });
+    const found = async () => (await doctor([listen])).findings.filter(({ check }) => check === 'level');
+
+    expect(await found()).toMatchObject([
+      { severity: 'warning', message: expect.stringContaining('at feature level 5') },
+    ]);
+    await node.holdLevel();
+    expect(await found()).toEqual([]);
+    await node.raiseLevel();
+    expect(await found()).toEqual([]);
   });
 
   it('beyond loopback is warned of plaintext and missing permissions', async () => {

@@ -33,6 +33,23 @@ it('nodes of release 0.1, which do not say whom they reach, are told to upgrade 
   expect(findings.map(({ message }) => message)).toEqual(three.map((id) => `${id} runs release 0.1`));
 });
 
+it.each([
+  { c: 'knows it', levels: { min: 1, max: 2 }, levelHold: 'free', found: [expect.stringContaining('support level 2')] },
+  { c: 'knows it', levels: { min: 1, max: 2 }, levelHold: 'unknown', found: [] },
+  { c: 'is too old', levels: { min: 1, max: 1 }, levelHold: 'free', found: [] },
+  { c: 'is not connected', levels: undefined, levelHold: 'free', found: [] },
+] as const)(
+  'an unused level is a warning only if it can be raised: c $c, hold $levelHold',
+  ({ levels, levelHold, found }) => {
+    const findings = findingsWith(({ status }) => {
+      const members = status.members.map((member) => (member.id === 'c' ? { ...member, levels } : member));
+      return { status: { ...status, members }, levelHold };
+    });
+
+    expect(findings.filter(({ check }) => check === 'level').map(({ message }) => message)).toEqual(found);
+  },
+);
+
 it('clocks that agree, but differ from that of the observer, are one warning that blames no node', () => {
   const findings = findingsWith(() => ({ clockAheadMs: -60_000 }));
 

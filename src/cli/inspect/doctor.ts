@@ -7,7 +7,7 @@ import { survey } from './survey.ts';
 
 /** Checks all endpoints and members, and prints each finding with its remedy. Returns 0 unless there is an error. */
 export async function runDoctor(flags: ClientFlags & { readonly json?: boolean }): Promise<number> {
-  const observation = await survey({ ...flags, asksForLosses: true }).catch((error: unknown) => {
+  const observation = await survey({ ...flags, isThorough: true }).catch((error: unknown) => {
     // Certificates that were made together expire together, and then the client refuses to start with its own.
     if (exitCodeFor(error) !== exitCodes.usage || !messageFor(error).includes('" expired on ')) throw error;
     return { answers: [], expiredCredentials: messageFor(error) };

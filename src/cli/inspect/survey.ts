@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
 import type { HoldfastClient } from '../../api/provider/index.ts';
+import { isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type Answer, lossesWithinMs, type Observation, type Reply, type Silence } from '../../diagnosis/index.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
@@ -7,8 +8,8 @@ import { endpointsDefault, endpointsFrom } from '../common/endpoints.ts';
 import { exitCodeFor, exitCodes, messageFor } from '../output/exit-codes.ts';
 
 interface SurveyFlags extends ClientFlags {
-  /** A node logs this question if the client has no permission for it. */
-  readonly asksForLosses?: boolean;
+  /** Also asks for losses and for the hold of the level. A node logs these questions if the client has no permission. */
+  readonly isThorough?: boolean;
 }
 
 /** Further connections to an endpoint that may be a balancer. One that takes turns reaches all members with these. */
@@ -89,7 +90,9 @@ async function answerOf(endpoint: string, flags: SurveyFlags): Promise<Answer> {
     signal = AbortSignal.timeout(Math.max(answerMsMin, Math.round(endsAt - performance.now())));
     const reply = { endpoint, ...(await replyOf(client, signal)) };
     const hasTable = reply.status.members.length > 0;
-    return flags.asksForLosses === true && hasTable ? { ...reply, losses: await lossesOf(client, signal) } : reply;
+    if (flags.isThorough !== true || !hasTable) return reply;
+    const [losses, hold] = await Promise.all([lossesOf(client, signal), levelHoldOf(client, reply.status, signal)]);
+    return { ...reply, losses, levelHold: hold };
   } catch (error) {
     // The user's input is wrong for all endpoints, so the command ends.
     if (exitCodeFor(error) === exitCodes.usage) throw error;
@@ -105,6 +108,20 @@ async function replyOf(client: HoldfastClient, signal: AbortSignal): Promise<Omi
   // The node has read its clock at some moment between question and answer.
   const clockAheadMs = time === undefined ? undefined : time - Math.min(Math.max(time, askedAt), Date.now());
   return { status, checkup, clockAheadMs };
+}
+
+/** It only matters if the node knows a higher level than the cluster uses. */
+async function levelHoldOf(
+  client: HoldfastClient,
+  { level = 1, levels }: Reply['status'],
+  signal: AbortSignal,
+): Promise<Reply['levelHold']> {
+  if (levels === undefined || level >= levels.max) return undefined;
+  try {
+    return isLevelHeld(await client.inspect(levelHold.name, { consistency: 'local', signal })) ? 'held' : 'free';
+  } catch {
+    return 'unknown';
+  }
 }
 
 /** Enough to find an example behind the locks of a holder that has closed. */
