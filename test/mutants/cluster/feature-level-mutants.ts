@@ -117,4 +117,20 @@ export const featureLevelMutants: readonly Mutant[] = [
     plant: 'command.level <= levelMax + 9',
     killer: levels,
   },
+  {
+    id: 'new-fleet-at-highest-level',
+    guard: 'a new fleet can roll back to release 0.3.0',
+    in: 'LevelledChanges',
+    find: 'common >= newFleetLevel ? newFleetLevel : firstLevel',
+    plant: 'common',
+    killer: { tests: ['test/node/levels/initial-level.test.ts'] },
+  },
+  {
+    id: 'losses-need-highest-level',
+    guard: 'a client asks nodes of release 0.4.0 for their losses',
+    in: 'RemoteQueries',
+    find: "kind === 'losses' ? lossesLevel : ",
+    plant: '',
+    killer: { tests: ['test/node/levels/initial-level.test.ts'] },
+  },
 ];

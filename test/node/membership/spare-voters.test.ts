@@ -193,7 +193,7 @@ describe('a voter that is about to stop beside a silent one that is no founder',
 });
 
 describe('a call that needs a higher feature level', () => {
-  const needLevel = { kind: 'need-level', level: 5 } as const;
+  const needLevel = { kind: 'need-level', level: knownLevels.max } as const;
 
   it('makes the leader forget silent standbys that are no founders, and succeeds', () => {
     const cluster = fleetOf('d', 'e', 'f', 'g');
@@ -224,15 +224,15 @@ describe('a call that needs a higher feature level', () => {
   }
 
   function rollBack(cluster: SimulatedCluster): void {
-    cluster.levelsOf.set('e', { min: 1, max: 3 });
+    cluster.levelsOf.set('e', { min: 1, max: 5 });
     cluster.kill('e');
     cluster.start('e');
   }
 
   it.each<[string, number, (cluster: SimulatedCluster) => void]>([
-    ['an administrator holds the level', 5, holdLevel],
-    ['a member runs an earlier release', 5, rollBack],
-    ['a voter is away', 5, (cluster) => cluster.kill('e')],
+    ['an administrator holds the level', needLevel.level, holdLevel],
+    ['a member runs an earlier release', needLevel.level, rollBack],
+    ['a voter is away', needLevel.level, (cluster) => cluster.kill('e')],
     ['no node knows that level', knownLevels.max + 1, () => {}],
   ])('removes no standby if it fails anyway, because %s', (_, level, prepare) => {
     const cluster = fleetOf('d', 'e', 'f');
