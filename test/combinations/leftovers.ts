@@ -7,14 +7,14 @@ import type { World } from './world.ts';
 
 /**
  * A settled call leaves no hold and no waiting request that only it needed. Without a fault, that is so at once. After a
- * fault, the clean-up may follow, and the ending waits for it. The same goes for a backlog, because an acquire that is given up
- * waits only a few milliseconds for its withdrawal.
+ * fault, the clean-up may follow, and the ending waits for it. The same goes while the process has a backlog, because
+ * an acquire that is given up waits only a few milliseconds for its withdrawal.
  */
 export function checkSettled(world: World, call: Call): void {
   const { journal } = world;
   const [leftover] = leftoversOf(world, call.process, { sparesLostHolds: true });
   if (world.wasDisturbed) return journal.count(leftover ? 'clean-up that follows a fault' : 'clean after a fault');
-  if (leftover !== undefined && journal.countOf('requests that wait in a lane') > 0) {
+  if (leftover !== undefined && world.backlogs.delays(call.process.host)) {
     return journal.count('clean-up behind a backlog');
   }
   journal.count(`clean at once: ${call.kind}`);

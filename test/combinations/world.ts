@@ -5,6 +5,7 @@ import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
+import { BacklogWatch } from './backlog-watch.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
 import { Flights } from './flights.ts';
@@ -28,6 +29,7 @@ interface WorldParts {
   readonly messages: HeldMessages;
   readonly threads: Threads;
   readonly probe: ClusterProbe;
+  readonly backlogs: BacklogWatch;
 }
 
 /** Stands for the `AsyncLocalStorage` of an application. Its value is the name of a call or hold. */
@@ -48,6 +50,7 @@ export class World {
   readonly flights: Flights = new Flights(this);
   readonly partitions: PartitionWorkers = new PartitionWorkers(this);
   readonly probe: ClusterProbe;
+  readonly backlogs: BacklogWatch;
   /** The current run of a crash loop. It has no role, so only the steps of that loop concern it. */
   crasher: Process | undefined;
   /** The process through which the ending is reading the cluster. */
@@ -69,6 +72,7 @@ export class World {
     const messages = new HeldMessages();
     const threads = new Threads(scenario);
     const probe = new ClusterProbe(threads);
+    const backlogs = new BacklogWatch((session) => probe.views?.sessions().find((view) => view.session === session)?.label);
     let world: World | undefined;
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
@@ -78,24 +82,25 @@ export class World {
         failIfStuck(simulation.time);
         simulation.observerOf = () => probe.observer;
         if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
-        if (hasSmallBounds === true) lowerBounds(simulation, (event) => world?.journal.count(event));
+        if (hasSmallBounds === true) lowerBounds(simulation, backlogs, (event) => world?.journal.count(event));
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
         // The other seeds can raise the level between their steps.
         if (level === 3)
           for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
       },
     });
-    world = new World(scenario, cluster, { messages, threads, probe });
+    world = new World(scenario, cluster, { messages, threads, probe, backlogs });
     return world;
   }
 
-  private constructor(scenario: Scenario, cluster: TestCluster, { messages, threads, probe }: WorldParts) {
+  private constructor(scenario: Scenario, cluster: TestCluster, { messages, threads, probe, backlogs }: WorldParts) {
     const startedAt = cluster.now;
     this.scenario = scenario;
     this.cluster = cluster;
     this.messages = messages;
     this.#threads = threads;
     this.probe = probe;
+    this.backlogs = backlogs;
     this.journal = new Journal(() => cluster.now - startedAt);
     for (const id of cluster.nodeIds) this.#add(id, id);
     const free = this.#nodesByPart();
@@ -206,12 +211,13 @@ function makeCrowded(simulation: SimulatedCluster, count: (event: StreamEvent) =
   simulation.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
 }
 
-function lowerBounds(simulation: SimulatedCluster, count: (event: BacklogEvent) => void): void {
+function lowerBounds(simulation: SimulatedCluster, backlogs: BacklogWatch, count: (event: BacklogEvent) => void): void {
   const start = simulation.start.bind(simulation);
   simulation.start = (nodeId) => {
     simulation.limitsOf.set(nodeId, smallBounds);
     const runtime = start(nodeId);
     countBacklogEvents(runtime, count);
+    backlogs.watch(runtime, simulation.time);
     return runtime;
   };
 }
