@@ -70,10 +70,9 @@ describe('a backup from disk', () => {
 
   it('names a damaged file by its own path, and never by that of the copy', async () => {
     using directory = temporaryDirectory();
-    const dataDir = join(directory.path, 'data');
-    const node = await Holdfast.open({ ...quick, dataDir });
-    await node.acquireLock('x');
-    await node.close();
+    // A new node may close before it has moved its log into segments.
+    using stopped = new DirectoriesCopy({ release: '0.4.0', name: 'one-node-stopped' });
+    const dataDir = stopped.of('a');
     const [segment = ''] = readdirSync(join(dataDir, 'segments')).filter((name) => name.endsWith('.seg'));
     await writeFile(join(dataDir, 'segments', segment), Buffer.alloc(8_192, 'damage'));
 
