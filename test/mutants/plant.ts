@@ -9,8 +9,8 @@ export function planted({ id, in: where, find, plant }: Mutation, source: string
   return source.split(find).join(plant);
 }
 
-/** The folders that mutants change. */
-export const sourceFolders: readonly string[] = ['raft', 'storage', 'src'];
+/** The folders that mutants change. A name in the simulators is written as `sim/NAME`, because many are in the product too. */
+export const sourceFolders: readonly string[] = ['raft', 'storage', 'src', 'test/sim'];
 
 const declaration = /^(?:export )?(?:abstract )?(?:async )?(?:class|function\*?|const) (\w+)/gm;
 
@@ -21,7 +21,8 @@ export function mutantFiles(root: string): (mutant: Pick<Mutation, 'id' | 'in' |
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true, recursive: true })) {
       if (!entry.isFile() || !entry.name.endsWith('.ts')) continue;
       const path = join(entry.parentPath, entry.name);
-      for (const [, name = ''] of readFileSync(path, 'utf8').matchAll(declaration)) {
+      for (const [, declared = ''] of readFileSync(path, 'utf8').matchAll(declaration)) {
+        const name = folder === 'test/sim' ? `sim/${declared}` : declared;
         files.set(name, [...(files.get(name) ?? []), path]);
       }
     }

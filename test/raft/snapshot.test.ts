@@ -148,6 +148,20 @@ describe('an incoming snapshot', () => {
     expect(node.status).toMatchObject({ configIndex: 2, configuration: votersOf('a', 'b', 'd') });
   });
 
+  test('keeps no stored suffix if its last entry has not been written yet', () => {
+    const node = new Node('a', { entries: theirs.slice(0, 3), term: 3 });
+    node.syncsAtOnce = false;
+
+    node.turn(
+      { kind: 'message', message: appendOf(theirs, { from: 4, to: 6 }, { term: 3 }) },
+      received(headAt(theirs, 5)),
+    );
+
+    expect(node.writes[0]?.write.install?.keepsSuffix).toBe(false);
+    node.sync();
+    expect(node.disk.entries.map(({ index }) => index)).toEqual([6]);
+  });
+
   test('is stored together with entries that arrive in the same event loop turn', () => {
     const node = new Node('a', { entries: theirs.slice(0, 5), term: 3 });
 

@@ -57,7 +57,7 @@ export function recover(fleet: FleetSimulation, clients: RemoteClients): void {
 }
 
 /** Members of several lost clusters wait their two minutes one after the other: see "Special cases" in docs/fleets.md. */
-function furtherWaitsMs(fleet: FleetSimulation): number {
+export function furtherWaitsMs(fleet: Pick<FleetSimulation, 'mountedClusters' | 'isViable'>): number {
   const clusters = fleet.mountedClusters;
   return clusters.some((cluster) => fleet.isViable(cluster)) ? 0 : 120_000 * Math.max(0, clusters.length - 1);
 }

@@ -1,0 +1,60 @@
+import { expect, it } from 'vitest';
+import { VirtualTime } from '../../src/testing/index.ts';
+import { LogWriter } from './log-writer.ts';
+import { simulateCores } from './simulate.ts';
+import { VoterChanges } from './voter-changes.ts';
+
+// Only this seed kills the mutant `oracle-ignores-truncation`, so the mutation test says when it no longer reaches its case.
+it('L7 sees progress after a member has dropped a long uncommitted log', { timeout: 3_600_000 }, () => {
+  expect(simulateCores(813001697).failure?.rule).toBeUndefined();
+});
+
+it('the simulated disk acknowledges nothing that a later term has overwritten in the same write', () => {
+  const time = new VirtualTime();
+  const sentTerms: number[] = [];
+  const context = {
+    simulation: { conditions: { disk: { groupCommit: true }, electionTimeout: 1_000 } },
+    disk: { write: (_batch: unknown, _table: unknown, done: () => void) => time.at(1, done) },
+    later: (ms: number, run: () => void) => time.at(ms, run),
+    send: ({ term }: { readonly term: number }) => sentTerms.push(term),
+    survives: () => true,
+    hear: () => undefined,
+  };
+  const writer = new LogWriter(context as never, () => undefined);
+
+  // The last two wait for the first, and are written together.
+  for (const term of [1, 2, 3])
+    writer.write({ id: term, write: { hardState: { term } }, thenSend: [{ term }] } as never);
+  time.advance(10);
+
+  expect(sentTerms).toEqual([1, 3]);
+});
+
+it('the simulated operator does not take the voters of a former leader for the result of a change', () => {
+  const leaderOf = (term: number, ids: readonly string[]) => {
+    const configuration = { voters: ids.map((id) => ({ id })), outgoing: [], learners: [] };
+    return { status: { term, configuration, configIndex: 1, commitIndex: 1 } };
+  };
+  const time = new VirtualTime();
+  const wanted: string[] = [];
+  const simulation = {
+    time,
+    conditions: { seed: 1, faults: ['voters'], electionTimeout: 1_000 },
+    leader: leaderOf(2, ['a', 'b']),
+    requests: { change: (_leader: unknown, { voters }: { readonly voters: string[] }) => wanted.push(...voters) },
+    checker: { count: () => undefined },
+  };
+  const nemesis = { isOver: false };
+  const changes = new VoterChanges(simulation as never, nemesis as never, {} as never);
+  changes.start();
+  time.until(() => changes.isUnderway, 600_000, 'a change');
+  nemesis.isOver = true;
+
+  const underway = [1, 3].map((term) => {
+    simulation.leader = leaderOf(term, wanted);
+    time.advance(2_000);
+    return changes.isUnderway;
+  });
+
+  expect(underway).toEqual([true, false]);
+});
