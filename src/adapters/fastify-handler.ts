@@ -36,7 +36,7 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
   // Only the first release rejects, and the handler may have made that one.
   const loss = afterEffect(await release(handle, reply)) ?? lossOf(handle);
   isOver = true;
-  const failure = outcome.status === 'rejected' ? { error: asError(outcome.reason) } : undefined;
+  const failure = outcome.status === 'rejected' ? { error: asError(afterEffect(outcome.reason)) } : undefined;
   if (loss !== undefined && !isReported) {
     if (failure === undefined && !answer.hasBegun) throw asAnswer(loss);
     isReported = true;

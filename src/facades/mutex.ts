@@ -7,6 +7,7 @@ import {
   copyOptions,
   type DistributedLock,
   type LockHandle,
+  mayGoUnawaited,
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
@@ -122,7 +123,11 @@ export class Mutex {
    * Like {@link LockHandle.release}, for the latest hold of this object. If that hold is known to be lost, this emits a
    * process warning instead of rejecting: programs for async-mutex do not await the call.
    */
-  async release(options?: SignalOptions): Promise<void> {
+  release(options?: SignalOptions): Promise<void> {
+    return mayGoUnawaited(this.#release(options));
+  }
+
+  async #release(options: SignalOptions | undefined): Promise<void> {
     const held = this.#held;
     this.#held = undefined;
     if (held === undefined) return;

@@ -260,7 +260,7 @@ const released = async <T>(handle: LockHandle, work: () => Promise<T>): Promise<
     result = await work();
   } catch (error) {
     await handle[Symbol.asyncDispose]();
-    throw error;
+    throw afterEffect(error);
   }
   try {
     await handle.release();

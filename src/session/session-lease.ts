@@ -185,6 +185,13 @@ export class SessionLease {
     return this.#suspendedMs + (unnoticedMs > this.marginMs + slackMs ? unnoticedMs : 0);
   }
 
+  /** Whether a suspend has lasted beyond the deadline. It reads the uptime only if there is a sign of a suspend. */
+  get wasSuspendedTooLong(): boolean {
+    const wallMoved = this.#clock.wall() - this.#clock.now() - this.#wallLeadMs;
+    if (!this.#inDoubt && wallMoved <= wallSlackMs) return false;
+    return this.measureSuspendMs() > Math.max(0, this.remainingMs);
+  }
+
   #uptimeJumped(now: number): boolean {
     const uptime = this.#clock.uptime();
     const lead = uptime * 1_000 - now;

@@ -294,10 +294,18 @@ export class SessionPool implements OutageSource {
     this.#notifyIfGone();
   }
 
+  /** Call it after `close`, when the cluster is not waited for any longer. Releases without an answer end as unconfirmed. */
+  endReleases(): void {
+    this.#deps.changes.make(() => {
+      for (const session of this.#known) session.endReleases();
+    });
+  }
+
   /** The node has stopped. Ends all holds and waits at once, and refuses all later requests. */
   fail(failure: Failure): void {
     const refuse = (outcome: LockOutcome): LockError | RangeError => errorFor(failure, { outcome });
     this.#stop('failed', failure.text, refuse);
+    this.endReleases();
     this.#known.clear();
     this.#notifyIfGone();
   }
@@ -319,14 +327,17 @@ export class SessionPool implements OutageSource {
   }
 
   /**
-   * The session for new requests, open or opening; undefined if a new one is needed. Ends an idle session that is past
-   * its deadline, and retires one with too many answers to keep.
+   * The session for new requests, open or opening; undefined if a new one is needed. Ends a session that is past its
+   * deadline, unless it only has open requests. Retires one that has probably expired in a suspend, or has too many answers
+   * to keep.
    */
   #usable(): Session | undefined {
     const current = this.#current;
-    const isStale = current?.isOpen === true && current.isIdle && current.remainingMs <= 0;
-    if (isStale) current.finish('deadline', 'no heartbeat was acknowledged in time');
-    if (current?.isOpen === true && current.requests.span >= spanMax) {
+    if (current?.isOpen === true && current.remainingMs <= 0) {
+      if (current.isIdle) current.finish('deadline', 'no heartbeat was acknowledged in time');
+      else current.check();
+    }
+    if (current?.isOpen === true && (current.requests.span >= spanMax || current.wasSuspendedTooLong)) {
       this.#current = undefined;
       current.retire();
     }
@@ -340,7 +351,7 @@ export class SessionPool implements OutageSource {
    */
   #former(): Session | undefined {
     for (const session of this.#known) {
-      if (!session.isOpen || session.requests.span > spanMax / 2) continue;
+      if (!session.isOpen || session.requests.span > spanMax / 2 || session.wasSuspendedTooLong) continue;
       if (!this.#isRetiring) session.reinstate();
       return session;
     }

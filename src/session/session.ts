@@ -63,6 +63,8 @@ export class Session implements AcquiringSession {
   #id: SessionId = 0;
   #clusterId: string | undefined;
   #termination: SessionTermination | undefined;
+  /** This process has ended the session, and its releases can still be answered. */
+  #isEnding = false;
   #isInJeopardy = false;
   #isRetired = false;
   #isClosing = false;
@@ -89,6 +91,7 @@ export class Session implements AcquiringSession {
       holdRevoked: (revoked) =>
         changes.make(() => {
           if (this.isOpen) this.grants.revoke(revoked);
+          else this.grants.revokeAfterEnd(revoked);
         }),
       revokeRequested: ({ token, by: { actor, reason } }) =>
         changes.make(() => this.grants.get(token)?.revokeRequested({ actor, reason })),
@@ -123,6 +126,10 @@ export class Session implements AcquiringSession {
 
   get remainingMs(): number {
     return this.#lease.remainingMs;
+  }
+
+  get wasSuspendedTooLong(): boolean {
+    return this.#lease.wasSuspendedTooLong;
   }
 
   get heartbeatAgeMs(): number {
@@ -164,7 +171,8 @@ export class Session implements AcquiringSession {
 
   ask(body: RequestBody, handler: ReplyHandler = ignoreReply): Sequence {
     if (this.#termination !== undefined) {
-      handler.over(this.#termination);
+      if (this.#outlasts(handler)) this.#handlers.set(this.#sequences.next(), handler);
+      else handler.over(this.#termination);
       return 0;
     }
     const sequence = this.#sequences.next();
@@ -218,7 +226,13 @@ export class Session implements AcquiringSession {
     if (!hasLapsed && !(areHeld && this.#lease.deadline <= at)) return;
     const cause = this.explainSilence();
     const refuse = sessionExpiredError(cause);
-    this.#close({ ...cause, refuse, hasLapsed: hasLapsed && !areHeld, clusterId: this.#clusterId });
+    this.#close({
+      ...cause,
+      refuse,
+      sparesReleases: true,
+      hasLapsed: hasLapsed && !areHeld,
+      clusterId: this.#clusterId,
+    });
   }
 
   explainSilence(): TerminationCause {
@@ -234,7 +248,22 @@ export class Session implements AcquiringSession {
     // A hold whose deadline has passed unnoticed is lost, and keeps its lock delay.
     if (this.grants.areHeld) this.check();
     for (const grant of this.grants.all) grant.checkDeadline();
-    if (this.#termination === undefined) this.#close({ reason, text, refuse, hasLapsed: false });
+    const sparesReleases = reason !== 'failed';
+    if (this.#termination === undefined) this.#close({ reason, text, refuse, sparesReleases, hasLapsed: false });
+  }
+
+  /** No more answers will come for a session that has ended. Settles the releases that still wait for one. */
+  endReleases(termination: SessionTermination | undefined = this.#termination): void {
+    if (termination === undefined) return;
+    this.#termination = termination;
+    this.#isEnding = false;
+    const releases = [...this.#handlers.values()];
+    this.#handlers.clear();
+    for (const each of releases) this.deps.changes.tell(() => each.over(termination));
+  }
+
+  #outlasts({ outlastsSession }: ReplyHandler): boolean {
+    return outlastsSession === true && this.#isEnding;
   }
 
   #close(termination: SessionTermination): void {
@@ -242,12 +271,16 @@ export class Session implements AcquiringSession {
     // A plain close would look voluntary to the nodes, which remember why locks were lost.
     const canReportLoss = isPastDeadline && this.grants.areHeld && this.deps.gateway.level >= abandonLevel;
     const isLost = canReportLoss || this.grants.all.some((grant) => grant.owesDelay(isPastDeadline));
+    this.#isEnding = termination.sparesReleases;
     this.#endHere(termination);
     this.deps.gateway.end(this.#id, isLost);
   }
 
   #answered(sequence: Sequence, answer: Answer): void {
     if (answer.kind === 'queued') return this.#handlers.get(sequence)?.queued?.();
+    // Whether such a release came too late depends on when the session has ended.
+    const release = answer.kind === 'session-expired' ? this.#handlers.get(sequence) : undefined;
+    if (release?.outlastsSession === true) release.over(this.#terminationBy('unknown', undefined));
     // The cluster cancels the upgrade of a hold whose time is over. After a suspend, only the clocks tell that.
     if (answer.kind === 'granted' || answer.kind === 'cancelled') this.check(uptimeEveryMsAtGrant);
     this.#deliver(sequence, answer);
@@ -280,16 +313,36 @@ export class Session implements AcquiringSession {
   #ended(end: SessionEnd, by: OperatorAction | undefined): void {
     // Without a thread, the timer of a deadline that has passed would have fired before this message.
     if (this.deps.gateway.inbox?.arrivedAt !== undefined) this.check();
-    if (this.#termination === undefined) {
-      const failure = end === 'unknown' ? this.deps.stoppedBy?.() : undefined;
-      const cause =
-        failure === undefined ? this.#explainEnd(end, by) : ({ reason: 'failed', text: failure.text } as const);
-      const refuse: Refuse =
-        failure === undefined ? sessionExpiredError(cause) : (outcome) => errorFor(failure, { outcome });
-      this.#endHere({ ...cause, refuse, hasLapsed: false });
-    }
+    if (this.#termination === undefined) this.#endHere(this.#terminationBy(end, by));
+    else this.endReleases(this.#mayBeOwnEnd(end, by) ? this.#termination : this.#terminationBy(end, by));
     this.deps.unreported.remove(this);
     this.#lifecycle.gone();
+  }
+
+  #terminationBy(end: SessionEnd, by: OperatorAction | undefined): SessionTermination {
+    const failure = end === 'unknown' ? this.deps.stoppedBy?.() : undefined;
+    if (failure !== undefined) {
+      const refuse: Refuse = (outcome) => errorFor(failure, { outcome });
+      return { reason: 'failed', text: failure.text, refuse, sparesReleases: false, hasLapsed: false };
+    }
+    const cause = this.#explainEnd(end, by);
+    return {
+      ...cause,
+      refuse: sessionExpiredError(cause),
+      sparesReleases: this.#mayBeOwnEnd(end, by),
+      hasLapsed: false,
+    };
+  }
+
+  /**
+   * Whether the close or the deadline of this process explains the end. A session that is gone before both was ended by
+   * somebody else, or has expired while the machine was stopped with its clocks.
+   */
+  #mayBeOwnEnd(end: SessionEnd, by: OperatorAction | undefined): boolean {
+    if (by !== undefined || end === 'superseded') return false;
+    if (this.#isEnding && end !== 'expired') return true;
+    const at = this.deps.gateway.inbox?.arrivedAt ?? this.deps.clock.now();
+    return this.#lease.deadline <= at + this.#lease.measureSuspendMs();
   }
 
   /** A session that the cluster does not know may have expired while this process was away. */
@@ -311,8 +364,9 @@ export class Session implements AcquiringSession {
     this.#beatTimer?.cancel();
     this.#deadlineTimer?.cancel();
     const grants = this.grants.all;
-    const waiting = [...this.#handlers.values(), ...this.#parked];
-    this.#handlers.clear();
+    const ended = [...this.#handlers].filter(([, handler]) => !this.#outlasts(handler));
+    const waiting = [...ended.map(([, handler]) => handler), ...this.#parked];
+    for (const [sequence] of ended) this.#handlers.delete(sequence);
     this.#parked.clear();
     this.deps.unreported.add(this, [...grants.map(({ name }) => name), ...waiting.flatMap(({ names = [] }) => names)]);
     for (const grant of grants) grant.end(termination, 'session');

@@ -178,8 +178,8 @@ describe('a handler whose client has disconnected', () => {
     const work = new EventEmitter();
     const { reply } = await abandoned(app, 'closing', () => once(work, 'end'));
     const closing = app.close();
-    const probe = () => app.holdfast.tryAcquireLock('closing').catch((error: unknown) => error);
-    await expect.poll(probe).toMatchObject({ code: 'SHUTTING_DOWN' });
+    await once(app.server, 'close');
+    for (const name of ['second', 'third']) await app.holdfast.createLock(name).use(() => undefined);
 
     expect(reply.request.lock?.isHeld).toBe(true);
     work.emit('end');

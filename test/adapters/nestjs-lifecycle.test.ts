@@ -89,6 +89,36 @@ it('calls that wait for a lock do not block the shutdown, also with a signal of 
   await closed;
 });
 
+it('a method that holds a lock waits longer for its second one during the shutdown', async () => {
+  const closing = latch();
+  class Orders {
+    ship(): Promise<string> {
+      return this.book();
+    }
+    async book(): Promise<string> {
+      return 'booked';
+    }
+    async report(): Promise<void> {}
+  }
+  decorate(Orders.prototype, 'ship', WithLock('stock'));
+  decorate(Orders.prototype, 'book', WithLock('busy'));
+  decorate(Orders.prototype, 'report', Cron(yearly), OncePerTick('busy', { at: 'end' }));
+  const { app, node } = await started({ providers: [Orders] });
+  const rival = await node.acquireLock('busy');
+  const shipping = app.get(Orders).ship();
+  void app.get(Orders).report().then(closing.open);
+  await expect.poll(async () => (await node.inspect('busy')).waiting).toBe(2);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+
+  const closed = app.close();
+  await closing.opened;
+  await vi.advanceTimersByTimeAsync(5_000);
+  await rival.release();
+
+  expect(await shipping).toBe('booked');
+  await closed;
+});
+
 it.each([Scope.REQUEST, Scope.TRANSIENT])(
   'a provider that Nest has not built does not lead: scope %i',
   async (scope) => {

@@ -105,7 +105,10 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
   journal.count(`error: ${code}`);
   if (code === 'CANCELLED' || code === 'TIMEOUT') journal.count(`given up: ${outcome}`);
   const isShared = (runner: Call): boolean => mayShareErrorOf(call, runner) && hasReason(world, runner, code, false);
-  if (!hasReason(world, call, code, isTimeUp) && !world.calls.some(isShared)) {
+  const isSessionOver = call.process.closingSince !== undefined || world.mayLoseSession(call.process);
+  const isUnconfirmed = isSessionOver && failure.message.includes('was not confirmed before its session ended');
+  if (isUnconfirmed) journal.count('release that its session leaves unconfirmed');
+  if (!hasReason(world, call, code, isTimeUp || isUnconfirmed) && !world.calls.some(isShared)) {
     journal.violate('wrong-error', `${call.name} (${call.kind}) has no reason to fail with ${code}`);
   }
   if (outcome === 'not-applied' && call.hasWorked && ['use', 'tick', 'flight'].includes(call.kind)) {

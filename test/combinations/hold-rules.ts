@@ -107,7 +107,20 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
   const { journal, cluster } = world;
   const releasedAt = cluster.now;
   const superseded = holds.filter((hold) => endedAt(world, hold) !== undefined);
+  // A tick writes its register first.
+  const isInTime = holds.every(({ handle, call }) => call.kind !== 'tick' && handle?.isHeld === true);
+  const isBounded = world.calls.some(({ terms }) => terms.maxHold !== undefined);
   return (failure) => {
+    const isUntouched = (hold: Hold): boolean =>
+      !hold.signal.aborted && !mayBeForced(world, hold) && hold.process.end !== 'killed';
+    if (isInTime && holds.every(isUntouched)) {
+      if (holds[0]?.process.closingSince !== undefined) journal.count('release that meets a close');
+      if (
+        failure?.code === 'LOCK_LOST' &&
+        !(isBounded && /maximum hold|no such hold|was bounded/.test(failure.message))
+      )
+        journal.violate('loss-after-release', `${holds[0]?.name} was released in time, but is reported as lost`);
+    }
     if (failure === undefined || failure.code === 'LOCK_LOST') {
       const isConfirmed = cluster.now < releasedAt + world.ttlMs;
       if (isConfirmed) for (const hold of holds) hold.over ??= journal.moment();

@@ -190,7 +190,7 @@ describe('a release', () => {
 
     asked.hold.release((outcome) => outcomes.push(outcome));
     clock.pass(ttlMs);
-    expect(outcomes).toEqual([{ kind: 'unknown' }]);
+    expect(outcomes).toEqual([{ kind: 'unknown', isSessionOver: false }]);
     a.gateway.heal();
     clock.pass(10);
 

@@ -27,6 +27,7 @@ import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from '.
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
+import { mayStayHeld } from './unconfirmed-release.ts';
 import { accountOf } from './wait-text.ts';
 
 export interface LockContext {
@@ -254,14 +255,14 @@ export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope
     result = await traceUse(handle, fn);
   } catch (error) {
     await handle[Symbol.asyncDispose]();
-    // `fn` may have thrown the reason of the handle's signal.
+    // The reason of the handle's signal may be the cause of the error.
     if (hasBegun) for (const { loss } of handle.holds) afterEffect(loss);
-    throw error;
+    throw hasBegun ? afterEffect(error) : error;
   }
   try {
     await handle.release();
   } catch (error) {
-    if (!(error instanceof TimeoutError)) throw afterEffect(error);
+    if (!(error instanceof TimeoutError) || mayStayHeld(error)) throw afterEffect(error);
     // The lock was certainly held until the release: otherwise the error would be a `LockLostError`.
     logger.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
   }

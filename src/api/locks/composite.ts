@@ -8,6 +8,7 @@ import { awaitRelease, LockHandle, releaseOver } from './handle.ts';
 import { type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
 import { SemaphoreHandle } from './semaphore.ts';
+import { mayGoUnawaited } from './unconfirmed-release.ts';
 
 /** The handle of one lock of several: the same as from the `acquire` of that lock. */
 export type PartHandle = LockHandle | ReaderWriterHandle | SemaphoreHandle;
@@ -100,7 +101,7 @@ export class CompositeHandle implements AsyncDisposable {
    * {@link LockLostError} takes precedence.
    */
   release(options?: SignalOptions): Promise<void> {
-    this.#release ??= this.#releaseAll();
+    this.#release ??= mayGoUnawaited(this.#releaseAll());
     return awaitRelease(this.#release, this, options);
   }
 

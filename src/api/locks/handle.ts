@@ -1,6 +1,6 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type ForcedBy, type LockKindName, LockLostError } from '../../errors.ts';
-import { type OutageSource, timeoutError } from '../../gateway/index.ts';
+import type { OutageSource } from '../../gateway/index.ts';
 import {
   BoundAbortController,
   inspected,
@@ -14,6 +14,7 @@ import { cancelledError, type SignalOptions, signalIn } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
+import { isHarmless, mayGoUnawaited, unconfirmedRelease } from './unconfirmed-release.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
 export interface HandleEvents {
@@ -261,12 +262,14 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * ```
    * @throws Rejects with {@link LockLostError} if the lock was lost before.
    * @throws Rejects with {@link TimeoutError} of outcome `unknown` if the cluster does not confirm within one session
-   * TTL. The release continues in the background.
+   * TTL, or before the session ends. The release continues in the background. Unless the lock is sticky, this is never
+   * an unhandled rejection.
    */
   release(options?: SignalOptions): Promise<void> {
     this.#release ??= new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve)).then((outcome) => {
+      const release = this.#release;
       this.#release = releaseOver;
-      this.#report(outcome);
+      this.#report(outcome, release);
     });
     return awaitRelease(this.#release, this, options);
   }
@@ -333,27 +336,23 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return this.#emitter;
   }
 
-  #report(outcome: ReleaseOutcome): void {
+  #report(outcome: ReleaseOutcome, release: Promise<void> | undefined): void {
     switch (outcome.kind) {
       case 'released':
         return;
       case 'lost':
         this.#lossAtRelease = outcome.error;
         throw withCallerStack(outcome.error);
-      case 'unknown':
-        throw timeoutError(
-          `the release of lock ${JSON.stringify(this.name)} was not confirmed within ${this.#context.ttlMs} ms; ${this.#unreleasedText()}`,
-          'unknown',
-          this.#context.pool.outage,
-        );
+      case 'unknown': {
+        const { ttlMs, pool } = this.#context;
+        const error = unconfirmedRelease(this.#hold, outcome.isSessionOver, ttlMs, pool.outage);
+        // As `mayGoUnawaited` does, without a further promise for every release.
+        if (isHarmless(error)) release?.catch(() => undefined);
+        throw error;
+      }
       default:
         outcome satisfies never;
     }
-  }
-
-  #unreleasedText(): string {
-    if (this.#hold.options?.sticky !== true) return 'it continues in the background';
-    return 'it continues in the background until the session ends. It is sticky: then attach it and release it again';
   }
 
   #notHeldText(): string {
@@ -401,7 +400,7 @@ export function awaitRelease(
   options: SignalOptions | undefined,
 ): Promise<void> {
   if (options === undefined || release === releaseOver) return release;
-  return new Promise<void>((resolve, reject) => {
+  const wait = new Promise<void>((resolve, reject) => {
     let forget: (() => void) | undefined;
     release.finally(() => forget?.()).then(resolve, reject);
     const signal = signalIn(options);
@@ -409,5 +408,6 @@ export function awaitRelease(
       reject(handle.loss ?? cancelledError({ signal, what: 'waiting for the release', outcome: 'unknown' }));
     if (signal?.aborted === true) abort();
     else forget = signal && whenAborted(signal, abort);
-  }).catch(rethrow);
+  });
+  return mayGoUnawaited(wait.catch(rethrow));
 }

@@ -72,3 +72,4 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './semaphore.ts';
+export { mayGoUnawaited } from './unconfirmed-release.ts';

@@ -79,6 +79,7 @@ export class Shutdown {
     // The rest of `closeTimeout` is reserved for handing over leadership and for closing files.
     const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, closeTimeoutMs) : closeTimeoutMs * releaseTimeShare;
     await waitAtMost(clock, sessionCloseMs, (resolve) => pool.close(resolve));
+    pool.endReleases();
     await shutDown(Math.max(0, until - clock.now()));
   }
 }

@@ -184,7 +184,7 @@ export class Flight {
     const [worked] = await Promise.allSettled([work(handle)]);
     if (attempt.stage === 'working') attempt.stage = 'ending';
     const loss = afterEffect(handle.loss);
-    if (worked.status === 'rejected') return { error: worked.reason };
+    if (worked.status === 'rejected') return { error: afterEffect(worked.reason) };
     try {
       const value = textOf(worked.value, this.#shown);
       if (loss !== undefined) throw loss;

@@ -58,6 +58,7 @@ export class Grant implements ConvertedGrant {
   #watchers: Set<GrantWatcher> | undefined;
   #unheardRequest: ForcedBy | undefined;
   #cause: TerminationCause | undefined;
+  #revocation: TerminationCause | undefined;
   /** The holder has lost it, and the cluster does not know that yet. */
   #isUnreported = false;
   /** The longest lock delay and the shortest maximum hold time that the cluster may have for it. */
@@ -93,6 +94,11 @@ export class Grant implements ConvertedGrant {
   /** Why it was lost; undefined if it was not. */
   get cause(): TerminationCause | undefined {
     return this.#cause;
+  }
+
+  /** Who else has ended it, if anybody. This process may have learned that after it had ended the grant itself. */
+  get revocation(): TerminationCause | undefined {
+    return this.#revocation;
   }
 
   get views(): ReadonlySet<GrantView> {
@@ -165,7 +171,8 @@ export class Grant implements ConvertedGrant {
       this.#leave(1);
     };
     const over: ReplyHandler['over'] = (termination) => handler?.over(termination);
-    this.session.ask({ kind: 'release', name: this.name, token: this.#token }, { answered, over });
+    const outlastsSession = handler?.outlastsSession === true;
+    this.session.ask({ kind: 'release', name: this.name, token: this.#token }, { answered, over, outlastsSession });
   }
 
   /** Nobody uses a hold that was taken over. It stays, because its ticket is valid, but its maximum hold time starts. */
@@ -196,6 +203,7 @@ export class Grant implements ConvertedGrant {
   /** All views that are held are lost. For one that is being released, the answer to that release decides. */
   end(cause: TerminationCause, by: EndedBy): void {
     this.#cause ??= cause;
+    if (cause.reason === 'forced' || cause.reason === 'handed-over') this.#revocation ??= cause;
     const lost = [...this.#held];
     const reentries = lost.length + this.#unused;
     this.#unused = 0;

@@ -98,6 +98,13 @@ export class Grants implements GrantRegistry {
     grant.end(revocationCause(revoked), 'cluster');
   }
 
+  /** The same after the session has ended here, for pending releases. The token of an upgrade may be unknown by then. */
+  revokeAfterEnd(revoked: RevokedHold): void {
+    const known = this.#byToken.get(revoked.token);
+    const mayHaveMoved = ({ name, conversions }: Grant): boolean => name === revoked.name && conversions !== undefined;
+    for (const grant of known ? [known] : this.all.filter(mayHaveMoved)) grant.end(revocationCause(revoked), 'cluster');
+  }
+
   /** Forgets the grants whose tokens can no longer arrive. */
   sweep(): void {
     if (this.#remembered.size === 0) return;

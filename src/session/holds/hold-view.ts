@@ -3,7 +3,13 @@ import { type ForcedBy, LockLostError } from '../../errors.ts';
 import type { PendingRelease } from '../pending-releases.ts';
 import { afterDeliveries } from '../requests/after-deliveries.ts';
 import { shownHold } from '../requests/answer-errors.ts';
-import type { PendingCall, ReleaseOutcome, ReplyHandler, TerminationCause } from '../requests/reply-handler.ts';
+import type {
+  PendingCall,
+  ReleaseOutcome,
+  ReplyHandler,
+  SessionTermination,
+  TerminationCause,
+} from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
 import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
 import { uptimeEveryMsAtGrant } from '../session-lease.ts';
@@ -206,23 +212,30 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.grant.conversions?.lose(error);
   }
 
-  /** The answer to its release. The grant has learned from it before. */
-  answered({ kind }: Answer): void {
-    if (kind === 'released') this.#settleRelease(released);
-    else if (kind === 'not-held' || kind === 'session-expired') this.#loseRelease(this.grant.cause ?? unknownHold);
-    else this.timedOut();
+  get outlastsSession(): boolean {
+    return true;
   }
 
-  over(termination: TerminationCause): void {
+  /** The answer to its release. The grant has learned from it before. */
+  answered({ kind }: Answer): void {
+    if (kind === 'released') return this.#settleRelease(released);
+    if (kind !== 'not-held') return this.timedOut();
+    const { revocation, cause } = this.grant;
+    this.#loseRelease(revocation ?? (cause?.reason === 'overdue' ? cause : unknownHold));
+  }
+
+  /** Its release will get no answer. */
+  over(termination: SessionTermination): void {
     const advice = '; it is sticky, so it may still be held: attach it and release it';
-    if (this.#revocation !== undefined) this.#loseRelease(this.#revocation);
+    const { revocation } = this.grant;
+    if (revocation !== undefined) this.#loseRelease(revocation);
+    else if (this.#wasSure && termination.sparesReleases) this.#settleRelease({ kind: 'unknown', isSessionOver: true });
     else this.#loseRelease(termination, this.options?.sticky === true ? advice : '');
   }
 
   timedOut(): void {
-    const wasSure = this.#state.kind === 'releasing' && this.#state.wasSure;
-    const cause = this.#revocation ?? (wasSure ? undefined : unconfirmed);
-    if (cause === undefined) this.#settleRelease({ kind: 'unknown' });
+    const cause = this.grant.revocation ?? (this.#wasSure ? undefined : unconfirmed);
+    if (cause === undefined) this.#settleRelease({ kind: 'unknown', isSessionOver: !this.grant.session.isOpen });
     else this.#loseRelease(cause);
   }
 
@@ -263,8 +276,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
 
   #loseRelease(cause: TerminationCause, advice = ''): void {
     const { reason, text, by } = cause;
-    // A program that closes need not await its releases.
-    const isLogged = this.#state.kind === 'releasing' && reason !== 'closed';
+    const isLogged = this.#state.kind === 'releasing';
     const message = escapeControls(`${shownHold(this)} was lost before its release: ${text}${advice}`);
     this.#settleRelease({ kind: 'lost', error: new LockLostError(message, { reason, by, outcome: 'unknown' }) });
     if (isLogged) this.#deps.losses.add(this.name, cause);
@@ -281,9 +293,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     });
   }
 
-  /** Who has ended the grant, if anybody. That may have been before the release. */
-  get #revocation(): TerminationCause | undefined {
-    const { cause } = this.grant;
-    return cause?.reason === 'forced' || cause?.reason === 'handed-over' ? cause : undefined;
+  get #wasSure(): boolean {
+    return this.#state.kind === 'releasing' && this.#state.wasSure;
   }
 }

@@ -6,6 +6,6 @@ import { LockError } from '../../errors.ts';
  * reason of the handle's signal.
  */
 export function afterEffect<E>(error: E): E {
-  if (error instanceof LockError && error.outcome === 'not-applied') Object.assign(error, { outcome: 'unknown' });
+  if (error instanceof LockError && error.outcome === 'not-applied') Reflect.set(error, 'outcome', 'unknown');
   return error;
 }

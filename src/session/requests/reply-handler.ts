@@ -18,6 +18,8 @@ export interface SessionTermination extends TerminationCause {
   readonly hasLapsed: boolean;
   /** After a lapse: the cluster of the session. The gateway may use another one by now. */
   readonly clusterId?: string | undefined;
+  /** Nobody else is known to have ended it before its deadline. So what was released in time was not lost. */
+  readonly sparesReleases: boolean;
   refuse(outcome: LockOutcome): LockError | RangeError;
 }
 
@@ -35,6 +37,8 @@ export interface SessionWait {
 export interface ReplyHandler extends SessionWait {
   /** A token is not enough for it: it needs the terms of the hold, which only its own answer has. */
   readonly needsTerms?: boolean;
+  /** If this process ends the session, it still waits for its answer, until the cluster has ended the session too. */
+  readonly outlastsSession?: boolean;
   /** The request has to wait. May be called repeatedly. */
   queued?(): void;
   /** The final answer. This is the last call. */
@@ -82,11 +86,11 @@ export type AbandonReason =
   | { readonly kind: 'abort'; readonly reason: unknown }
   | { readonly kind: 'closing' };
 
-/** The outcome of a release. `unknown`: not answered within a session TTL; the request continues after that. */
+/** The outcome of a release. `unknown`: it was called in time, but not answered within a TTL or in its session. */
 export type ReleaseOutcome =
   | { readonly kind: 'released' }
   | { readonly kind: 'lost'; readonly error: LockLostError }
-  | { readonly kind: 'unknown' };
+  | { readonly kind: 'unknown'; readonly isSessionOver: boolean };
 
 /** Asks the cluster for the queue position of one request. */
 export type AskPosition = (done: (outcome: QueryOutcome) => void) => void;

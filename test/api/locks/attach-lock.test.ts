@@ -178,7 +178,7 @@ describe('a sticky hold', () => {
     expect(taken.hold.isHeld).toBe(true);
   });
 
-  it('says that it may still be held if its release is not confirmed', () => {
+  it('stays held if its session ends before its release arrives, whose outcome is unknown', () => {
     const { clock, process, holders } = simulatedProcesses();
     const a = process();
     const had = acquireWith(a, 'x', { secret, sticky: true });
@@ -190,7 +190,7 @@ describe('a sticky hold', () => {
     a.pool.close(() => undefined);
     clock.pass(3 * ttlMs);
 
-    expect(outcomes).toMatchObject([{ kind: 'lost', error: { message: expect.stringMatching(/sticky/) } }]);
+    expect(outcomes).toEqual([{ kind: 'unknown', isSessionOver: true }]);
     expect(holders('x')).toHaveLength(1);
   });
 

@@ -74,8 +74,8 @@ export const threadMutants: readonly Mutant[] = [
     id: 'thread-gap-overlooked',
     guard: 'a gap in the chain of heartbeats ends the holds',
     in: 'Session',
-    find: 'this.#lease.deadline <= at',
-    plant: 'this.#lease.deadline <= at && inbox?.arrivedAt === undefined',
+    find: 'areHeld && this.#lease.deadline <= at',
+    plant: 'areHeld && this.#lease.deadline <= at && inbox?.arrivedAt === undefined',
     killer: replies,
   },
   {

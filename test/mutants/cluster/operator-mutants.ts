@@ -114,7 +114,7 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-late-release-is-fine',
     guard: 'a pending release of a revoked hold reports the loss and its actor',
     in: 'HoldView',
-    find: 'this.grant.cause ?? unknownHold',
+    find: "revocation ?? (cause?.reason === 'overdue' ? cause : unknownHold)",
     plant: 'unknownHold',
     killer: pool,
   },
