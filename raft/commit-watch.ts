@@ -1,5 +1,6 @@
 import type { Peers } from './peers.ts';
 import type { RaftState } from './raft-state.ts';
+import type { MemberId } from './types.ts';
 
 /** In election timeouts. It is long because the silent voters may be dead, and then nobody can be elected. */
 const patience = 10;
@@ -12,6 +13,9 @@ const patience = 10;
  *   3. The fourth hears the leader, and refuses to vote for the first two.
  *
  * This cannot happen with three voters, because every other majority needs the hanging disk too.
+ *
+ * A voter whose host refuses connections has no process, and elects nobody. Each refusal starts the wait again. So the leader
+ * stays while they go on, and steps down if that voter has restarted out of its reach.
  */
 export class CommitWatch {
   /**
@@ -20,10 +24,10 @@ export class CommitWatch {
    */
   #blocked: { readonly since: number; readonly stored: number } | undefined;
 
-  /** Call it at each tick. */
-  mustStepDown(state: RaftState, peers: Peers): boolean {
+  /** Call it at each tick. `refusedAt`: when the host of each peer last refused a connection. */
+  mustStepDown(state: RaftState, peers: Peers, refusedAt: ReadonlyMap<MemberId, number>): boolean {
     const { now, commit, options } = state;
-    if (!mayBlockOthers(state, peers)) {
+    if (!mayBlockOthers(state, peers, refusedAt)) {
       this.#blocked = undefined;
       return false;
     }
@@ -34,10 +38,15 @@ export class CommitWatch {
   }
 }
 
-function mayBlockOthers({ now, commit, durableIndex, options }: RaftState, peers: Peers): boolean {
+function mayBlockOthers(
+  { now, commit, durableIndex, options }: RaftState,
+  peers: Peers,
+  refusedAt: ReadonlyMap<MemberId, number>,
+): boolean {
   if (durableIndex <= commit) return false;
   const silentAt = now - options.electionTimeout;
   // A snapshot shows no progress until it is complete, and an election would start it again.
   if (peers.all.some(({ mode, contactAt }) => mode === 'snapshot' && contactAt > silentAt)) return false;
-  return peers.areQuorum(({ match, contactAt }) => match > commit || contactAt <= silentAt);
+  const isDown = (id: MemberId): boolean => (refusedAt.get(id) ?? silentAt) > silentAt;
+  return peers.areQuorum(({ id, match, contactAt }) => (contactAt <= silentAt ? !isDown(id) : match > commit));
 }

@@ -67,6 +67,8 @@ export class Leader implements RoleState {
    * later answer of the peer outweighs it.
    */
   readonly #refusedAt: Map<MemberId, number> = new Map();
+  /** The outgoing voters that stay as learners, by the last change that this leader has accepted. */
+  #demoted: readonly MemberId[] = [];
   /**
    * The newest heartbeat round that was sent; 0 before the first. It rises by one, and replies that name a later round
    * are ignored.
@@ -161,7 +163,7 @@ export class Leader implements RoleState {
       return this.#mayOthersElect() ? this.#campaignLast() : leaderless;
     }
     if (diskStalledAt !== undefined && now - diskStalledAt >= electionTimeout) return leaderless;
-    if (this.#commits.mustStepDown(this.#state, this.#replication.peers)) return leaderless;
+    if (this.#commits.mustStepDown(this.#state, this.#replication.peers, this.#refusedAt)) return leaderless;
     if (this.#transfer?.isFinal === true && now >= this.#transfer.until) return this.#campaignLast();
     if (this.#transfer !== undefined && now >= this.#transfer.until) this.#transfer = undefined;
     // A leader that cannot write must not send heartbeats, so that the others can elect a leader that can.
@@ -199,7 +201,7 @@ export class Leader implements RoleState {
     const { configuration } = this.#state.membership;
     const refusal = refusalOfChange(configuration, change, (learner) => this.#mayVote(learner));
     const next = refusal === undefined ? withChange(configuration, change) : configuration;
-    this.#change(id, refusal ?? this.#refusalOfQuorum(next), next);
+    this.#change(id, refusal ?? this.#refusalOfQuorum(next), next, change.kind === 'set-voters' ? change.demoted : []);
   }
 
   updateAddress(id: number, member: Member): void {
@@ -345,13 +347,14 @@ export class Leader implements RoleState {
   }
 
   /** Appends `next` to the log, unless `refusal` or the state of this leader prevents it. Answers the input `id`. */
-  #change(id: number, refusal: Refusal | undefined, next: Configuration): void {
+  #change(id: number, refusal: Refusal | undefined, next: Configuration, demoted: readonly MemberId[] = []): void {
     const inProgress = this.#maySetConfiguration() ? undefined : 'change-in-progress';
     const reason = this.#refusal() ?? inProgress ?? refusal;
     if (reason !== undefined) {
       refuseProposal(this.#state, id, { reason, leader: this.#state.self });
       return;
     }
+    this.#demoted = demoted;
     const index = this.#setConfiguration(next);
     this.#state.outbox.answerProposal({ id, kind: 'accepted', index, term: this.#state.term });
   }
@@ -375,7 +378,10 @@ export class Leader implements RoleState {
     const { membership, options } = this.#state;
     const { configuration } = membership;
     if (isJoint(configuration)) {
-      this.#setConfiguration(afterJoint(configuration, options.demotedIn?.(configuration) ?? []));
+      const ids = [...this.#demoted, ...(options.demotedIn?.(configuration) ?? []).map(({ id }) => id)];
+      const isDemoted = ({ id }: Member): boolean =>
+        ids.includes(id) && !configuration.voters.some((voter) => voter.id === id);
+      this.#setConfiguration(afterJoint(configuration, configuration.outgoing.filter(isDemoted)));
     } else if (this.#transfer === undefined) {
       const joint = jointOfReplacement(configuration, (id) => this.#mayVote(id));
       if (joint !== undefined) this.#setConfiguration(joint);

@@ -40,9 +40,10 @@ export type MemberChange =
   | { readonly kind: 'remove-learner'; readonly member: MemberId }
   /**
    * Exactly these members vote: present voters and learners. One joint configuration leads from the old set to the new
-   * one, however many members differ. Voters that are not listed leave the cluster.
+   * one, however many members differ. Voters that are not listed leave the cluster, but those in `demoted` stay as
+   * learners. The log does not record that wish, so it is lost if another leader completes the change.
    */
-  | { readonly kind: 'set-voters'; readonly voters: readonly MemberId[] };
+  | { readonly kind: 'set-voters'; readonly voters: readonly MemberId[]; readonly demoted?: readonly MemberId[] };
 
 /** Why `change` is not possible now; undefined if it is. `hasCaughtUp` tells whether a learner can vote. */
 export function refusalOfChange(

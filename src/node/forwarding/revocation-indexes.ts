@@ -5,6 +5,9 @@ import type { Applier, TableListener } from '../state/applier.ts';
 /**
  * For each session, a log index after which none of its holds was revoked. The records of the table cannot tell that:
  * any release of the token removes one, even if the holder does not know of the revocation and has further reentries.
+ *
+ * A hold that has passed its `maxHold` has no `by`, and is no revocation: no node reports it to its holder, which has given
+ * it up before by its own clock.
  */
 export class RevocationIndexes implements TableListener {
   readonly #applier: Pick<Applier, 'head' | 'table'>;
@@ -34,7 +37,8 @@ export class RevocationIndexes implements TableListener {
 
   onEvent(event: TableEvent): void {
     // The head is the entry before the one that is being executed.
-    if (event.kind === 'lost') this.#indexes.set(event.session, this.#applier.head.position.index + 1);
+    if (event.kind === 'lost' && event.by !== undefined)
+      this.#indexes.set(event.session, this.#applier.head.position.index + 1);
     else if (event.kind === 'session-ended') this.#indexes.delete(event.session);
   }
 }

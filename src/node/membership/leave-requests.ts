@@ -141,7 +141,7 @@ export class LeaveRequests implements Duty {
   ): Step {
     const standbys = staying.filter((standby) => !next.includes(standby));
     const { voters, silent } = withoutSilentOthers({ voters: next, standbys }, view, this.#deps);
-    const change = setVoters(voters);
+    const change = setVoters(voters, silent);
     if (silent.length === 0) return { change };
     const why = `${request.nodeId} left while ${namesOf(silent)} did not answer`;
     return { change, notice: `the voters are ${namesOf(voters)} now: ${why}` };

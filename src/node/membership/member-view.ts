@@ -15,9 +15,11 @@ export interface View extends CoreStatus {
   readonly now: number;
 }
 
-export const setVoters = (members: readonly Member[]): MemberChange => ({
+/** `demoted`: voters that stay as standbys. */
+export const setVoters = (members: readonly Member[], demoted: readonly Member[] = []): MemberChange => ({
   kind: 'set-voters',
   voters: members.map(({ id }) => id),
+  demoted: demoted.map(({ id }) => id),
 });
 
 export const namesOf = (members: readonly Member[]): string => members.map(({ id }) => nodeIdOf(id)).join(', ');

@@ -9,7 +9,7 @@ const urgentTimeouts = 3;
 /** The next voters of a fleet. */
 export interface NextVoters {
   readonly voters: readonly Member[];
-  /** Those that lose their votes because they are silent. */
+  /** Those that lose their votes because they are silent. They stay as standbys, because they may only be paused. */
   readonly silent: readonly Member[];
 }
 

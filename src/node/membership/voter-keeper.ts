@@ -129,7 +129,7 @@ export class VoterKeeper implements Duty {
     const urgency = this.#urgency(view);
     if (urgency === undefined) return this.#stopping.ask(view.configuration.voters);
     const why = `${urgency} while ${namesOf(silent)} did not answer`;
-    yield { change: setVoters(voters), reason: `the voters are ${namesOf(voters)} now: ${why}` };
+    yield { change: setVoters(voters, silent), reason: `the voters are ${namesOf(voters)} now: ${why}` };
   }
 
   /** Why the fleet cannot wait for silent voters; undefined if it can. */

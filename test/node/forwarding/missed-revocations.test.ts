@@ -341,3 +341,17 @@ it('keeps a session whose follower catches up between two outages of its log', (
   }
   expect([kept?.isHeld, kept?.loss?.message]).toEqual([true, undefined]);
 });
+
+it('a holder at a follower that gets no entries loses a lock that was taken over, at its deadline', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const secret = 'a'.repeat(32);
+  const holds = holdsOf(cluster, poolAt(cluster, followers[0]), [{ ...inMode('X'), options: { secret } }]);
+  cluster.cut(leader, followers[0], 'log');
+  const request = { kind: 'take-over', name: 'x', secret, token: undefined } as const;
+  const outcomes: string[] = [];
+
+  poolAt(cluster, leader).acquire({ request, limitMs: undefined }, ({ kind }) => outcomes.push(kind));
+  cluster.time.advance(ttlMs);
+
+  expect([outcomes, heldOf(holds)]).toEqual([['granted'], 0]);
+});

@@ -31,6 +31,18 @@ describe('silent voters that are no founders', () => {
     expect(grantedTo(cluster, openOn(cluster, 'a', 1, { isHome: false, ttlMs: ttlMax }), 'x')).toBeGreaterThan(0);
   });
 
+  it('stay as standbys through a pause, and get their votes back', () => {
+    const cluster = fleetOf('d', 'e');
+
+    for (const id of ['d', 'e']) cluster.pause(id);
+    cluster.time.advance(6 * electionTimeoutMs);
+    const paused = membersOf(cluster);
+    for (const id of ['d', 'e']) cluster.resume(id);
+    cluster.time.advance(10_000);
+
+    expect([paused, membersOf(cluster)]).toEqual(['(d) (e) a b c', 'a b c d e']);
+  });
+
   it('keep their votes while a voter can be spared, and lose them as soon as one stops', () => {
     const cluster = fleetOf('d', 'e', 'f');
     killFor(cluster, 10, 'd');
@@ -51,7 +63,7 @@ describe('silent voters that are no founders', () => {
     killFor(cluster, 5, 'e');
 
     expect(outcome).toEqual({ ok: true });
-    expect(membersOf(cluster)).toBe('a b c');
+    expect(membersOf(cluster)).toBe('(d) a b c');
   });
 
   it.each([
@@ -144,7 +156,7 @@ describe('a voter that is about to stop beside a silent one that is no founder',
     killFor(cluster, 5, 'e');
 
     expect(tookMs).toBeLessThan(electionTimeoutMs / 5);
-    expect([outcome, membersOf(cluster)]).toEqual([{ ok: true }, 'a b c']);
+    expect([outcome, membersOf(cluster)]).toEqual([{ ok: true }, '(d) a b c']);
   });
 
   it('does so too if it hands leadership over early, as a node with many clients does', () => {
@@ -155,7 +167,7 @@ describe('a voter that is about to stop beside a silent one that is no founder',
     const outcome = ask(cluster, { kind: 'transfer', term: leader.status().term, to: undefined });
     cluster.time.advance(electionTimeoutMs / 2);
 
-    expect([outcome, cluster.leader() === 'a', membersOf(cluster)]).toEqual([{ ok: true }, false, 'a b c e']);
+    expect([outcome, cluster.leader() === 'a', membersOf(cluster)]).toEqual([{ ok: true }, false, '(d) a b c e']);
   });
 
   it('ends within an election timeout if it leads and the change cannot be committed', () => {

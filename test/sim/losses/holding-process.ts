@@ -1,4 +1,4 @@
-import { FleetConnection } from '../../../src/client/index.ts';
+import { FleetConnection, RemoteGateway } from '../../../src/client/index.ts';
 import type { LockLostError } from '../../../src/errors.ts';
 import type { Failure, Gateway } from '../../../src/gateway/index.ts';
 import { leaderlessness } from '../../../src/host/embedded/index.ts';
@@ -41,8 +41,9 @@ export class HoldingProcess {
   readonly warnings: string[] = [];
   hold: Hold | undefined;
   loss: LockLostError | undefined;
+  readonly #gateway: Gateway;
   readonly #cluster: SimulatedCluster;
-  readonly #pool: SessionPool;
+  readonly pool: SessionPool;
 
   constructor(cluster: SimulatedCluster, options: HoldingOptions) {
     const { mode, nodeId, ttlMs, blockMsMax } = options;
@@ -54,12 +55,18 @@ export class HoldingProcess {
     const direct = this.#route();
     const thread =
       blockMsMax === undefined ? undefined : new SimulatedThread({ ...direct, time, ttlMs, blockMsMax, leadMs: 4_321 });
+    this.#gateway = direct.gateway;
     this.background = direct.clock;
     this.application = thread?.application ?? direct.clock;
     const gateway = thread?.gateway;
     const route = gateway === undefined ? direct : { gateway, clock: gateway.clock, outage: () => gateway.outage };
     const logger = { ...silentLogger, warn: (_: object, text: string) => void this.warnings.push(text) };
-    this.#pool = new SessionPool({ ...route, random, ttlMs, logger, label: 'holder', isHome: mode === 'embedded' });
+    this.pool = new SessionPool({ ...route, random, ttlMs, logger, label: 'holder', isHome: mode === 'embedded' });
+  }
+
+  /** The node that serves it. */
+  get server(): string | undefined {
+    return this.#gateway instanceof RemoteGateway ? this.#gateway.server?.nodeId : this.options.nodeId;
   }
 
   acquire(name: string, holdMsMax: number | undefined): void {
@@ -69,7 +76,8 @@ export class HoldingProcess {
     };
     const parts = [{ name, mode: 'X', permits: 1, limit: 0 }] as const;
     const options = holdMsMax === undefined ? {} : { parts, options: { holdMsMax } };
-    this.#pool.acquire(acquireParams({ name, waits: true, limitMs: undefined, ...options }), (outcome) => {
+    this.hold = undefined;
+    this.pool.acquire(acquireParams({ name, waits: true, limitMs: undefined, ...options }), (outcome) => {
       if (outcome.kind !== 'granted') return;
       this.hold = outcome.hold;
       outcome.hold.listen({ jeopardy: ignore, recovered: ignore, lost });

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import { faults } from './faults.ts';
-import { simulateLoss } from './simulate.ts';
+import { harmlessEvents } from './harmless.ts';
+import { simulateHarmless, simulateLoss } from './simulate.ts';
 
 // `npm run sim -- --layer losses` runs more seeds, and checks the share of each fault that is named.
 it.each(Object.keys(faults))('a holder names the cause of its loss after the fault %s', (fault) => {
-  const without = ['mixed', ...Object.keys(faults).filter((other) => other !== fault)];
+  const without = ['mixed', 'harmless', ...Object.keys(faults).filter((other) => other !== fault)];
   for (const seed of [1, 2, 3]) {
     const { failure, counts, hash: message } = simulateLoss(seed, { without });
 
@@ -22,3 +23,7 @@ it.each([874000454, 874001354])(
     expect(message).toContain('no leader was known');
   },
 );
+
+it.each(harmlessEvents)('no lock is lost by this event: %s', (event) => {
+  expect([1, 2, 3, 4, 5, 6].flatMap((seed) => simulateHarmless(seed, event) ?? [])).toEqual([]);
+});

@@ -3,6 +3,7 @@ import type { Coverage } from '../coverage.ts';
 import { followLevelPlan, levelPlanOf } from '../level-plan.ts';
 import type { SeedResult } from '../seed-result.ts';
 import { type Fault, faults, type Injected, type Scene } from './faults.ts';
+import { type HarmlessEvent, harmless, harmlessEvents } from './harmless.ts';
 import { HoldingProcess, modes } from './holding-process.ts';
 import { causesIn, type NamedCause } from './named-causes.ts';
 
@@ -14,13 +15,16 @@ const isFault = (name: string): name is Fault => Object.hasOwn(faults, name);
 
 const singleFaults: readonly Fault[] = Object.keys(faults).filter(isFault);
 
-/** With `mixed`, some runs have a second fault. */
-export const lossFaults: readonly string[] = [...singleFaults, 'mixed'];
+/** With `mixed`, some runs have a second fault. With `harmless`, some have a second cluster for rule D3. */
+export const lossFaults: readonly string[] = [...singleFaults, 'mixed', 'harmless'];
 
 export const lossCoverage: Coverage = {
   seedsMin: 1_000,
   frequent: [...singleFaults.map((fault) => `${fault}: named`), 'mixed: named'],
-  rare: modes.flatMap((mode) => [`mode: ${mode}`, `mode: ${mode}, thread`]),
+  rare: [
+    ...modes.flatMap((mode) => [`mode: ${mode}`, `mode: ${mode}, thread`]),
+    ...harmlessEvents.map((event) => `harmless: ${event}`),
+  ],
   // A delay that outgrows a client's timeouts looks like a cut, so the holder rightly calls some of those losses unclear.
   shares: [...singleFaults, 'any single fault'].map((fault) => ({
     good: `${fault}: named`,
@@ -32,8 +36,28 @@ export const lossCoverage: Coverage = {
 export const replayLoss = (seed: number, { without = [] }: LossOptions): string =>
   `npm run sim -- --layer losses --seed ${seed}${without.length > 0 ? ` --without ${without.join()}` : ''}`;
 
-/** A holder in a healthy cluster loses its lock by a fault, and must not name a cause that did not occur. */
 export function simulateLoss(seed: number, options: LossOptions = {}): SeedResult {
+  const result = simulateFault(seed, options);
+  const stream = new RandomStream(seed, 'choice of a harmless event');
+  if (result.failure !== undefined || options.without?.includes('harmless') || !stream.chance(0.15)) return result;
+  const event = stream.pick(harmlessEvents);
+  const message = simulateHarmless(seed, event);
+  const report = `${message}\nrepeat: ${replayLoss(seed, options)}`;
+  const failure = message === undefined ? undefined : { rule: 'D3', message, report };
+  return { ...result, counts: [...result.counts, [`harmless: ${event}`, 1]], failure };
+}
+
+/** Returns how the event has violated D3, if it has. */
+export function simulateHarmless(seed: number, event: HarmlessEvent): string | undefined {
+  const scene = prepare(seed, new RandomStream(seed, 'harmless event'), ['harmless']);
+  const { cluster, holder, stream } = scene;
+  cluster.time.advance(holder.options.ttlMs * stream.between(0, 0.8));
+  const wrong = harmless[event](scene);
+  return wrong && `D3: ${event} [${JSON.stringify(holder.options)}]: ${wrong}`;
+}
+
+/** A holder in a healthy cluster loses its lock by a fault, and must not name a cause that did not occur. */
+function simulateFault(seed: number, options: LossOptions): SeedResult {
   const { without = [] } = options;
   const stream = new RandomStream(seed, 'loss');
   const allowed = singleFaults.filter((fault) => !without.includes(fault));
@@ -67,7 +91,8 @@ export function simulateLoss(seed: number, options: LossOptions = {}): SeedResul
   return { ...result, failure: { rule, message: text, report } };
 }
 
-function prepare(seed: number, stream: RandomStream, chosen: readonly Fault[]): Scene {
+function prepare(seed: number, stream: RandomStream, chosen: readonly (Fault | 'harmless')[]): Scene {
+  const isHarmless = chosen.includes('harmless');
   const ttlMs = Math.round(stream.logUniform(1_000, 30_000));
   const mode = stream.pick(modes);
   // With less, a node cannot notice before the deadline that its leader is gone.
@@ -75,7 +100,7 @@ function prepare(seed: number, stream: RandomStream, chosen: readonly Fault[]): 
   const timings = { electionTimeoutMs, heartbeatIntervalMs: electionTimeoutMs / 5, diskStallTimeoutMs: 1_000 };
   // Among three nodes, one without a majority is also alone.
   const needsFive = chosen.includes('leaderless') && (mode === 'embedded' || mode === 'host');
-  const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, needsFive || stream.chance(0.2) ? 5 : 3);
+  const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, needsFive || isHarmless || stream.chance(0.2) ? 5 : 3);
   const cluster = new SimulatedCluster(nodeIds, { seed, timings, redialMs: electionTimeoutMs / 2 });
   const delayMs = electionTimeoutMs * stream.logUniform(0.001, 0.04);
   cluster.linkMs = () => delayMs * stream.between(0.8, 1.2);
@@ -83,8 +108,8 @@ function prepare(seed: number, stream: RandomStream, chosen: readonly Fault[]): 
   cluster.startAll();
   cluster.untilReady();
   followLevelPlan(cluster, { seed, withinMs: 2 * ttlMs });
-  // A leader with a slow network would be replaced.
-  const nodeId = stream.pick(chosen.includes('late') ? cluster.followers() : nodeIds);
+  // A leader with a slow network or a hanging disk would be replaced.
+  const nodeId = stream.pick(chosen.includes('late') || isHarmless ? cluster.followers() : nodeIds);
   const blockMsMax = stream.chance(0.4) ? undefined : stream.pick([0, Math.round(ttlMs * stream.logUniform(0.1, 4))]);
   const holder = new HoldingProcess(cluster, { mode, nodeId, ttlMs, blockMsMax });
   holder.acquire('x', chosen.includes('max-hold') ? Math.round(ttlMs * stream.between(1.2, 3)) : undefined);
