@@ -257,6 +257,11 @@ export interface ConnectOptions {
    */
   readonly requireLeader?: boolean | undefined;
   /**
+   * With `false`, `connect` resolves at once, so that a service can start while no node runs. Calls then wait as in an
+   * outage, so give them a `timeout`. If the nodes refuse this client, that is logged, and its calls fail. Default true.
+   */
+  readonly waitForLeader?: boolean | undefined;
+  /**
    * A logger with the methods of pino. Default: no log. Errors thrown by callbacks, and an unreachable cluster while
    * requests wait for it, then become process warnings.
    */

@@ -99,6 +99,7 @@ export interface ClientSettings {
   readonly closeTimeout: number;
   readonly clusterId: string | undefined;
   readonly requireLeader: boolean;
+  readonly waitForLeader: boolean;
   readonly logger: Logger;
   readonly insecure: boolean;
   readonly tls: CertificateStore | undefined;
@@ -199,6 +200,7 @@ const clientOptions = z.strictObject({
   closeTimeout: whole(0, 600_000).default(5_000),
   clusterId: z.string().min(1, 'must not be empty').max(64, 'must have at most 64 characters').optional(),
   requireLeader: z.boolean().default(true),
+  waitForLeader: z.boolean().default(true),
   logger,
   insecure: z.boolean().default(false),
   tls: z.union([source, clientTls], 'must be a directory, or an object with ca').optional(),

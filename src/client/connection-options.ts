@@ -26,6 +26,8 @@ export interface ConnectionOptions extends Targets {
   readonly dial: Dial;
   /** Called if all nodes refuse the certificate or token of this client before one has accepted it. */
   readonly denied?: (() => void) | undefined;
+  /** Whether calls are made before a node has served this client. Lasting refusals then fail them, and are logged. */
+  readonly isUsedAtOnce?: boolean | undefined;
   /** Called when the connection to the node that served this client has ended. */
   readonly lost?: (() => void) | undefined;
 }

@@ -1,6 +1,6 @@
 import { firstLevel, type LevelRange } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
-import type { Timer } from '../platform/index.ts';
+import { report, type Timer } from '../platform/index.ts';
 import type { ClientMessage, ClusterView, ServerMessage } from '../protocol/index.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -109,7 +109,11 @@ export class Connection {
       isPinned: options.clusterId !== undefined,
       clusterId: () => this.#clusterId,
       linkOptions: (endpoint) => this.#search.inquiryOptions(endpoint),
-      dismissed: (failure) => events.dismissed(failure),
+      dismissed: (failure) => {
+        const text = `this client cannot connect: ${failure.text}`;
+        if (!this.#hasBeenServed) report(options.logger, { logLevel: 'error', text, about: { code: failure.code } });
+        events.dismissed(failure);
+      },
     });
   }
 
@@ -351,7 +355,7 @@ export class Connection {
       this.#options.lost?.();
     }
     if (this.#isIn('searching')) this.#fallBackOnSpare();
-    if (this.#needsNode && this.#hasBeenServed) {
+    if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
       this.succession.failed(link.endpoint, failure, link.clusterId !== undefined);
     }
     if (this.#needsNode) this.#search.run();

@@ -35,7 +35,7 @@ const patienceMs = { some: 10_000, all: 2_000 };
 const pollMs = 250;
 
 /**
- * Decides what becomes of a client that was served, and is refused now. It follows a cluster with the same founders and
+ * Decides what becomes of a client that is in use, and is refused. It follows a cluster with the same founders and
  * higher tokens. If the nodes belong to any other cluster, or reject its credentials, its calls fail instead of waiting for
  * ever. A cluster that was restored from a backup accepts the former one's clients by itself.
  */
@@ -169,6 +169,6 @@ const otherCluster = (text: string): Verdict => ({ kind: 'refused', failure: { c
 
 function untrusted(reason: string): Verdict {
   const remedy = 'connect again with a valid token or certificate, or let the nodes accept the present one';
-  const text = `this client and the nodes do not trust each other any more (${reason}): ${remedy}`;
+  const text = `this client and the nodes do not trust each other (${reason}): ${remedy}`;
   return { kind: 'refused', failure: { code: 'PERMISSION_DENIED', text } };
 }

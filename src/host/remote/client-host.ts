@@ -38,14 +38,14 @@ export class ClientHost implements Host {
     this.#release = release;
   }
 
-  /** Resolves when a node serves the client. After a failure everything is closed again. */
+  /** Resolves when a node serves the client, or at once without `waitForLeader`. After a failure everything is closed again. */
   static open(settings: ClientSettings, { served }: HostListener): Promise<ClientHost> {
     return new Promise((resolve, reject) => {
       invariant(settings.thread === undefined, 'a client connects with settings whose files were read');
-      const { readyTimeout, signal, label, logger, tls } = settings;
+      const { readyTimeout, signal, label, logger, tls, waitForLeader } = settings;
       const [clock, random] = [systemClock, systemRandom];
       const denied = (): void => giveUp(reasonOf('this client and the nodes do not trust each other'));
-      const gateway = gatewayOf(settings, { denied, served });
+      const gateway = gatewayOf(settings, { denied: waitForLeader ? denied : undefined, served });
       const watch = tls?.watch({ clock, logger }, () => undefined);
       const letProcessEnd = keepProcessAlive();
       const release = (): void => {
@@ -53,6 +53,10 @@ export class ClientHost implements Host {
         letProcessEnd();
       };
       const host = new ClientHost({ gateway, clock, random, release });
+      if (!waitForLeader) {
+        gateway.start(() => undefined);
+        return resolve(host);
+      }
       const reasonOf = (why: string): Error => {
         const { failure } = gateway;
         return errorFor({ ...failure, text: `${why}: ${failure.text}` });
@@ -113,6 +117,7 @@ function gatewayOf(
     clock: systemClock,
     random: systemRandom,
     denied,
+    isUsedAtOnce: !settings.waitForLeader,
     served,
     pingIntervalMs: Math.min(1_000, sessionTtl / 10),
     dial: connectClient,
