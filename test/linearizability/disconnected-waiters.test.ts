@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { Command } from './commands.ts';
 import {
   acquired,
   acquiredAll,
@@ -11,7 +12,9 @@ import {
   rw,
   three,
 } from './events.ts';
-import { checkHistory, describeVerdict, type MetaToWrite } from './index.ts';
+import { checkHistory, describeVerdict, type MetaToWrite, parseHistory } from './index.ts';
+import { outcomesIn } from './outcomes.ts';
+import { RecordedSimulation } from './recorded-simulation.ts';
 
 type Case = readonly [claim: string, meta: Partial<MetaToWrite>, events: readonly Event[]];
 
@@ -28,6 +31,47 @@ const waiterForTwo: Event = {
   call: { f: 'acquireAll', client: 'C', parts: [{ name: 'l' }, { name: 'm' }] },
   result: { granted: false, reason: 'timeout' },
 };
+
+it('whole nodes first keep the turn of a killed waiter and then pass it, in a linearizable history', () => {
+  const acquire = (node: number, waits: boolean): Command => ({
+    kind: 'acquire',
+    node,
+    lock: 0,
+    waits,
+    limitMs: undefined,
+  });
+  const pass = (ms: number): Command => ({ kind: 'pass', node: 0, ms });
+  const commands: readonly Command[] = [
+    pass(500),
+    acquire(0, true),
+    pass(200),
+    acquire(1, true),
+    pass(200),
+    { kind: 'kill', node: 1 },
+    pass(600),
+    { kind: 'release', node: 0, which: 0 },
+    pass(50),
+    acquire(2, false),
+    pass(1_500),
+    acquire(2, false),
+    pass(200),
+  ];
+
+  const lines = new RecordedSimulation({
+    seed: 1,
+    nodes: 3,
+    linkMs: 1,
+    ttlMs: 10_000,
+    checkpoints: true,
+    commands,
+  }).runCommands();
+
+  expect(outcomesIn(parseHistory(lines).operations)).toMatchObject({
+    'tryAcquire w held': 1,
+    'tryAcquire w granted': 1,
+  });
+  expect(checkHistory(lines).passed).toBe(true);
+});
 
 describe('the refusal of a free lock', () => {
   it.each<Case>([

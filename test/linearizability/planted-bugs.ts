@@ -57,6 +57,18 @@ export const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
     ...noBug,
     answerLocally: (request) => (request.kind === 'acquire' && !request.waits ? { kind: 'busy' } : undefined),
   }),
+  'a waiter keeps its turn after its request has ended': () => {
+    const awaited = new Set<string>();
+    return {
+      ...noBug,
+      answerLocally: (request) =>
+        request.kind === 'acquire' && !request.waits && awaited.has(request.name) ? { kind: 'busy' } : undefined,
+      changeAnswer: (request, answer) => {
+        if (request.kind === 'acquire' && answer.kind === 'queued') awaited.add(request.name);
+        return answer;
+      },
+    };
+  },
   'a cancel is confirmed and the request stays': () => ({
     ...noBug,
     answerLocally: (request) => (request.kind === 'cancel' ? { kind: 'cancelled' } : undefined),

@@ -1,8 +1,9 @@
-import type { Part } from '../../src/commands/index.ts';
+import { knownLevels, type Part } from '../../src/commands/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
+import { ask } from '../node/member-cluster.ts';
 import type { Command, Scenario } from './commands.ts';
 import { Recorder } from './index.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
@@ -61,6 +62,8 @@ export class RecordedSimulation {
   runCommands(): readonly string[] {
     for (const id of this.#nodeIds) this.#start(id);
     this.#cluster.untilReady();
+    // A quarter of the runs stays at the first level, like a cluster that was upgraded and never raised.
+    if (this.#scenario.seed % 4 !== 0) ask(this.#cluster, { kind: 'need-level', level: knownLevels.max });
     for (const command of this.#scenario.commands) {
       this.#take(command);
       this.#recordHolds();

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { testSeed } from '../seed.ts';
 import { mixedScenarios } from './commands.ts';
 import { checkHistory, describeVerdict } from './index.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
@@ -21,7 +22,9 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
     });
     const missing = (): readonly string[] => calls.filter((call) => !outcomes.some((each) => each.startsWith(call)));
 
-    for (let runs = 0; runs < runsMax && missing().length > 0; runs += 5) fc.assert(isLinearizable, { numRuns: 5 });
+    for (let runs = 0; runs < runsMax && missing().length > 0; runs += 5) {
+      fc.assert(isLinearizable, { numRuns: 5, seed: testSeed + runs });
+    }
 
     expect(missing()).toEqual([]);
   });
