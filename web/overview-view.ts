@@ -73,8 +73,9 @@ const waitItem = (wait: LongWait, asOf: AsOf): HTMLElement =>
         {},
         element('b', {}, partyName(wait.waiter)),
         ownerOf(wait.waiter.owner),
-        ' waits',
         disconnectedMark(wait.waiter),
+        ' waits',
+
         others(wait),
       ),
       holdersOf(wait, asOf),
