@@ -45,7 +45,6 @@ export const locksSuite: Suite<Settings> = {
     crowds: counts('waiters for one lock; 64 with --alternate'),
     places: someOf(defaultSettings.places, 'where a burst, or a load that alternates, comes from'),
     kills: count('leaders that failover kills, in all rounds together'),
-    crashMs: count('the time between two kills in crashes'),
     locks: count('locks in held and profile-start'),
   },
   defaults: { ...defaultSettings, peers: false, features: [], subjects: undefined, alternate: false },

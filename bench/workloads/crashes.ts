@@ -11,10 +11,13 @@ import { note, type Round, type Workload } from './round.ts';
 const contenders = 8;
 const holdMs = 20;
 
+/** The time between two kills. It is longer than the TTL, so each pause ends within it. */
+const crashMs = 15_000;
+
 /** How many grants are lost if the processes that contend for a lock keep crashing? */
 export const crashes: Workload = {
   name: 'crashes',
-  about: 'eight clients hold one lock for 20 ms in turn, and one is killed every --crash-ms: grants that remain',
+  about: 'eight clients hold one lock for 20 ms in turn, and one is killed every 15 s: grants that remain',
   run: async (round) => {
     const contest = new Contest(round.deployment, `bench/crashes/${round.round}`);
     try {
@@ -32,8 +35,7 @@ export const crashes: Workload = {
  * exactly one holder and seven random waiters. Otherwise the result would mostly show how many holders chance has hit.
  */
 async function measure(round: Round, contest: Contest): Promise<void> {
-  const { crashMs } = round.settings;
-  const calm = await contest.observe(nowMs(), crashMs);
+  const before = await contest.observe(nowMs(), crashMs / 2);
   const holderAt = randomInt(contenders);
   const periods: Period[] = [];
   for (let kill = 0; kill < contenders; kill += 1) {
@@ -41,13 +43,15 @@ async function measure(round: Round, contest: Contest): Promise<void> {
     const [period] = await Promise.all([contest.observe(nowMs(), crashMs), contest.start(victim)]);
     periods.push(period);
   }
+  const after = await contest.observe(nowMs(), crashMs / 2);
+  const calmGrants = before.grants + after.grants;
   const grants = periods.reduce((sum, period) => sum + period.grants, 0) / periods.length;
   const pauses = periods.map(({ pauseMs }) => pauseMs);
   const ofWaiters = summaryOf(pauses.filter((_, at) => at !== holderAt));
   const point = `SIGKILL every ${crashMs / 1_000} s`;
   const metric = (figure: string, unit: string): Metric => ({ part: 'crashes', point, figure, unit });
-  note(round, metric('grants/s without kills', ''), (calm.grants / crashMs) * 1_000);
-  note(round, metric('grants with kills', '%'), (100 * grants) / calm.grants);
+  note(round, metric('grants/s without kills', ''), (calmGrants / crashMs) * 1_000);
+  note(round, metric('grants with kills', '%'), (100 * grants) / calmGrants);
   note(round, metric('pause after a waiter, median', 'ms'), ofWaiters.median);
   note(round, metric('pause after a waiter, longest', 'ms'), ofWaiters.max);
   note(round, metric('pause after the holder', 'ms'), pauses[holderAt] ?? Number.NaN);

@@ -17,8 +17,6 @@ export interface LoadSettings {
   readonly crowds: readonly number[];
   /** Leaders killed in all rounds together. */
   readonly kills: number;
-  /** Between two kills of contenders. */
-  readonly crashMs: number;
   /** Locks held while memory, restart and catching up are measured. */
   readonly locks: number;
 }
@@ -32,6 +30,5 @@ export const defaultSettings: LoadSettings = {
   places: ['leader', 'follower', 'remote'],
   crowds: [16, 64],
   kills: 20,
-  crashMs: 15_000,
   locks: 100_000,
 };
