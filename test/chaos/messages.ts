@@ -71,6 +71,7 @@ export type Question =
   /** Blocks the event loop until the file exists, and then returns `isHeld` without a turn of the loop. */
   | { readonly kind: 'block'; readonly hold: number; readonly untilFile: string }
   | { readonly kind: 'inspect'; readonly seat: number; readonly name: string }
+  | { readonly kind: 'queue'; readonly name: string }
   /** Runs partitions and single flights, and is answered when they have ended after `end-shared-work`. */
   | { readonly kind: 'share-work'; readonly host: string; readonly logPath: string }
   | { readonly kind: 'end-shared-work' }
@@ -90,12 +91,19 @@ export interface SeenHolder {
   readonly home: string;
 }
 
+/** A waiter that `inspect` returned. */
+export interface SeenSession {
+  readonly session: number;
+  readonly disconnected?: 'keeps-turn' | 'passed-over' | undefined;
+}
+
 export type Answer =
   | { readonly kind: 'granted'; readonly token: number }
   | { readonly kind: 'busy' }
   | { readonly kind: 'released' }
   | { readonly kind: 'done' }
   | { readonly kind: 'checked'; readonly isHeld: boolean }
+  | { readonly kind: 'queue'; readonly sessions: readonly SeenSession[] }
   | { readonly kind: 'holders'; readonly holders: readonly SeenHolder[] }
   | { readonly kind: 'clock'; readonly wallMs: number; readonly monotonicMs: number }
   | { readonly kind: 'status'; readonly role: string; readonly term: number }

@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
 import { checkHistory, describeVerdict, parseHistory } from '../linearizability/index.ts';
 import { ContentionTracker } from './contention-tracker.ts';
+import { countDisconnectedWaiters } from './disconnected-waiters.ts';
 import type { FaultKind } from './faults/fault.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
@@ -178,6 +179,7 @@ class RunPhases {
     setMaxListeners(this.#workers.length, signal);
     this.#work = Promise.all(this.#workers.map((worker) => worker.work(signal)));
     this.sharedWork.start();
+    void countDisconnectedWaiters(cluster.hosts, this.#context, signal);
     await this.#injectFaults();
     if (this.#options.endsEarly && problems.list.length > 0) return;
     const isWhole = await this.#allJoin('after the faults');

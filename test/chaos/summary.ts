@@ -20,6 +20,9 @@ export interface Summary {
   readonly failed: number;
   readonly unknown: number;
   readonly losses: number;
+  readonly disconnectedWaiters: number;
+  readonly passedOverWaiters: number;
+  readonly returnedWaiters: number;
   readonly staleWrites: number;
   readonly survivors: number;
   readonly blocks: number;
@@ -75,6 +78,10 @@ export function summaryText(summary: Summary): string {
     ['hand-overs', `${summary.handOvers} to another process`],
     ['unknown', `${summary.unknown} outcomes; ${summary.failed} calls certainly had no effect`],
     ['losses', `${summary.losses} holds lost; ${summary.staleWrites} writes rejected because of an old token`],
+    [
+      'waiters',
+      `${summary.disconnectedWaiters} seen disconnected, ${summary.passedOverWaiters} passed over, ${summary.returnedWaiters} back`,
+    ],
     ...sharedWorkOf(summary.sharedWork),
     ...threadsOf(summary),
     ...survivorsOf(summary),

@@ -19,6 +19,10 @@ export class Tally {
   survivors = 0;
   /** Holds that their holders reported as lost. */
   losses = 0;
+  /** Sessions that a sample of the queues showed as disconnected, as passed over, and as connected again. */
+  disconnectedWaiters = 0;
+  passedOverWaiters = 0;
+  returnedWaiters = 0;
   /** Blocks of the event loop by a holder, in a process with a thread. */
   blocks = 0;
   /** Those that were longer than the session TTL. */

@@ -2,6 +2,7 @@ import type { Chain, Configuration, CoreStatus, Entry, LogIndex, MemberId, Term 
 import type { BacklogEvent } from './backlogs.ts';
 import type { BalancerEvent } from './balancer.ts';
 import type { StreamEvent } from './crowd.ts';
+import type { AbsenceEvent } from './disconnects/absence-checker.ts';
 import type { LevelEvent } from './level-plan.ts';
 import type { LogImage } from './log-image.ts';
 import type { SicknessKind } from './sickness.ts';
@@ -110,6 +111,7 @@ export type CountedEvent =
   | 'crashes with a backlog'
   | 'heartbeats of clients after revocations'
   | 'raised levels'
+  | AbsenceEvent
   | LevelEvent
   | 'removed members'
   | 'added voters'

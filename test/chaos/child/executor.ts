@@ -70,6 +70,8 @@ export class Executor {
         const { holders } = await this.#at(question.seat).inspect(question.name);
         return { kind: 'holders', holders: holders.map(({ token, label, node }) => ({ token, home: node ?? label })) };
       }
+      case 'queue':
+        return { kind: 'queue', sessions: (await this.#at(0).inspect(question.name)).queue };
       case 'share-work':
         this.#workload = new SharedWorkload(this.#at(0), question);
         await this.#workload.run();

@@ -1,9 +1,11 @@
 import type { StreamEvent } from '../crowd.ts';
+import { absenceEvents } from '../disconnects/absence-checker.ts';
 
 /** Features and rare branches that a search must reach. Otherwise it tests less than it should. */
 export const expectedFleetEvents = [
   'grants',
   'grants to remote clients',
+  ...absenceEvents,
   'grants by a crowded node',
   'views with other messages',
   'streams that a crowded node ends',

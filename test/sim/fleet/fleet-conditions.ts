@@ -45,6 +45,7 @@ export const independentFaults: readonly string[] = [
   'sicknesses',
   'threads',
   'crowd',
+  'disconnects',
   'machines',
   'only-founders',
   ...disruptions,
@@ -67,6 +68,8 @@ export interface FleetConditions {
   readonly hasThreads: boolean;
   /** Whether the nodes treat their few clients like thousands. */
   readonly isCrowded: boolean;
+  /** Whether a proxy resets the connections of clients during the faults. */
+  readonly hasDisconnects: boolean;
   /** In their order. They come before all faults. */
   readonly operations: readonly Operation[];
   /** They follow the operations. */
@@ -112,6 +115,7 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
     disruptions: disruptions.filter((each) => hasOperations && isDrawn[each] && !without.includes(each)),
     clients: stream.pick([1, 2, 2, 3]),
     hasThreads: !without.includes('threads') && new RandomStream(seed, 'threads').chance(0.4),
+    hasDisconnects: !without.includes('disconnects') && new RandomStream(seed, 'disconnects').chance(0.5),
     isCrowded: !without.includes('crowd') && isCrowdedSeed(seed),
     operations: drawnOperations.filter((operation) => !without.includes(operation)),
     gate: stream.pick<Gate>(['readyz', 'readyz', 'role', 'status']),

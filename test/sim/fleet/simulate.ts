@@ -1,5 +1,7 @@
 import { RandomStream } from '../../../src/testing/index.ts';
 import { crowdedSpreadMsPerClient } from '../crowd.ts';
+import { AbsenceChecker } from '../disconnects/absence-checker.ts';
+import { ResettingProxy } from '../disconnects/resetting-proxy.ts';
 import type { SeedOptions } from '../layers.ts';
 import { followLevelPlan } from '../level-plan.ts';
 import type { SeedResult } from '../seed-result.ts';
@@ -42,6 +44,13 @@ export function simulateFleet(seed: number, options: SeedOptions): SeedResult {
 
 function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: FleetConditions): void {
   applyDelays(fleet, conditions);
+  const proxy = new ResettingProxy(fleet.cluster);
+  new AbsenceChecker(fleet.cluster, {
+    count: (event) => fleet.journal.count(event),
+    starves: (text) => {
+      fleet.oracle.violation ??= new Violation('L11', text);
+    },
+  });
   if (conditions.isCrowded) fleet.cluster.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
   fleet.discover = () => fleet.names.map((name) => `${name}:7400`);
   fleet.listeners.push(new MemberCounts(fleet));
@@ -67,7 +76,10 @@ function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: F
   for (const disruption of conditions.disruptions) disruptions.perform(disruption);
   const faults = new FleetFaults(fleet, conditions, () => clients.names);
   const endPauses = clients.pauseSides();
+  const resets = new RandomStream(fleet.options.seed, 'resets of clients');
+  const endResets = conditions.hasDisconnects ? proxy.resetAtRandom(resets, 5_000) : undefined;
   fleet.run(conditions.faultsMs, undefined, 1_000);
+  endResets?.();
   endPauses();
   endRaises();
   faults.end();

@@ -1,3 +1,4 @@
+import { absenceEvents } from '../disconnects/absence-checker.ts';
 import type { CountedEvent } from '../invariant-checker.ts';
 import { sicknessKinds } from '../sickness.ts';
 
@@ -83,6 +84,7 @@ export const expectedEvents: readonly CountedEvent[] = [
 /** Events that must occur at least once in a search of 1,000 seeds. */
 export const rareEvents: readonly CountedEvent[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
+  ...absenceEvents,
   'handovers for sickness',
   'moves for sickness',
   'refusals by one node behind a balancer',

@@ -26,6 +26,7 @@ export class NodeNemesis {
   /** Nodes that are shutting down. */
   readonly #stopping = new Set<string>();
   #endMoves: () => void = () => undefined;
+  #endDisconnects: () => void = () => undefined;
   #isOver = false;
   #hangsMs = 0;
 
@@ -71,6 +72,10 @@ export class NodeNemesis {
     pauseSides(this.#simulation, () => this.#isOver);
     spreadSicknesses(this.#simulation, (nodeId) => this.restart(nodeId));
     this.#endMoves = moveClients(this.#simulation);
+    const { proxy, conditions } = this.#simulation;
+    if (!conditions.faults.includes('disconnects')) return;
+    const stream = new RandomStream(conditions.seed, 'resets of clients');
+    this.#endDisconnects = proxy.resetAtRandom(stream, conditions.timings.electionTimeoutMs);
   }
 
   /** Ends all faults. The recovery phase restarts nodes that are down. */
@@ -79,6 +84,7 @@ export class NodeNemesis {
     const { cluster, conditions, stallUntil } = this.#simulation;
     this.#simulation.onCrashPoint = () => {};
     this.#endMoves();
+    this.#endDisconnects();
     cluster.heal();
     const delay = conditions.timings.electionTimeoutMs / 100;
     this.#simulation.links.reset({

@@ -32,6 +32,7 @@ const separateFaults = [
   'distance',
   'threads',
   'sicknesses',
+  'disconnects',
   // No faults, but they change a run as faults do.
   'single-flight',
   'small-bounds',

@@ -4,6 +4,8 @@ import type { Runtime } from '../../../src/node/index.ts';
 import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
+import { AbsenceChecker } from '../disconnects/absence-checker.ts';
+import { ResettingProxy } from '../disconnects/resetting-proxy.ts';
 import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
 import { levelPlanOf } from '../level-plan.ts';
 import { Trace } from '../trace.ts';
@@ -52,6 +54,7 @@ export class NodeSimulation {
   readonly workers: Map<string, Worker> = new Map();
   readonly observers: Map<string, NodeObserver> = new Map();
   readonly links: LinkDelays;
+  readonly proxy: ResettingProxy;
   readonly machines: Machines;
   readonly diskDamage: DiskDamage;
   /** The first members, and the spare machines. */
@@ -148,12 +151,17 @@ export class NodeSimulation {
     });
     this.#routes = new ClientRoutes(this);
     this.leadership = new Leadership(this);
+    this.proxy = new ResettingProxy(this.cluster);
     this.#wire();
     this.#startAll();
   }
 
   #startAll(): void {
     const { seed, clockSpread, clients } = this.conditions;
+    new AbsenceChecker(this.cluster, {
+      count: (event) => this.count(event),
+      starves: (text) => this.check(() => this.checker.assert(false, 'L11', () => text)),
+    });
     this.machines.newCluster();
     const clocks = new RandomStream(seed, 'clocks');
     for (const id of this.nodeIds) this.cluster.clockRates.set(id, 1 + clocks.between(-clockSpread, clockSpread));

@@ -1,0 +1,133 @@
+import type { Entry } from '../../../raft/index.ts';
+import type { Presence, SessionId, TableEvent } from '../../../src/commands/index.ts';
+import type { Table } from '../../../src/table/index.ts';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
+import { HeartbeatObserver } from '../nodes/heartbeat-observer.ts';
+
+export const absenceEvents = [
+  'waiters that were disconnected',
+  'waiters that were passed over',
+  'waiters that returned in time',
+  'waiters that returned late',
+] as const;
+
+export type AbsenceEvent = (typeof absenceEvents)[number];
+
+export interface AbsenceReports {
+  count(event: AbsenceEvent): void;
+  starves(text: string): void;
+}
+
+interface Mark {
+  presence: Presence | undefined;
+  wasPassedOver: boolean;
+  /** The rounds that have ended in this term. */
+  rounds: number;
+  /** The last index in any log when the present round began. */
+  roundAfter: number | undefined;
+}
+
+interface History {
+  last: Pick<Entry, 'index' | 'term'>;
+  readonly marks: Map<SessionId, Mark>;
+  /** The highest index that any log has had. */
+  loggedIndex: number;
+}
+
+/** One round for earlier marks that are under way, one for the return, and one in case the core refuses its proposal. */
+const roundsMax = 3;
+
+/**
+ * Counts what happens to disconnected waiters, and checks that no live one starves. Faults can delay a return for any time, so
+ * it counts rounds: a heartbeat of the marked session is acknowledged, and then an entry that was logged later is executed.
+ */
+export class AbsenceChecker {
+  readonly #cluster: SimulatedCluster;
+  readonly #reports: AbsenceReports;
+  /** By cluster id. */
+  readonly #histories = new Map<string | undefined, History>();
+
+  /** Watches the nodes that start from now on. `observerOf` must be set already, and return a new observer for each. */
+  constructor(cluster: SimulatedCluster, reports: AbsenceReports) {
+    const [start, observerOf] = [cluster.start.bind(cluster), cluster.observerOf];
+    this.#cluster = cluster;
+    this.#reports = reports;
+    cluster.observerOf = (nodeId) => {
+      const observer = observerOf(nodeId);
+      if (observer === undefined) throw new Error(`${nodeId} has no observer`);
+      const applied = observer.applied.bind(observer);
+      observer.applied = (entry, events, table, losses) => {
+        applied(entry, events, table, losses);
+        this.#applied(this.#historyAt(nodeId), entry, events, table);
+      };
+      const asked = observer.asked.bind(observer);
+      observer.asked = (effects, status) => {
+        asked(effects, status);
+        const history = this.#historyAt(nodeId);
+        history.loggedIndex = Math.max(history.loggedIndex, status.lastIndex);
+      };
+      return observer;
+    };
+    cluster.start = (nodeId) => {
+      const runtime = start(nodeId);
+      new HeartbeatObserver(runtime, {
+        received: () => undefined,
+        acknowledged: ({ session }) => this.#acknowledged(nodeId, session),
+      });
+      return runtime;
+    };
+  }
+
+  #historyAt(nodeId: string): History {
+    const clusterId = this.#cluster.disks.get(nodeId)?.image.identity?.clusterId;
+    const history = this.#histories.get(clusterId) ?? { last: { index: 0, term: 0 }, marks: new Map(), loggedIndex: 0 };
+    this.#histories.set(clusterId, history);
+    return history;
+  }
+
+  #acknowledged(nodeId: string, session: SessionId): void {
+    const { marks, loggedIndex } = this.#historyAt(nodeId);
+    const mark = marks.get(session);
+    if (mark !== undefined) mark.roundAfter ??= loggedIndex;
+  }
+
+  #applied(history: History, entry: Entry, events: readonly TableEvent[], { views }: Table): void {
+    const { marks, last } = history;
+    if (entry.index <= last.index) return;
+    history.last = entry;
+    for (const session of views.markedSessions()) {
+      if (marks.has(session)) continue;
+      marks.set(session, { presence: 'disconnected', wasPassedOver: false, rounds: 0, roundAfter: undefined });
+      this.#reports.count('waiters that were disconnected');
+    }
+    for (const [session, mark] of marks) {
+      const wasAbsent = mark.presence === 'absent';
+      mark.presence = views.presenceOf(session);
+      if (mark.presence === 'present') this.#reports.count(`waiters that returned ${wasAbsent ? 'late' : 'in time'}`);
+      if (entry.term !== last.term) mark.rounds = 0;
+      if (mark.presence === 'present' || mark.presence === undefined) marks.delete(session);
+      else this.#countRound(session, mark, entry);
+    }
+    if (marks.size > 0) this.#countPassed(marks, events, views);
+  }
+
+  #countRound(session: SessionId, mark: Mark, { index }: Entry): void {
+    if (index <= (mark.roundAfter ?? index)) return;
+    mark.roundAfter = undefined;
+    mark.rounds += 1;
+    if (mark.rounds > roundsMax)
+      this.#reports.starves(`session ${session} is alive, and still ${mark.presence} at ${index}`);
+  }
+
+  /** Counts the absent sessions that are at the head of a queue whose lock has gone to another. */
+  #countPassed(marks: History['marks'], events: readonly TableEvent[], views: Table['views']): void {
+    for (const event of events) {
+      if (event.kind !== 'granted') continue;
+      const [head] = views.inspect(event.name)?.queue ?? [];
+      const mark = head?.disconnected === 'passed-over' ? marks.get(head.session) : undefined;
+      if (mark?.wasPassedOver !== false) continue;
+      mark.wasPassedOver = true;
+      this.#reports.count('waiters that were passed over');
+    }
+  }
+}
