@@ -2,6 +2,8 @@ import { type CoreFault, type CoreOverrides, coreFaults } from './core-condition
 import type { Coverage } from './coverage.ts';
 import { expectedEvents as expectedCoreEvents, rareEvents as rareCoreEvents } from './expected-events.ts';
 import { expectedFleetEvents, fleetFaults, simulateFleet } from './fleet/simulate.ts';
+import { limitFaults } from './limits/conditions.ts';
+import { limitCoverage, replayLimits, simulateLimits } from './limits/simulate.ts';
 import { lossCoverage, lossFaults, replayLoss, simulateLoss } from './losses/simulate.ts';
 import { expectedEvents as expectedNodeEvents, rareEvents as rareNodeEvents } from './nodes/expected-events.ts';
 import { type NodeFault, type NodeOverrides, nodeFaults } from './nodes/node-conditions.ts';
@@ -102,7 +104,21 @@ const losses: Layer = {
   shrink: (seed, _, options) => replayLoss(seed, options),
 };
 
-export const layers = { core, nodes, fleet, sick, losses } as const;
+const limits: Layer = {
+  faults: limitFaults,
+  coverage: limitCoverage,
+  run: simulateLimits,
+  shrink: async (seed, rule, options) => {
+    let { without } = options;
+    for (const fault of limitFaults) {
+      const fewer = [...new Set([...without, fault])];
+      if ((await simulateLimits(seed, { without: fewer })).failure?.rule === rule) without = fewer;
+    }
+    return replayLimits(seed, { without });
+  },
+};
+
+export const layers = { core, nodes, fleet, sick, losses, limits } as const;
 
 export type LayerName = keyof typeof layers;
 

@@ -9,7 +9,7 @@ import { sickRoles } from './sick/sick-conditions.ts';
 import { sicknessKinds } from './sickness.ts';
 import { simulateCores } from './simulate.ts';
 
-const usage = `npm run sim -- [--layer nodes|core|fleet|sick|losses] [--seed N | --from N] [--seeds N] [--minutes M] [--keep]
+const usage = `npm run sim -- [--layer nodes|core|fleet|sick|losses|limits] [--seed N | --from N] [--seeds N] [--minutes M] [--keep]
                [--jobs N] [--without FAULTS] [--safety-ms MS] [--clients N] [--mutant TEXT]
                [--sickness KIND] [--role ROLE] [--ttl MS] [--logs]
 
@@ -19,7 +19,8 @@ each event occurred, and fails if an expected one was missing or too rare. The c
 ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} for core, ${layers.fleet.coverage.seedsMin} for fleet, and ${layers.sick.coverage.seedsMin} for sick.
 
 --layer      nodes: whole nodes and clients (default); core: only the Raft cores; fleet: processes that join by themselves;
-             sick: whole nodes with default settings and a lasting sickness; losses: a holder must name the cause of its loss
+             sick: whole nodes with default settings and a lasting sickness; losses: a holder must name the cause of its loss;
+             limits: time limits must end in time under recurring faults
 --seed       runs only this seed
 --from       first seed (default 1)
 --seeds      number of seeds (default 1,000)
@@ -31,14 +32,15 @@ ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} fo
 --sickness   ${sicknessKinds.join(' ')} (sick only)
 --role       who gets sick: ${sickRoles.join(' ')} (sick only)
 --ttl        the TTL of all sessions, with which no lock may be lost (sick only)
---logs       prints the logs of all nodes and clients (sick only)
+--logs       prints the logs of all nodes and clients (sick and limits)
 --mutant     plants the bug whose name contains TEXT, which must be found (core only)
 --without    switches these faults off, separated by commas:
   nodes: ${layers.nodes.faults.join(' ')}
   core:  ${layers.core.faults.join(' ')}
   fleet: ${layers.fleet.faults.join(' ')}
   sick:  ${layers.sick.faults.join(' ')}
-  losses: ${layers.losses.faults.join(' ')}`;
+  losses: ${layers.losses.faults.join(' ')}
+  limits: ${layers.limits.faults.join(' ')}`;
 
 const seedsDefault = 1_000;
 
@@ -156,7 +158,7 @@ function summary(layer: LayerName, { seeds, seconds, virtualHours, steps, failur
 
 async function run(): Promise<number> {
   const { layer } = values;
-  if (!isLayer(layer)) throw new RangeError(`--layer takes nodes, core, fleet, sick or losses, not ${layer}`);
+  if (!isLayer(layer)) throw new RangeError(`--layer takes one of ${Object.keys(layers).join(', ')}, not ${layer}`);
   const seed = numberOf('seed', values.seed);
   if (values.mutant !== undefined) return runMutant(values.mutant);
   return seed === undefined ? await runMany(layer) : await runOne(layer, seed);

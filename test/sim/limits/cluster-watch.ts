@@ -1,0 +1,181 @@
+import type { Entry } from '../../../raft/index.ts';
+import { type TableEvent, timeLimitsLevel, type UnguardedCommand, withoutGuard } from '../../../src/commands/index.ts';
+import type { LockHandle } from '../../../src/index.ts';
+import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
+import type { Table } from '../../../src/table/index.ts';
+import { LimitOracle, type Sample } from './limit-oracle.ts';
+import { SessionOracle } from './session-oracle.ts';
+import type { World } from './world.ts';
+
+const sampleMs = 50;
+
+interface BoundedHold {
+  /** It stays the same through an upgrade. */
+  readonly id: string;
+  readonly ms: number;
+  isOrphaned: boolean;
+}
+
+/**
+ * Tells the oracles when limits begin and end, as the first node applies each entry, and whether commits can succeed. It
+ * reads no timer of a node, and sends no request that could wake one.
+ */
+export class ClusterWatch {
+  readonly limits: LimitOracle;
+  /** By name: the `maxHold` of all holds of that lock. */
+  readonly maxHolds: Map<string, number> = new Map();
+  readonly handles: LockHandle[] = [];
+  readonly #world: World;
+  readonly #sessions: SessionOracle;
+  /** By token. */
+  readonly #holds = new Map<number, BoundedHold>();
+  /** By id: whether a table still has this delay or result. No event shows their ends. */
+  readonly #rows = new Map<string, (table: Table) => boolean>();
+  /** By node: the last entry that it has applied. */
+  readonly #applied = new Map<string, number>();
+  #leader: Sample['leader'];
+  #index = 0;
+  #indexAtLastSample = 0;
+  #hasCheckpoints = false;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.limits = new LimitOracle(world);
+    this.#sessions = new SessionOracle(world);
+    world.cluster.observerOf = (nodeId) => ({
+      stepped: () => undefined,
+      asked: (_, { role, term }) => {
+        if (role === 'leader' && term > (this.#leader?.term ?? 0)) this.#leader = { nodeId, term };
+        else if (role !== 'leader' && this.#leader?.nodeId === nodeId) this.#leader = undefined;
+      },
+      began: (_, { checkpoint }) => this.#reload(nodeId, 'a restart', checkpoint.position.index),
+      installed: ({ position }) => this.#reload(nodeId, 'a snapshot', position.index),
+      applied: (entry, events, table) => {
+        this.#applied.set(nodeId, entry.index);
+        if (entry.index > this.#index) this.#onCommitted(entry, events, table);
+      },
+    });
+    this.#sampleSoon();
+  }
+
+  /** The limits that run, and the holds with `maxHold` that have not begun. */
+  get open(): readonly string[] {
+    return [...new Set([...this.limits.running, ...[...this.#holds.values()].map(({ id }) => id)])];
+  }
+
+  #reload(nodeId: string, cause: 'a restart' | 'a snapshot', index: number): void {
+    this.#applied.set(nodeId, index);
+    this.limits.reload(nodeId, cause, this.#hasCheckpoints);
+  }
+
+  #sampleSoon(): void {
+    this.#world.time.at(sampleMs, () => {
+      const sample = this.#sample();
+      this.limits.pass(sample);
+      this.#sessions.pass(sample);
+      this.#indexAtLastSample = this.#index;
+      this.#sampleSoon();
+    });
+  }
+
+  #sample(): Sample {
+    const { cluster, nodeIds, stalledUntil, time } = this.#world;
+    const isAway = (id: string): boolean =>
+      !cluster.isAlive(id) ||
+      cluster.clock(id).isStopped ||
+      !cluster.runtime(id).isReady ||
+      (stalledUntil.get(id) ?? 0) > time.now ||
+      (this.#applied.get(id) ?? 0) < this.#indexAtLastSample;
+    const [leader, away] = [this.#leader, nodeIds.filter(isAway)];
+    const commits = leader !== undefined && !away.includes(leader.nodeId) && 2 * away.length < nodeIds.length;
+    return { ms: sampleMs, away, leader: commits ? leader : undefined };
+  }
+
+  #onCommitted(entry: Entry, events: readonly TableEvent[], table: Table): void {
+    this.#index = entry.index;
+    if (entry.kind !== 'commands') return;
+    const commands = decodeBatch(entry.payload).commands.map(withoutGuard);
+    if (commands.some(({ kind }) => kind === 'time-passed')) this.limits.checkpoint(this.#world.commitMs);
+    for (const event of events) this.#onEvent(event, commands, table);
+    for (const [id, isIn] of this.#rows) {
+      if (isIn(table)) continue;
+      this.#rows.delete(id);
+      this.limits.expire(id);
+    }
+    this.#hasCheckpoints = table.level >= timeLimitsLevel;
+    if (this.#hasCheckpoints) this.#beginOrphans();
+  }
+
+  #beginOrphans(): void {
+    for (const { id, ms, isOrphaned } of this.#holds.values()) {
+      if (!isOrphaned || this.limits.running.includes(id)) continue;
+      this.#world.record(id, 'holds that begin as orphans');
+      this.limits.begin(id, 'maxHold', ms);
+    }
+  }
+
+  #onEvent(event: TableEvent, commands: readonly UnguardedCommand[], table: Table): void {
+    if (event.kind === 'session-opened') {
+      const open = commands.find((command) => 'nonce' in command && command.nonce === event.nonce);
+      if (open !== undefined && 'label' in open) this.#sessions.opened(event.session, open.label);
+    } else if (event.kind === 'session-ended') this.#sessions.ended(event.session, event.end === 'expired');
+    else if (event.kind === 'answered') {
+      const { session, sequence, answer } = event;
+      const request = commands.find(
+        (each) => 'sequence' in each && each.session === session && each.sequence === sequence,
+      );
+      if (request?.kind === 'publish') this.#onPublished(request, table);
+      const hold = request?.kind === 'begun' && answer.kind === 'begun' ? this.#holds.get(request.token) : undefined;
+      if (hold !== undefined) this.limits.begin(hold.id, 'maxHold', hold.ms);
+    } else if (event.kind === 'delayed') {
+      // A later delay of the same lock replaces the former one.
+      const id = `lockDelay of ${event.name}`;
+      this.limits.cancel(id);
+      this.limits.begin(id, 'lockDelay', event.delayMs);
+      this.#rows.set(id, ({ views }) => Boolean(views.inspect(event.name)?.lockDelay));
+    } else if ('token' in event) this.#onHoldEvent(event, commands);
+  }
+
+  #onPublished({ name, token, keepMs }: Extract<UnguardedCommand, { kind: 'publish' }>, table: Table): void {
+    const isKept = ({ views }: Table): boolean =>
+      views.result(name)?.token === token && views.result(name)?.isKept === true;
+    if (!isKept(table)) return;
+    const id = `keepFor of ${name} (token ${token})`;
+    this.limits.begin(id, 'keepFor', keepMs);
+    this.#rows.set(id, isKept);
+  }
+
+  #onHoldEvent(event: Extract<TableEvent, { token: number }>, commands: readonly UnguardedCommand[]): void {
+    const { kind, name, token } = event;
+    const ms = this.maxHolds.get(name);
+    if (kind === 'orphaned' || (kind === 'lost' && event.by === undefined)) this.#checkHolder(name, token);
+    if (ms === undefined) return;
+    this.#world.journal.note(name, `${kind} ${token}`);
+    if (kind === 'granted')
+      this.#holds.set(token, { id: `maxHold of ${name} (token ${token})`, ms, isOrphaned: false });
+    const hold = this.#holds.get(kind === 'converted' ? event.had : token);
+    if (hold === undefined) return;
+    if (kind === 'orphaned') hold.isOrphaned = true;
+    if (kind === 'converted') {
+      this.#holds.delete(event.had);
+      this.#holds.set(token, hold);
+    }
+    if (kind !== 'lost' && kind !== 'released') return;
+    this.#holds.delete(token);
+    const isOverdue = kind === 'lost' && commands.some((each) => each.kind === 'overdue' && each.token === token);
+    if (!isOverdue) return this.limits.cancel(hold.id);
+    this.limits.expire(hold.id);
+    this.#world.count(`maxHold ends: ${name.split('/')[0]}`);
+  }
+
+  /** T5. It looks after the turn of the node, because `isHeld` can run listeners. */
+  #checkHolder(name: string, token: number): void {
+    const handle = this.handles.find(({ fencingToken }) => fencingToken === token);
+    if (handle === undefined) return;
+    this.#world.count('losses that a holder must have noticed');
+    this.#world.time.at(0, () => {
+      if (handle.isHeld)
+        this.#world.journal.violate('T5', `${name} (token ${token}) has ended, and its holder relies on it`);
+    });
+  }
+}
