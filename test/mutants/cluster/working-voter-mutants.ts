@@ -1,0 +1,39 @@
+import type { Mutant } from '../mutant.ts';
+
+const killer = { tests: ['test/node/voters/working-voters.test.ts'] };
+
+/** Bugs in judging which voters work, and whether one can stop. */
+export const workingVoterMutants: readonly Mutant[] = [
+  {
+    id: 'stop-without-new-entry',
+    guard: 'a voter counts for a stop only if it stores an entry that is newer than the question',
+    in: 'StopChecks',
+    find: 'lastIndex + 1',
+    plant: 'lastIndex',
+    killer,
+  },
+  {
+    id: 'stop-beside-stopping-voter',
+    guard: 'a voter that is stopping does not count for a stop',
+    in: 'StopChecks',
+    find: "code === 'SHUTTING_DOWN'",
+    plant: 'false',
+    killer,
+  },
+  {
+    id: 'stop-without-successor',
+    guard: 'a leader can stop only if the others reach each other',
+    in: 'StopChecks',
+    find: 'answers.get(id)?.ok === true',
+    plant: 'answers.has(id)',
+    killer,
+  },
+  {
+    id: 'overdue-notice-to-earlier-release',
+    guard: 'an earlier release is not told of overdue entries',
+    in: 'WorkingVoters',
+    find: ' && this.#knowsNotices(id) === true',
+    plant: '',
+    killer,
+  },
+];
