@@ -1,4 +1,3 @@
-import { timeLimitsLevel } from '../../commands/index.ts';
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
 
@@ -20,6 +19,7 @@ function findingOf(count: number, names: readonly string[]): Finding {
     check: 'stuck-holds',
     severity: 'warning',
     message: `${locks} a sticky hold whose maxHold does not run, because its session ended before that began${which}`,
-    remedy: `from feature level ${timeLimitsLevel} on, such holds end by themselves: upgrade all nodes and run "holdfast level --raise". "holdfast release" ends one now`,
+    remedy:
+      'from feature level 6 on, such holds end by themselves: upgrade all nodes and run "holdfast level --raise". "holdfast release" ends one now',
   };
 }
