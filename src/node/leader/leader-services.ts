@@ -238,8 +238,14 @@ export class LeaderServices {
       level: () => table().level,
       refused: () => this.#refusedCommands(),
       lacksSpace: () => isDiskLow(options),
-      delayed: () => this.#bootstrap.delayed,
+      delayed: () => this.#delayedCommands(),
     });
+  }
+
+  #delayedCommands(): CommandFilter | undefined {
+    const { delayed } = this.#bootstrap;
+    if (this.absences?.delaysRequests !== true) return delayed;
+    return (command) => 'session' in command || delayed?.(command) === true;
   }
 
   #refusedCommands(): CommandFilter | undefined {

@@ -4,7 +4,6 @@ import {
   type Command,
   type MarkSessions,
   markedPerCommandMax,
-  type RecordHost,
   type SessionId,
   type TableEvent,
 } from '../../commands/index.ts';
@@ -20,6 +19,9 @@ const graceMs = 1_000;
 
 /** With more recent suspects than this, roll calls wait for the next sweep, so that a crowd shares few log entries. */
 const promptSuspectsMax = 8;
+
+/** How long a new leader delays requests for its first roll call at most, in election timeouts. */
+const delayTimeoutsMax = 0.25;
 
 /** A session that may be attached nowhere. */
 interface Suspect {
@@ -44,7 +46,7 @@ export class Absences implements Duty {
   readonly #deps: AbsencesDeps;
   readonly #suspects = new Map<SessionId, Suspect>();
   /** The sessions that live in the process of a node. */
-  readonly #hosts = new Map<SessionId, NonNullable<RecordHost['host']>>();
+  readonly #hosted = new Set<SessionId>();
   /** Sessions that were found, until the table is sure to have no mark of them. */
   readonly #found = new Set<SessionId>();
   #call: RollCall | undefined;
@@ -53,9 +55,34 @@ export class Absences implements Duty {
   /** Commands that were proposed and not executed yet. Decisions wait for them, because they read the table. */
   #undecided = 0;
   #hasCaughtUp = false;
+  #delaysUntil: number | undefined;
 
   constructor(deps: AbsencesDeps) {
     this.#deps = deps;
+    if (deps.table().level < absenceLevel) return;
+    const isHostLost = [...deps.table().views.sessionIds()].some((session) => this.#hasLostHost(session));
+    if (isHostLost) this.#delaysUntil = deps.clock.now() + delayTimeoutsMax * deps.electionTimeoutMs;
+  }
+
+  /**
+   * Whether the commands of sessions must wait for the first roll call. If the process of the former leader was a waiter, a
+   * release that was made during the election would otherwise grant it the lock.
+   */
+  get delaysRequests(): boolean {
+    return this.#delaysUntil !== undefined;
+  }
+
+  catchingUp(now: number): void {
+    this.turnEnded(now);
+  }
+
+  /** The marks of a roll call that has ended in this turn are in the log by now. */
+  turnEnded(now: number): void {
+    if (this.#delaysUntil === undefined) return;
+    const isCalling = !this.#hasCaughtUp || this.#isCallDue || this.#call !== undefined;
+    if (isCalling && now < this.#delaysUntil) return;
+    this.#delaysUntil = undefined;
+    this.#deps.wake();
   }
 
   /** Marks of earlier leaders get the whole second again, because clients cannot attach without a leader. */
@@ -111,7 +138,7 @@ export class Absences implements Duty {
       // The request may have been under way when its connection ended.
       if (event.answer.kind === 'queued' && this.#suspects.has(event.session)) this.#callPromptly();
     } else if (event.kind === 'session-opened') this.#readHost(event.session);
-    else if (event.kind === 'session-ended') this.#hosts.delete(event.session);
+    else if (event.kind === 'session-ended') this.#hosted.delete(event.session);
     else if (event.kind === 'started') this.#callNow();
   }
 
@@ -156,9 +183,8 @@ export class Absences implements Duty {
     this.#isCallDue = false;
     if (level < absenceLevel) return;
     const sessions = new Set([...this.#suspects.keys()].filter((session) => this.#matters(session, now)));
-    const isRefusing = (member: MemberId): boolean => this.#deps.connections.isRefusedBy(member);
-    for (const session of this.#hosts.keys()) {
-      if (views.isWaiting(session) && this.#hasLostHost(session, isRefusing)) sessions.add(session);
+    for (const session of this.#hosted) {
+      if (views.isWaiting(session) && this.#hasLostHost(session)) sessions.add(session);
     }
     if (sessions.size === 0) return;
     this.#call = new RollCall(this.#deps, sessions, now);
@@ -229,13 +255,13 @@ export class Absences implements Duty {
 
   #readHost(session: SessionId): void {
     const host = this.#deps.table().views.hostOf(session);
-    if (host === undefined) this.#hosts.delete(session);
-    else this.#hosts.set(session, host);
+    if (host === undefined) this.#hosted.delete(session);
+    else this.#hosted.add(session);
   }
 
   /** Whether the session lives in the process of a node that has gone, or that another process has taken over. */
-  #hasLostHost(session: SessionId, isGone: (member: MemberId) => boolean): boolean {
-    const host = this.#hosts.get(session);
+  #hasLostHost(session: SessionId, isGone = (member: MemberId) => this.#deps.connections.isRefusedBy(member)): boolean {
+    const host = this.#deps.table().views.hostOf(session);
     if (host === undefined) return false;
     const { incarnation, run } = this.#deps.table().views.runOf(host.node) ?? host;
     return incarnation !== host.incarnation || run > host.run || isGone(memberId(host.node, host.incarnation));

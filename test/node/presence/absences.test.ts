@@ -208,6 +208,33 @@ describe('a waiter in the process of a node', () => {
     },
   );
 
+  it('is not granted a lock that is released during the election after its death', () => {
+    const scene = new QueueScene();
+    scene.enqueue(scene.leader);
+    const next = scene.enqueue();
+    scene.cluster.kill(scene.leader);
+    scene.release();
+    expect(scene.msUntilGrantTo(next)).toBeLessThan(1_500);
+  });
+
+  it.each([
+    { replies: 'arrive', delaysMs: [1], limitMs: 20 },
+    { replies: 'are lost', delaysMs: [], limitMs: 400 },
+  ])(
+    'delays the next leader by less than $limitMs ms if the replies to its roll call $replies',
+    ({ delaysMs, limitMs }) => {
+      const scene = new QueueScene();
+      const { cluster } = scene;
+      scene.enqueue(scene.leader);
+      const other = scene.open(scene.other);
+      scene.deliver('roll-call-reply', delaysMs);
+      cluster.kill(scene.leader);
+      other.acquire('y');
+      cluster.time.until(() => cluster.leader() !== undefined, 5_000, 'a leader');
+      expect(scene.msUntilGrantTo(other)).toBeLessThan(limitMs);
+    },
+  );
+
   it('is passed over when another process takes over the only node, but a slow worker is not', () => {
     const scene = new QueueScene({ nodeIds: ['a'] });
     scene.enqueue(hostOf(scene, 'a'));
