@@ -70,6 +70,9 @@ function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>
       if (world.holds.some((hold) => hold.process === process && hold.isInUse))
         journal.count('clock jumps under a hold');
       return void cluster.jumpClock(host, step.ms);
+    case 'disconnect':
+      world.isPartitioned = true;
+      return void world.proxy?.reset(host);
     case 'isolate':
       world.isPartitioned = true;
       return void cluster.isolate(host);
@@ -121,6 +124,7 @@ function heal(world: World): void {
   world.journal.step('heal');
   world.isPartitioned = false;
   world.cluster.heal();
+  world.proxy?.heal();
 }
 
 function resume({ journal, processes }: World, stops?: readonly Stop[]): void {

@@ -35,6 +35,7 @@ export const rules = [
   'late-loss',
   'late-withdrawal',
   'never-settles',
+  'starving-waiter',
   'needless-grace',
   'grant-while-closing',
   'wrong-error',

@@ -3,6 +3,7 @@ import { knownLevels } from '../../src/commands/index.ts';
 import { hasSmallBounds } from '../sim/backlogs.ts';
 import { isCrowdedSeed } from '../sim/crowd.ts';
 import { oneOf } from './arbitraries.ts';
+import { withDisconnects } from './disconnect-steps.ts';
 import { stepsOf } from './episodes.ts';
 import { withFailures } from './failure-steps.ts';
 import type { Place, Scenario, Step } from './steps.ts';
@@ -14,7 +15,7 @@ export function scenarioOf(seed: number): Scenario {
   const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
   const load = { isCrowded: isCrowdedSeed(seed), hasSmallBounds: hasSmallBounds(seed) };
-  return withThreads(withFailures(withClosingLeader({ ...scenario, seed, ...load })));
+  return withThreads(withFailures(withDisconnects(withClosingLeader({ ...scenario, seed, ...load }))));
 }
 
 /** A crowded node ends the streams of its clients in a way of its own, which episodes reach too rarely. */

@@ -1,4 +1,5 @@
 import type { Coverage, EventCount, SearchCounts } from '../sim/coverage.ts';
+import { absenceEvents } from '../sim/disconnects/absence-checker.ts';
 import type { Rule } from './journal.ts';
 import { run } from './run.ts';
 import { levels, scenarioOf } from './scenario.ts';
@@ -79,6 +80,7 @@ export const coverage: Coverage = {
     ...each('listener for lost:', 'request again', 'release', 'close'),
     ...each('fault:', 'pause thread', 'end thread'),
     ...each('loss in a block:', 'forced', 'deadline', 'session'),
+    ...absenceEvents,
     'views with other messages',
     'heartbeats beside a backlog',
     'closes behind a backlog',

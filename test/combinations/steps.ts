@@ -105,7 +105,7 @@ export type Delivery = 'one' | 'all' | 'all but entries' | 'lose';
 export type Fault =
   | { readonly kind: 'hold back'; readonly host: Host; readonly direction: Direction }
   | { readonly kind: 'deliver'; readonly what: Delivery; readonly endsBlocks?: true }
-  | { readonly kind: 'isolate' | 'pause' | 'suspend' | 'kill'; readonly host: Host }
+  | { readonly kind: 'isolate' | 'disconnect' | 'pause' | 'suspend' | 'kill'; readonly host: Host }
   /**
    * These hit one side of a process with a thread. `block at grant` blocks the application in the turn in which it next
    * gets a lock with `maxHold`.

@@ -5,6 +5,8 @@ import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
+import { AbsenceChecker } from '../sim/disconnects/absence-checker.ts';
+import { ResettingProxy } from '../sim/disconnects/resetting-proxy.ts';
 import { BacklogWatch } from './backlog-watch.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
@@ -56,6 +58,8 @@ export class World {
   /** The process through which the ending is reading the cluster. */
   inspector: Process | undefined;
   isPartitioned = false;
+  /** Set once the cluster has started. */
+  proxy: ResettingProxy | undefined;
   /** Whether there was any fault so far, except for blocks of applications that have a thread. */
   hadFaults = false;
   hadBlocks = false;
@@ -72,15 +76,23 @@ export class World {
     const messages = new HeldMessages();
     const threads = new Threads(scenario);
     const probe = new ClusterProbe(threads);
-    const backlogs = new BacklogWatch((session) => probe.views?.sessions().find((view) => view.session === session)?.label);
+    const backlogs = new BacklogWatch(
+      (session) => probe.views?.sessions().find((view) => view.session === session)?.label,
+    );
     let world: World | undefined;
+    let proxy: ResettingProxy | undefined;
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
       wrappers: probe,
       level,
       prepare: (simulation) => {
         failIfStuck(simulation.time);
-        simulation.observerOf = () => probe.observer;
+        simulation.observerOf = () => ({ ...probe.observer });
+        proxy = new ResettingProxy(simulation);
+        new AbsenceChecker(simulation, {
+          count: (event) => world?.journal.count(event),
+          starves: (text) => world?.journal.violate('starving-waiter', text),
+        });
         if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
         if (hasSmallBounds === true) lowerBounds(simulation, backlogs, (event) => world?.journal.count(event));
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
@@ -90,6 +102,7 @@ export class World {
       },
     });
     world = new World(scenario, cluster, { messages, threads, probe, backlogs });
+    world.proxy = proxy;
     return world;
   }
 
