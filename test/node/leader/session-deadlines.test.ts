@@ -143,7 +143,7 @@ describe('a silent session', () => {
   }
   const sweeps = (count: number): readonly number[] => Array.from({ length: count }, () => 100);
 
-  it('expires later by the length of recurring pauses of the leader, and no more', () => {
+  it('expires later by the time that gaps between sweeps exceed two intervals, and no more', () => {
     expect(expiryWith([...sweeps(20), 200 + 600])).toBe(ttlMs + 2 * 600);
   });
 

@@ -37,6 +37,9 @@ export class ClusterWatch {
   #index = 0;
   #indexAtLastSample = 0;
   #hasCheckpoints = false;
+  #loggedMs = 0;
+  /** Whether a limit has run since the last checkpoint. */
+  #hadLimit = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -94,8 +97,9 @@ export class ClusterWatch {
   #onCommitted(entry: Entry, events: readonly TableEvent[], table: Table): void {
     this.#index = entry.index;
     if (entry.kind !== 'commands') return;
+    this.#hadLimit ||= this.limits.running.length > 0;
     const commands = decodeBatch(entry.payload).commands.map(withoutGuard);
-    if (commands.some(({ kind }) => kind === 'time-passed')) this.limits.checkpoint(this.#world.commitMs);
+    for (const command of commands) if (command.kind === 'time-passed') this.#onCheckpoint(command);
     for (const event of events) this.#onEvent(event, commands, table);
     for (const [id, isIn] of this.#rows) {
       if (isIn(table)) continue;
@@ -104,6 +108,16 @@ export class ClusterWatch {
     }
     this.#hasCheckpoints = table.level >= timeLimitsLevel;
     if (this.#hasCheckpoints) this.#beginOrphans();
+  }
+
+  /** Each checkpoint widens the bound of T2, so needless ones must not pass. */
+  #onCheckpoint({ fromMs, ms }: { readonly fromMs: number; readonly ms: number }): void {
+    if (fromMs !== this.#loggedMs || ms < 1_000 || !this.#hadLimit) {
+      this.#world.journal.violate('T2', `a checkpoint of ${ms} ms from ${fromMs} ms was needless`);
+    }
+    this.#loggedMs += ms;
+    this.#hadLimit = false;
+    this.limits.checkpoint(this.#world.commitMs);
   }
 
   #beginOrphans(): void {

@@ -134,6 +134,6 @@ export class LimitOracle {
   }
 
   #intervalMs(limitMs: number): number {
-    return Math.max(1_000, limitMs / 50) / Math.min(...this.#rates);
+    return (1_000 * Math.min(180, Math.max(1, Math.floor(limitMs / 50_000)))) / Math.min(...this.#rates);
   }
 }
