@@ -55,7 +55,12 @@ export function checkJournals(texts: Iterable<string>, rejoining: readonly strin
   const lines = [...texts].flatMap(linesOf);
   const applied = lines.filter((each): each is Apply => each.ev === 'apply');
   const agreement = agreementOf(applied);
-  const violations = [...elections(lines), ...agreement.violations, ...sequences(lines, rejoining), ...fallingTerms(applied)];
+  const violations = [
+    ...elections(lines),
+    ...agreement.violations,
+    ...sequences(lines, rejoining),
+    ...fallingTerms(applied),
+  ];
   const { compared, states } = agreement;
   return { passed: violations.length === 0, violations, compared, states };
 }
