@@ -1,4 +1,5 @@
 import { RemoteGateway } from '../../../src/client/index.ts';
+import { postponement } from '../../../src/client/placement.ts';
 import { diskLow, type Failure } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
@@ -91,6 +92,8 @@ export class RemoteClients {
   readonly #threads: RandomStream | undefined;
   /** When each machine last had a full disk. */
   readonly #diskFullAt = new Map<string, number>();
+  /** For each client, the nodes that would serve it, and by when it must have found that out. */
+  readonly #alternatives = new WeakMap<RemoteClient, ReadonlyMap<string, number>>();
   #started = 0;
 
   constructor(fleet: FleetSimulation, hasThreads: boolean) {
@@ -176,10 +179,11 @@ export class RemoteClients {
     const { journal, histories, cluster, now } = this.#fleet;
     for (const [name, disk] of cluster.disks) if (disk.bytesFree !== undefined) this.#diskFullAt.set(name, now);
     for (const [name, { client, worker }] of this.#running) {
+      const hasAlternative = this.#reviewAlternatives(client);
       if (client.hasFailedToConnect) this.#restart(client);
       if (client.hasFailedToConnect || worker.refusal === undefined) continue;
       const { code, message } = worker.refusal;
-      if (this.#namesFullDisk(message)) {
+      if (!hasAlternative && this.#namesFullDisk(message)) {
         journal.count('clients refused at a full disk', name);
         this.#restart(client);
         continue;
@@ -192,7 +196,29 @@ export class RemoteClients {
     }
   }
 
-  /** A client is refused at such a node if it finds no other one, as during a partition. */
+  /** Returns whether the client should know a node with space. It pauses before it dials one again that was unusable. */
+  #reviewAlternatives(client: RemoteClient): boolean {
+    const { now } = this.#fleet;
+    const before = this.#alternatives.get(client);
+    if (before === undefined && client.gateway.view?.isReady !== true) return false;
+    const foundBy = now + diskNewsMs + (before === undefined ? 0 : postponement.maxMs);
+    const alternatives = new Map(this.#nodesWithSpace(client).map((id) => [id, before?.get(id) ?? foundBy]));
+    this.#alternatives.set(client, alternatives);
+    return [...alternatives.values()].some((at) => at <= now);
+  }
+
+  /** Without such a node, as during a partition or an election, a client stays at a full disk and is refused there. */
+  #nodesWithSpace({ name, gateway, thread }: RemoteClient): readonly string[] {
+    const { cluster } = this.#fleet;
+    if (thread?.clock.isStopped === true) return [];
+    return this.#fleet.names.filter((id) => {
+      if (!this.#fleet.isUp(id) || !cluster.isAlive(id) || cluster.clock(id).isStopped) return false;
+      if (cluster.isCut(name, id) || cluster.isCut(id, name)) return false;
+      const { isReady, isDiskLow } = cluster.runtime(id);
+      return isReady && !isDiskLow && this.#fleet.historyOf(id)?.clusterId === gateway.clusterId;
+    });
+  }
+
   #namesFullDisk(message: string): boolean {
     const { now } = this.#fleet;
     return [...this.#diskFullAt].some(([name, at]) => now - at < diskNewsMs && message === diskLow(name).text);
