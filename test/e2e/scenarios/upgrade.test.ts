@@ -137,7 +137,7 @@ it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an
   const { cluster, client, formerClient } = running;
   await formerClient.raiseLevel();
   const useFeatures = async (user: HoldfastClient): Promise<void> => {
-    expect(await user.singleFlight('flight', () => 7, { keepFor: 1_000 })).toBe(7);
+    expect(await user.singleFlight('flight', () => 7, { keepFor: 1_000 })).toMatchObject({ value: 7 });
     const handle = await user.acquireLock('limited', { sticky: true, maxHold: 60_000, lockDelay: 1_000 });
     await user.raiseTokens({ above: handle.fencingToken + 1 });
     await handle.release();
