@@ -57,10 +57,12 @@ export class Host {
     return this.#hasFailed;
   }
 
-  start(): void {
+  /** `library`: the URL of another build, for this process only. */
+  start(library: string = this.#launch.settings.library): void {
     this.#hasFailed = false;
     this.mayFail = false;
-    const process = new HostProcess(this.#launch, (report) => {
+    const launch = { ...this.#launch, settings: { ...this.#launch.settings, library } };
+    const process = new HostProcess(launch, (report) => {
       if (this.#process !== process) return;
       switch (report.kind) {
         case 'ready':

@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
 import { checkHistory, describeVerdict, parseHistory } from '../linearizability/index.ts';
+import { levelPlanOf } from '../sim/level-plan.ts';
 import { ContentionTracker } from './contention-tracker.ts';
 import { countDisconnectedWaiters } from './disconnected-waiters.ts';
 import type { FaultKind } from './faults/fault.ts';
+import { foundAtLevel5, raiseLevel, raiseLevelLater } from './feature-level.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
 import { LockKindNames } from './lock-kind-names.ts';
@@ -172,11 +174,17 @@ class RunPhases {
 
   async run(): Promise<void> {
     const { cluster, history, problems } = this.#parts;
+    const plan = levelPlanOf(this.#options.seed);
+    if (plan !== 'at the start') this.#options.say(await foundAtLevel5(cluster));
     cluster.start();
     if (!(await this.#allJoin('at the start'))) return;
-    await this.#raiseLevel();
+    // A new cluster is at the highest level only if all nodes were connected at its first election.
+    if (plan === 'at the start' && !(await raiseLevel(cluster))) {
+      problems.add('an operation never ended', 'no node raised the feature level');
+    }
+    if (plan === 'during the run') void this.#raiseLevelLater();
     const { signal } = this.#stopping;
-    setMaxListeners(this.#workers.length, signal);
+    setMaxListeners(this.#workers.length + 2, signal);
     this.#work = Promise.all(this.#workers.map((worker) => worker.work(signal)));
     this.sharedWork.start();
     void countDisconnectedWaiters(cluster.hosts, this.#context, signal);
@@ -197,13 +205,10 @@ class RunPhases {
     await this.#work;
   }
 
-  /** A new cluster is at the highest level only if all nodes were connected at its first election. */
-  async #raiseLevel(): Promise<void> {
-    const { cluster, problems } = this.#parts;
-    for (const host of cluster.nodes) {
-      if ((await within(joinMs, host.ask({ kind: 'raise-level' })))?.kind === 'done') return;
-    }
-    problems.add('an operation never ended', 'no node raised the feature level');
+  async #raiseLevelLater(): Promise<void> {
+    const { seed, minutes, say } = this.#options;
+    const afterMs = new RandomStream(seed, 'time of the raise').between(0, (minutes * 60_000) / 2);
+    if (await raiseLevelLater(this.#parts.cluster, afterMs, this.#stopping.signal)) say('the feature level is raised');
   }
 
   async #injectFaults(): Promise<void> {
