@@ -14,6 +14,9 @@ export type {
   HoldersOptions,
   HoldReference,
   HoldTicket,
+  LeaseCallOptions,
+  LeaseOptions,
+  LeaseTerm,
   LockOperations,
   LockRequest,
   OperatorOptions,
@@ -25,6 +28,7 @@ export type {
 } from './api/locks/index.ts';
 export {
   CompositeHandle,
+  DistributedLease,
   DistributedLock,
   DistributedReaderWriterLock,
   DistributedRegister,

@@ -105,7 +105,8 @@ export class LockView {
 }
 
 /** Until when the process keeps the lock if it does not release it. */
-const deadlineOf = ({ ttlMs, sticky }: Holder): string => {
+const deadlineOf = ({ ttlMs, sticky, lease }: Holder): string => {
+  if (lease === true) return 'when its TTL runs out, unless it is extended';
   if (sticky) return 'none: it is sticky and outlives its session';
   return ttlMs === null ? 'unknown' : `${duration(ttlMs)} after the last heartbeat of its session`;
 };

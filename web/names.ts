@@ -28,7 +28,8 @@ export const lockLink = (name: string, place: string): HTMLElement =>
   );
 
 /** The label of a process, or the number of its session if it has none. */
-export function partyName({ session, label }: Pick<Party, 'session' | 'label'>): Child {
+export function partyName({ session, label, lease }: Pick<Party, 'session' | 'label' | 'lease'>): Child {
+  if (lease === true) return 'a lease';
   if (session === 0) return 'nobody (sticky)';
   return label === '' ? `session ${session}` : nameText(label);
 }

@@ -125,7 +125,8 @@ export function disconnectedMark({ disconnected }: LongWait['waiter']): Child {
 }
 
 /** Whether the session of a holder exists. If its process is dead, the session ends within its TTL. */
-export const lifeOf = ({ session }: Holder, { staleSince }: AsOf): HTMLElement => {
+export const lifeOf = ({ session, lease }: Holder, { staleSince }: AsOf): HTMLElement => {
+  if (lease === true) return element('span', { class: 'mark good' }, 'needs no session');
   if (session === 0) return element('span', { class: 'mark bad' }, 'session ended, lock is sticky');
   if (staleSince !== null) return element('span', { class: 'mark warning' }, 'session not checked: no leader');
   return element('span', { class: 'mark good' }, 'session lives');

@@ -71,6 +71,9 @@ const declarations: { readonly [Of in Answer as Of['kind']]: Declaration<Of> } =
   written: { number: 46, level: 1, fields: { version: 'nonNegative' } },
   'version-mismatch': { number: 47, level: 1, fields: { version: 'nonNegative' } },
   published: { number: 50, level: 5, fields: { keepMs: 'nonNegative' } },
+  extended: { number: 60, level: 6, fields: answers.extended },
+  unbounded: { number: 61, level: 6, fields: answers.unbounded },
+  leased: { number: 62, level: 6, fields: { token: 'positive' } },
   denied: { number: 0, level: 2, fields: { text: 'text' } },
 };
 

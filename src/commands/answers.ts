@@ -36,6 +36,11 @@ export type Answer =
   /** The result is stored, and kept for this time. That is 0 if the quota of results is used up. */
   | { readonly kind: 'published'; readonly keepMs: number }
   | { readonly kind: 'begun' }
+  | { readonly kind: 'extended' }
+  /** Not executed: the hold has no time limit that could be extended. */
+  | { readonly kind: 'unbounded' }
+  /** The lease was taken or extended. Unlike a grant, it gives the session nothing. */
+  | { readonly kind: 'leased'; readonly token: number }
   /** The hold does not exist: it was released or lost. */
   | { readonly kind: 'not-held' }
   /** Not executed: the hold has this mode, or an upgrade of it is already waiting. */
@@ -102,6 +107,8 @@ export const downgraded: Answer = { kind: 'downgraded' };
 
 export const begun: Answer = { kind: 'begun' };
 
+export const extended: Answer = { kind: 'extended' };
+export const unbounded: Answer = { kind: 'unbounded' };
 export const limitChanged: Answer = { kind: 'limit-changed' };
 
 export const proclaimed: Answer = { kind: 'proclaimed' };
@@ -130,6 +137,7 @@ export const fenced = (highest: number): Answer => ({ kind: 'fenced', highest })
 
 export const written = (version: number): Answer => ({ kind: 'written', version });
 
+export const leased = (token: number): Answer => ({ kind: 'leased', token });
 export const published = (keepMs: number): Answer => ({ kind: 'published', keepMs });
 
 export const versionMismatch = (version: number): Answer => ({ kind: 'version-mismatch', version });

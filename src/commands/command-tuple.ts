@@ -53,6 +53,7 @@ const layout = {
   absent: 82,
   returned: 83,
   hosted: 84,
+  overdueExtended: 85,
 } as const;
 
 /** Encodes a command as a flat tuple. `parseCommand` restores an equal command. */
@@ -75,7 +76,9 @@ export function commandTuple(command: Command): CommandTuple {
     case 'hosted':
       return [layout.hosted, command.session, ...homeTuple(command.host)];
     case 'overdue':
-      return [layout.overdue, command.name, command.token];
+      return command.extensions === undefined
+        ? [layout.overdue, command.name, command.token]
+        : [layout.overdueExtended, command.name, command.token, command.extensions];
     case 'delay-over':
       return [layout.delayOver, command.name, command.token];
     case 'result-over':
@@ -162,6 +165,8 @@ function parse(value: unknown): Command {
       return parseHosted(tuple);
     case layout.overdue:
       return { kind: 'overdue', ...parseHold(tuple, 'an overdue') };
+    case layout.overdueExtended:
+      return parseOverdueExtended(tuple);
     case layout.delayOver:
       return { kind: 'delay-over', ...parseHold(tuple, 'a delay over') };
     case layout.resultOver:
@@ -304,6 +309,11 @@ function parseSessions(tuple: readonly unknown[]): readonly SessionId[] {
 function parseHold(tuple: readonly unknown[], what: string): HoldName {
   const [, name, token] = field.tupleOf(tuple, what, 3);
   return { name: field.lockName(name, 'its name'), token: field.positive(token, 'its token') };
+}
+
+function parseOverdueExtended(tuple: readonly unknown[]): Command {
+  const extensions = field.positive(field.tupleOf(tuple, 'an overdue', 4)[3], 'its extensions');
+  return { kind: 'overdue', ...parseHold(tuple.slice(0, 3), 'an overdue'), extensions };
 }
 
 function parseTimePassed(tuple: readonly unknown[]): Command {

@@ -187,11 +187,55 @@ export interface HoldStarted extends SessionCommand {
   readonly token: number;
 }
 
-/** The leader reports that the time of a bounded hold has passed. Ignored unless the hold still exists. */
+/**
+ * Lets a bounded hold of the session last for at least `ms` from here on. Its time limit begins if it has not, and never
+ * gets shorter. Needs level 6.
+ */
+export interface ExtendHold extends SessionCommand {
+  readonly kind: 'extend';
+  readonly name: string;
+  readonly token: number;
+  readonly ms: number;
+}
+
+/**
+ * A request about a lease: an exclusive hold with a time limit and an id, and without a session. The session of the request
+ * only makes sure that it is executed once. Needs level 6.
+ */
+interface LeaseCommand extends SessionCommand {
+  readonly name: string;
+  readonly id: string;
+}
+
+/** Takes a lease if an acquire that does not wait would be granted. */
+export interface TakeLease extends LeaseCommand {
+  readonly kind: 'take-lease';
+  /** The time on which the caller relies. The table adds a margin. */
+  readonly ttlMs: number;
+}
+
+/** Like `ExtendHold`, for the lease with this id. The answer has its token. */
+export interface ExtendLease extends LeaseCommand {
+  readonly kind: 'extend-lease';
+  /** 0 changes nothing, and only asks for the token. */
+  readonly ttlMs: number;
+}
+
+/** Ends a lease. With the token, a delayed release cannot end a later lease of the same id. */
+export interface ReleaseLease extends LeaseCommand {
+  readonly kind: 'release-lease';
+  readonly token: number;
+}
+
+export type LeaseRequest = TakeLease | ExtendLease | ReleaseLease;
+
+/** The leader reports that the time of a bounded hold or a lease has passed. Ignored if it has ended or was extended since. */
 export interface MaxHoldExpired {
   readonly kind: 'overdue';
   readonly name: string;
   readonly token: number;
+  /** How often it had been extended when the leader decided. Absent if never; otherwise this needs level 6. */
+  readonly extensions?: number;
 }
 
 /** The leader reports that a lock delay has passed. Ignored unless the lock still has that delay. */
@@ -312,6 +356,8 @@ export type PlainRequest =
   | Release
   | Abandon
   | HoldStarted
+  | ExtendHold
+  | LeaseRequest
   | Proclaim
   | Publish
   | TakeOver

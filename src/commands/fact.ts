@@ -8,7 +8,7 @@ import { kindOf, modeField } from './modes.ts';
  * One thing that a backup keeps of the lock table, and a restored cluster begins with. Sessions, their holds and their
  * queues are not among them: they end with the cluster.
  */
-export type Fact = CountersFact | PolicyFact | LimitFact | RegisterFact | HoldFact;
+export type Fact = CountersFact | PolicyFact | LimitFact | RegisterFact | HoldFact | LeaseFact;
 
 /**
  * The counters of the cluster that was backed up or, for a restore, above which the new cluster begins. It comes first.
@@ -59,6 +59,18 @@ export interface HoldFact {
   readonly options: HoldOptions;
   /** The time of a bounded hold has started. */
   readonly hasBegun: boolean;
+  /** Its time limit, if that was extended. Needs level 6. */
+  readonly limitMs?: number;
+}
+
+/** A lease. Needs level 6. */
+export interface LeaseFact {
+  readonly kind: 'lease';
+  readonly name: string;
+  readonly token: number;
+  readonly id: string;
+  /** Its time limit, with the margin. */
+  readonly limitMs: number;
 }
 
 /** The most predecessors that a cluster remembers. */
@@ -101,6 +113,12 @@ function factIn(keys: Keys, what: string): Fact {
     }
     case 'hold':
       return holdIn(keys);
+    case 'lease': {
+      const name = field.lockName(keys.take('name'), 'its name');
+      const token = field.positive(keys.take('token'), 'its token');
+      const id = field.owner(keys.take('id'), 'its id');
+      return { kind, name, token, id, limitMs: field.positive(keys.take('limitMs'), 'its time') };
+    }
     default:
       throw new FieldError(`${what} is of the kind ${field.shown(kind)}, which this version does not know`);
   }
@@ -122,7 +140,11 @@ function holdIn(keys: Keys): HoldFact {
   if (options.sticky !== true) throw new FieldError('its hold is not sticky, so it ended with its session');
   if (hasBegun && options.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
   const by = owner === null ? null : field.owner(owner, 'its owner');
-  return { kind: 'hold', name, token, mode, permits, limit, owner: by, options, hasBegun };
+  const hold: HoldFact = { kind: 'hold', name, token, mode, permits, limit, owner: by, options, hasBegun };
+  const limitMs = keys.takeIfThere('limitMs');
+  if (limitMs === undefined) return hold;
+  if (!hasBegun) throw new FieldError('it was extended, but has not begun');
+  return { ...hold, limitMs: field.holdMs(limitMs, 'its time') };
 }
 
 function holdOptionsIn(value: unknown): HoldOptions {

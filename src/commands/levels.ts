@@ -133,7 +133,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     queries: ['session-page', 'result'],
   },
   6: {
-    commands: [80, 81, 82, 83, 84],
+    commands: [80, 81, 82, 83, 84, 85, 86, 87, 88, 89],
     rows: '',
     raftMessages: [],
     clientMessages: [],
@@ -172,10 +172,22 @@ export const timeLimitsLevel = 6;
 /** From this level on, the leader marks disconnected sessions, and their waiters are passed over. */
 export const absenceLevel = 6;
 
+/** From this level on, there are leases, and time limits can be extended. */
+export const leasesLevel = 6;
+
 /** The level that a node must know before a command of a session is sent to it. It is cheaper than `levelOfTuple`. */
 export function levelToSend(command: Command): number {
-  if (withoutGuard(command).kind === 'publish') return resultsLevel;
-  return abandons(command) ? abandonLevel : firstLevel;
+  switch (withoutGuard(command).kind) {
+    case 'publish':
+      return resultsLevel;
+    case 'extend':
+    case 'take-lease':
+    case 'extend-lease':
+    case 'release-lease':
+      return leasesLevel;
+    default:
+      return abandons(command) ? abandonLevel : firstLevel;
+  }
 }
 
 /** The levels that this version knows. It can be a member of a cluster at any of them. */
@@ -202,11 +214,16 @@ const levelsOfCommands: ReadonlyMap<unknown, number> = new Map(
 
 /** The level that a command needs, by its tuple. A guarded request comes after its guard, and can need a higher one. */
 export function levelOfTuple(tuple: readonly unknown[]): number {
+  if (tuple[0] === restoreNumber && tuple.some(isFactWithLimit)) return leasesLevel;
   const level = levelsOfCommands.get(tuple[0]) ?? knownLevels.max;
   return tuple[0] === guardNumber ? Math.max(level, levelsOfCommands.get(tuple[3]) ?? knownLevels.max) : level;
 }
 
 const guardNumber = 40;
+const restoreNumber = 55;
+
+/** Whether the cell is the JSON of a lease or an extended hold. No value can match, because its quotes are escaped. */
+const isFactWithLimit = (cell: unknown): boolean => typeof cell === 'string' && cell.includes('"limitMs":');
 
 /** The level that a node must know to understand this message or query. */
 export function levelOfMessage(

@@ -20,6 +20,7 @@ export interface TableLimits {
    * sessions.
    */
   readonly stickyMax: number;
+  readonly leasesMax: number;
   /** Maximum number of node ids that have ever started. */
   readonly nodesMax: number;
   readonly registersMax: number;
@@ -39,6 +40,7 @@ export const defaultTableLimits: TableLimits = {
   earlySessionsMax: 10_000,
   locksMax: 2_000_000,
   stickyMax: 100_000,
+  leasesMax: 250_000,
   nodesMax: 100_000,
   registersMax: 100_000,
   registerBytesMax: 67_108_864,
@@ -53,6 +55,7 @@ export type LimitName =
   | 'answers per session'
   | 'locks'
   | 'sticky holds'
+  | 'leases'
   | 'ms of session TTL under its maxHold'
   | 'registers'
   | 'bytes of registers'
@@ -111,6 +114,13 @@ export const ttlMsMin = 1_000;
 export const holdMsMin = 1_000;
 
 export const ttlMsMax = 3_600_000;
+
+/** The part of a lease's margin that covers a suspend which is too short to be noticed. */
+export const unnoticedSuspendMs = 200;
+
+/** How long the cluster keeps a lease, so that it lasts for `ttlMs` by a clock that is a tenth slower. */
+export const leaseLimitMs = (ttlMs: number): number =>
+  Math.min(Number.MAX_SAFE_INTEGER, ttlMs + Math.ceil(ttlMs / 9) + unnoticedSuspendMs);
 
 /** Maximum duration of a lock delay. */
 export const delayMsMax = 3_600_000;

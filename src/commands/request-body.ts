@@ -51,6 +51,10 @@ export const requestLayout = {
   write: 41,
   abandon: 60,
   publish: 70,
+  extend: 86,
+  takeLease: 87,
+  extendLease: 88,
+  releaseLease: 89,
 } as const;
 
 const layout = requestLayout;
@@ -70,6 +74,14 @@ export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {
       return [layout.limit, body.name, body.limit];
     case 'begun':
       return [layout.begun, body.name, body.token];
+    case 'extend':
+      return [layout.extend, body.name, body.token, body.ms];
+    case 'take-lease':
+      return [layout.takeLease, body.name, body.id, body.ttlMs];
+    case 'extend-lease':
+      return [layout.extendLease, body.name, body.id, body.ttlMs];
+    case 'release-lease':
+      return [layout.releaseLease, body.name, body.id, body.token];
     case 'cancel':
       return [layout.cancel, body.target];
     case 'release':
@@ -155,6 +167,10 @@ function parsePlainBody(cells: readonly unknown[]): PlainBody {
     case layout.requestRevoke:
     case layout.steal:
       return parseOperatorBody(cells);
+    case layout.takeLease:
+    case layout.extendLease:
+    case layout.releaseLease:
+      return parseLeaseBody(cells);
     default:
       return parseHoldBody(cells);
   }
@@ -174,6 +190,10 @@ function parseHoldBody(cells: readonly unknown[]): PlainBody {
     case layout.begun: {
       const [, ...hold] = field.tupleOf(cells, 'a begun', 3);
       return { kind: 'begun', ...holdField(hold) };
+    }
+    case layout.extend: {
+      const [, name, token, ms] = field.tupleOf(cells, 'an extend', 4);
+      return { kind: 'extend', ...holdField([name, token]), ms: field.holdMs(ms, 'its time') };
     }
     case layout.upgrade: {
       const [, name, token, waits] = field.tupleOf(cells, 'an upgrade', 4);
@@ -195,6 +215,15 @@ function parseHoldBody(cells: readonly unknown[]): PlainBody {
     default:
       throw new FieldError(`a request is of kind ${field.shown(cells[0])}, expected a request of a session`);
   }
+}
+
+function parseLeaseBody(cells: readonly unknown[]): PlainBody {
+  const [number, name, id, last] = field.tupleOf(cells, 'a request about a lease', 4);
+  const lease = { name: field.lockName(name, 'its name'), id: field.owner(id, 'its id') };
+  if (number === layout.takeLease) return { kind: 'take-lease', ...lease, ttlMs: field.positive(last, 'its TTL') };
+  if (number === layout.extendLease)
+    return { kind: 'extend-lease', ...lease, ttlMs: field.nonNegative(last, 'its TTL') };
+  return { kind: 'release-lease', ...lease, token: field.positive(last, 'its token') };
 }
 
 function parseOperatorBody(cells: readonly unknown[]): PlainBody {

@@ -3,7 +3,7 @@ import type { LockKind, Mode } from './lock-mode.ts';
 
 /** A hold as shown to users. Times are in milliseconds since 1970, by the clocks of the leaders. */
 export interface HolderView {
-  /** 0 for a sticky hold whose session has ended and which was not taken over yet. */
+  /** 0 for a sticky hold whose session has ended and which was not taken over yet, and for a lease. */
   readonly session: SessionId;
   /** The node id, or the label of a client. */
   readonly label: string;
@@ -21,6 +21,8 @@ export interface HolderView {
   readonly metadata: string | null;
   /** Whether the hold outlives its session. */
   readonly sticky: boolean;
+  /** Set if the hold is a lease. Its id is not shown. */
+  readonly lease?: true;
   /** The number of reentrant acquires that are not yet released; 1 for an ordinary hold. */
   readonly entries: number;
   /** Time of the grant. */

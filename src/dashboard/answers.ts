@@ -18,7 +18,7 @@ export interface AsOf {
 
 /** A process that holds a lock or waits for it. */
 export interface Party {
-  /** 0 for a sticky hold whose session has ended. */
+  /** 0 for a lease, and for a sticky hold whose session has ended. */
   readonly session: number;
   readonly label: string;
   /** Null for a remote client. */
@@ -29,6 +29,7 @@ export interface Party {
   readonly mode: string;
   readonly metadata: string | null;
   readonly sticky: boolean;
+  readonly lease?: true;
 }
 
 export interface Holder extends Party {

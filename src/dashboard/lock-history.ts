@@ -43,9 +43,10 @@ export class LockHistory {
     const who = { name: this.#sessions.nameOf(event.session) };
     switch (event.kind) {
       case 'granted':
+        if (event.session === 0) return [`Leased with token ${event.token}`];
         return ['Granted to ', who, ` with token ${event.token}`];
       case 'released':
-        return ['Released by ', who];
+        return event.session === 0 ? ['The lease was released or ran out'] : ['Released by ', who];
       case 'queued':
         return [who, ' began to wait'];
       case 'cancelled':

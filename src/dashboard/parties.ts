@@ -35,6 +35,7 @@ export type SessionTtls = Pick<KnownSessions, 'ttlMsOf'>;
 export const holderOf = (view: HolderView, limit: number | null, ttls: SessionTtls): Holder => ({
   ...partyOf(view, limit),
   token: view.token,
+  ...(view.lease && { lease: view.lease }),
   ttlMs: ttls.ttlMsOf(view.session) ?? null,
 });
 

@@ -13,7 +13,7 @@ const free: readonly Need[] = [];
 
 /**
  * The permissions that a client needs for a message. Releases and cancels need none: rights that are taken away must
- * never keep a lock from being released.
+ * never keep a lock from being released. That of a lease does, because any client can name it.
  */
 export function needsOf(message: ClientMessage): readonly Need[] {
   switch (message.kind) {
@@ -53,6 +53,10 @@ function needsOfRequest(request: SessionRequest): readonly Need[] {
     case 'upgrade':
     case 'take-over':
     case 'publish':
+    case 'extend':
+    case 'take-lease':
+    case 'extend-lease':
+    case 'release-lease':
       return [{ permission: 'acquire', name: request.name }];
     case 'acquire-all':
       return request.parts.map(({ name }) => ({ permission: 'acquire', name }));

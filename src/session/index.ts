@@ -1,6 +1,7 @@
 /** The sessions of a process in the cluster: their requests, heartbeats and holds. */
 
 export { type AcquireOutcome, type AcquireParams, acquiredKind } from './acquire/acquisition.ts';
+export { Countdown } from './countdown.ts';
 export type { ConversionOutcome, ConversionParams } from './holds/conversion.ts';
 export { answerMs } from './holds/grant-request.ts';
 export type { Hold, HoldListener } from './holds/hold.ts';

@@ -1,4 +1,4 @@
-import { type CountersFact, type Fact, type HoldFact, levelHold } from '../commands/index.ts';
+import { type CountersFact, type Fact, type HoldFact, type LeaseFact, levelHold } from '../commands/index.ts';
 import type { TableState } from './state.ts';
 
 /** What a backup contains, as of one position in the log. */
@@ -26,21 +26,24 @@ export function factsOf(state: TableState): TableFacts {
     versions = Math.max(versions, version);
     facts.push({ kind: 'register', name, value, version, token });
   }
-  const holds: HoldFact[] = [];
+  const holds: (HoldFact | LeaseFact)[] = [];
   let sessionTtlMax = 0;
   for (const { ttlMs, holds: held } of [...sessions.values(), orphanSession]) {
     sessionTtlMax = Math.max(sessionTtlMax, ttlMs);
     for (const { lock, token, mode, permits, terms, isSticky } of held.values()) {
+      if (terms?.leaseId !== undefined && terms.timeLimit !== undefined) {
+        holds.push({ kind: 'lease', name: lock.name, token, id: terms.leaseId, limitMs: terms.timeLimit.ms });
+      }
       if (!isSticky || terms?.options === undefined) continue;
       const { limit, owner = null, options, timeLimit } = terms;
       const hasBegun = timeLimit !== undefined;
-      holds.push({ kind: 'hold', name: lock.name, token, mode, permits, limit, owner, options, hasBegun });
+      const extended = hasBegun && timeLimit.extensions > 0 ? { limitMs: timeLimit.ms } : {};
+      holds.push({ kind: 'hold', name: lock.name, token, mode, permits, limit, owner, options, hasBegun, ...extended });
     }
   }
-  facts.push(...holds.sort((a, b) => a.token - b.token));
   return {
     counters: { kind: 'counters', tokens: counters.tokens, versions, succeeds: seal.succeeds },
-    others: facts,
+    others: facts.concat(holds.sort((a, b) => a.token - b.token)),
     sessionTtlMax,
   };
 }

@@ -23,6 +23,7 @@ import {
   LockDelay,
   LockRecord,
   type LockRecordDetails,
+  leaseTerms,
   noSessionId,
   type RequestFingerprint,
   RequestRecord,
@@ -35,7 +36,7 @@ import { nameInKey, numbersIn } from './row-format/row-keys.ts';
 import { claimWidths, delayField, fingerprintField, rowLetters, rowsVersion } from './rows.ts';
 import { restoreSeal } from './seal.ts';
 import { newState, type TableState } from './state.ts';
-import { startDelay, startKeeping, startMaxHold } from './time-limit-starts.ts';
+import { startDelay, startHoldLimit, startKeeping, startMaxHold } from './time-limit-starts.ts';
 
 /** A stored row is invalid, or the rows do not match each other. The data read so far must not be used. */
 export class MalformedRowError extends Error {
@@ -235,7 +236,8 @@ export class TableRestorer {
     }
     if (record.terms?.owner !== undefined) this.#state.owners.add(record.terms.owner, record);
     if (hasBegun(value)) this.#begun(record, value);
-    if (session === this.#state.orphanSession && !record.isSticky)
+    if (record.isLease) this.#lease(record, value);
+    else if (session === this.#state.orphanSession && !record.isSticky)
       throw new FieldError('it has no session, but is not sticky');
     if (record.isSticky) this.#state.totals.sticky += 1;
     lock.enter(record);
@@ -243,10 +245,23 @@ export class TableRestorer {
     this.#state.totals.holds += 1;
   }
 
+  #lease(record: LockRecord, value: unknown): void {
+    const { orphanSession, timeLimits, totals } = this.#state;
+    if (record.session !== orphanSession || record.mode !== 'X') {
+      throw new FieldError('it is a lease, but has a session or is not exclusive');
+    }
+    startHoldLimit(this.#state, record, timeLimits.countField(field.tuple(value, 'it').at(-1)));
+    totals.leases += 1;
+  }
+
   #begun(record: LockRecord, value: unknown): void {
     if (record.terms?.options?.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
-    const [, loggedFrom] = withOptionalCell(value, claimWidths.begun);
-    startMaxHold(this.#state, record, this.#state.timeLimits.loggedFromField(loggedFrom));
+    const { timeLimits } = this.#state;
+    const [, last] = withOptionalCell(value, claimWidths.begun);
+    if (!Array.isArray(last)) return startMaxHold(this.#state, record, timeLimits.loggedFromField(last));
+    const count = timeLimits.countField(last);
+    field.positive(count.extensions, 'its extensions');
+    startHoldLimit(this.#state, record, count);
   }
 
   #loss(key: string, value: unknown): void {
@@ -272,7 +287,7 @@ export class TableRestorer {
   #waiter(key: string, value: unknown): void {
     const [arrival] = numbersIn(key, 1);
     const record = this.#record(value, arrival);
-    if (hasBegun(value)) throw new FieldError('it waits, but has begun');
+    if (hasBegun(value) || record.isLease) throw new FieldError('it waits, but has begun');
     const { lock, session, terms } = record;
     notAbove(arrival, this.#state.counters.arrivals, 'arrival');
     const first = session.waiters.get(record.sequence);
@@ -360,6 +375,7 @@ export class TableRestorer {
 }
 
 const termsWidths: readonly number[] = [
+  claimWidths.lease,
   claimWidths.withOwner,
   claimWidths.withOptions,
   claimWidths.begun,
@@ -386,6 +402,7 @@ function joinGroup(first: LockRecord, record: LockRecord): void {
 }
 
 function termsField(cells: readonly unknown[], session: Session): LockRecordDetails {
+  if (cells.length === claimWidths.lease - claimWidths.plain) return leaseTerms(field.owner(cells[0], 'its id'));
   const [permits, limit, upgraded, owner, reentries, options, begun] = cells;
   if (begun !== undefined && begun !== true) throw new FieldError('its last value is not true');
   const token = field.nonNegative(upgraded, 'its hold');

@@ -5,6 +5,7 @@ import {
   type HoldFact,
   type HoldOptions,
   kindOf,
+  type LeaseFact,
   type Mode,
   type Part,
   queueFull,
@@ -13,10 +14,11 @@ import {
 } from '../commands/index.ts';
 import { isSinglePlace, nextInTurn, readyWaiter } from './absence.ts';
 import { invariant } from './invariant.ts';
-import { Lock, LockRecord, type LockRecordDetails, type Session } from './records.ts';
+import { Lock, LockRecord, type LockRecordDetails, leaseTerms, type Session } from './records.ts';
 import { Results } from './results.ts';
 import type { TableState } from './state.ts';
-import { startMaxHold } from './time-limit-starts.ts';
+import { startHoldLimit, startMaxHold } from './time-limit-starts.ts';
+import { countOf } from './time-limits.ts';
 
 /** Adds and removes holds and waiters. It emits no events; the callers do that. */
 export class Locks {
@@ -149,12 +151,13 @@ export class Locks {
     if (record.terms?.owner !== undefined) this.#state.owners.remove(record.terms.owner, record);
     record.lock.leave(record);
     totals.holds -= 1;
+    if (record.isLease) totals.leases -= 1;
     if (record.isSticky) totals.sticky -= 1;
     changes.holds.remove(record);
   }
 
   /** Adds a sticky hold of a backup, with its former token. Its lock must admit it. */
-  reinstate({ name, token, mode, permits, limit, owner, options, hasBegun }: HoldFact): void {
+  reinstate({ name, token, mode, permits, limit, owner, options, hasBegun, limitMs }: HoldFact): void {
     const { orphanSession, owners, totals, changes, counters } = this.#state;
     const lock = this.#at({ name, mode, limit });
     const terms = termsOf({ permits, limit }, owner ?? undefined, options);
@@ -170,13 +173,34 @@ export class Locks {
     record.token = token;
     record.aheadMs = this.#state.aheadMs;
     if (owner !== null) owners.add(owner, record);
-    if (hasBegun) this.begin(record);
+    if (limitMs !== undefined) startHoldLimit(this.#state, record, { ...countOf(limitMs), extensions: 1 });
+    else if (hasBegun) this.begin(record);
     else this.beginOrphan(record);
     lock.enter(record);
     orphanSession.holds.set(token, record);
     totals.holds += 1;
     totals.sticky += 1;
     changes.holds.put(record);
+  }
+
+  /** Adds a lease, which is new or from a backup, and starts its time. Its lock must be free. */
+  lease({ name, token, id, limitMs }: Omit<LeaseFact, 'kind'>): LockRecord {
+    const { orphanSession: session, counters, totals } = this.#state;
+    const lock = this.#at({ name, mode: 'X', limit: 0 });
+    const terms = leaseTerms(id);
+    const record = new LockRecord({ lock, session, sequence: 1, mode: 'X', arrival: 0, since: counters.time, terms });
+    this.#addHold(record, token);
+    totals.leases += 1;
+    startHoldLimit(this.#state, record, countOf(limitMs));
+    return record;
+  }
+
+  /** Uses up the next fencing token. */
+  nextToken(): number {
+    const { counters } = this.#state;
+    invariant(Number.isSafeInteger(counters.tokens + 1), 'there is a next token');
+    counters.tokens += 1;
+    return counters.tokens;
   }
 
   /** Keeps a sticky hold whose session ends. */
@@ -263,6 +287,23 @@ export class Locks {
     this.#state.changes.holds.put(hold);
   }
 
+  /** Gives a hold the whole of its time limit again, if that is running. */
+  beginAgain(hold: LockRecord): void {
+    const limit = hold.terms?.timeLimit;
+    if (limit === undefined) return;
+    startHoldLimit(this.#state, hold, { ...countOf(limit.ms), extensions: limit.extensions });
+    this.#state.changes.holds.put(hold);
+  }
+
+  /** Lets a hold whose time limit is running last for at least `ms` from now. */
+  extend(hold: LockRecord, ms: number): void {
+    const { timeLimits, changes } = this.#state;
+    const { terms } = hold;
+    invariant(terms?.timeLimit !== undefined, 'only a running time limit is extended');
+    terms.timeLimit = timeLimits.extend(terms.timeLimit, ms, () => changes.holds.put(hold));
+    changes.holds.put(hold);
+  }
+
   /** Counts a reentrant acquire or a release of it. The last release ends the hold instead. */
   enter(hold: LockRecord, by: 1 | -1): void {
     const { terms } = hold;
@@ -332,12 +373,14 @@ export class Locks {
   }
 
   #grant(record: LockRecord): void {
-    const { counters, changes, totals } = this.#state;
+    this.#addHold(record, this.nextToken());
+  }
+
+  #addHold(record: LockRecord, token: number): void {
+    const { changes, totals } = this.#state;
     const { lock, terms } = record;
     invariant(lock.admits(record.mode, terms?.permits ?? 1), 'a grant is compatible with all other holds');
-    invariant(Number.isSafeInteger(counters.tokens + 1), 'there is a next token');
-    counters.tokens += 1;
-    record.token = counters.tokens;
+    record.token = token;
     record.aheadMs = this.#state.aheadMs;
     if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
     lock.enter(record);

@@ -13,7 +13,7 @@ import {
   type SessionId,
   type SessionRequest,
 } from '../commands/index.ts';
-import { LinkedQueue, type ReadonlyQueue } from './linked-queue.ts';
+import { LinkedQueue, type ReadonlyQueue } from './collections/linked-queue.ts';
 import type { TimeLimit } from './time-limits.ts';
 
 /** The content of a request, which is compared when the same sequence arrives again. */
@@ -77,7 +77,7 @@ export interface Revocation {
   isPersisted: boolean;
 }
 
-/** The session id of sticky holds whose session has ended. It is not a real session. */
+/** The session id of leases, and of sticky holds whose session has ended. It is not a real session. */
 export const noSessionId: SessionId = 0;
 
 /** The immutable properties of a session. */
@@ -287,11 +287,26 @@ export interface LockRecordDetails {
   /** How many acquires of this hold are not yet released; more than 1 only for a reentrant lock. */
   reentries: number;
   options: HoldOptions | undefined;
-  /** The maximum hold time, once it has begun. */
+  /** Only a lease has it. */
+  readonly leaseId?: string;
+  /** The maximum hold time, once it has begun, or the time of a lease. */
   timeLimit: TimeLimit | undefined;
   /** All waiters of a request for several locks, in the order of its parts. Undefined for holds. */
   group: readonly LockRecord[] | undefined;
 }
+
+/** The details of a lease, whose time limit has yet to start. */
+export const leaseTerms = (leaseId: string): LockRecordDetails => ({
+  permits: 1,
+  limit: 0,
+  upgrades: undefined,
+  owner: undefined,
+  reentries: 1,
+  options: undefined,
+  timeLimit: undefined,
+  group: undefined,
+  leaseId,
+});
 
 /** The initial values of a lock record. */
 export interface LockRecordInit {
@@ -348,6 +363,10 @@ export class LockRecord {
   /** Whether it has a maximum hold time that has not begun. */
   get awaitsStart(): boolean {
     return this.terms?.options?.holdMsMax !== undefined && this.terms.timeLimit === undefined;
+  }
+
+  get isLease(): boolean {
+    return this.terms?.leaseId !== undefined;
   }
 
   get isSticky(): boolean {

@@ -6,6 +6,7 @@ import {
   answers,
   type Downgrade,
   type Emit,
+  type ExtendHold,
   type Guarded,
   type HoldStarted,
   kindOf,
@@ -20,6 +21,7 @@ import type { CommandContext } from './command-context.ts';
 import { cycleThrough } from './deadlock.ts';
 import { Grants, grantOf } from './grants.ts';
 import { HoldTransfers } from './hold-transfers.ts';
+import { Leases } from './leases.ts';
 import { LockDelays } from './lock-delays.ts';
 import type { Locks } from './locks.ts';
 import { Operators } from './operators.ts';
@@ -45,6 +47,7 @@ export class Requests {
   readonly #registers: Registers;
   readonly #operators: Operators;
   readonly #transfers: HoldTransfers;
+  readonly #leases: Leases;
   readonly #delays: LockDelays;
   readonly #grants: Grants;
 
@@ -62,6 +65,7 @@ export class Requests {
     this.results = new Results(state);
     this.#operators = new Operators(state, context);
     this.#transfers = new HoldTransfers(state, context);
+    this.#leases = new Leases(state, context);
   }
 
   execute(session: Session, command: SessionRequest, emit: Emit): Answer {
@@ -78,6 +82,12 @@ export class Requests {
         return this.#waiterRemoval.changeLimit(command, emit);
       case 'begun':
         return this.#begin(session, command);
+      case 'extend':
+        return this.#extend(session, command);
+      case 'take-lease':
+      case 'extend-lease':
+      case 'release-lease':
+        return this.#leases.execute(command, emit);
       case 'cancel':
         return this.#waiterRemoval.cancel(session, command, emit);
       case 'release':
@@ -233,10 +243,22 @@ export class Requests {
     return answers.begun;
   }
 
-  /** The maximum duration of a bounded hold has passed. */
-  overdue({ name, token }: MaxHoldExpired, emit: Emit): void {
+  #extend(session: Session, { name, token, ms }: ExtendHold): Answer {
+    const bounded = session.holds.get(token);
+    if (bounded?.lock.name !== name) return answers.notHeld;
+    if (bounded.terms?.options?.holdMsMax === undefined) return answers.unbounded;
+    // The extension can overtake the report of the start, and may be shorter than the limit.
+    if (bounded.awaitsStart) this.#locks.begin(bounded);
+    this.#locks.extend(bounded, ms);
+    return answers.extended;
+  }
+
+  /** The time of a bounded hold or a lease has passed. */
+  overdue({ name, token, extensions = 0 }: MaxHoldExpired, emit: Emit): void {
     const hold = findHold(this.#state, { name, token });
     if (hold?.terms?.timeLimit === undefined) return;
+    if (hold.terms.timeLimit.extensions !== extensions) return;
+    if (hold.isLease) return this.#leases.end(hold, emit);
     this.#leave(hold, { kind: 'lost', name, session: hold.session.id, token, reason: 'overdue' }, emit);
   }
 

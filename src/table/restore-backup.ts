@@ -4,6 +4,7 @@ import {
   type Fact,
   type HoldFact,
   kindOf,
+  type LeaseFact,
   type RestorePart,
 } from '../commands/index.ts';
 import type { Locks } from './locks.ts';
@@ -41,9 +42,7 @@ export class Restoration {
     seal.phase = 'open';
     seal.isChanged = true;
     // Nobody could attach to the restored holds so far, so they get their full time from here.
-    for (const hold of this.#state.orphanSession.holds.values()) {
-      if (hold.terms?.timeLimit !== undefined) this.#locks.begin(hold);
-    }
+    for (const hold of this.#state.orphanSession.holds.values()) this.#locks.beginAgain(hold);
   }
 
   /** If a fact contradicts the others, the whole restore is refused, and nothing of it remains. */
@@ -99,6 +98,8 @@ export class Restoration {
         return this.#register(fact);
       case 'hold':
         return this.#hold(fact);
+      case 'lease':
+        return this.#lease(fact);
       default:
         return fact satisfies never;
     }
@@ -142,6 +143,17 @@ export class Restoration {
       if (!lock.isKept && !lock.admits(mode, permits)) return 'another hold of this lock excludes it';
     }
     this.#locks.reinstate(fact);
+    return undefined;
+  }
+
+  #lease(fact: LeaseFact): string | undefined {
+    const { locks, counters, limits, totals, orphanSession } = this.#state;
+    if (fact.token > counters.tokens) return `its token ${fact.token} is above the counter`;
+    if (orphanSession.holds.has(fact.token)) return `there is a hold with the token ${fact.token} already`;
+    if (locks.has(fact.name)) return `there is a lock ${JSON.stringify(fact.name)} already`;
+    if (locks.size >= limits.locksMax) return `there are more than ${limits.locksMax} locks`;
+    if (totals.leases >= limits.leasesMax) return `there are more than ${limits.leasesMax} leases`;
+    this.#locks.lease(fact);
     return undefined;
   }
 

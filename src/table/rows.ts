@@ -13,7 +13,7 @@ import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockDelay, LockRecord, RequestFingerprint, RequestRecord, Revocation, Session } from './records.ts';
 import type { RowForm, RowValue } from './row-format/changed-rows.ts';
 import { keyOf, nameInKey, nameKey } from './row-format/row-keys.ts';
-import { loggedFromCells } from './time-limits.ts';
+import { countCells, loggedFromCells } from './time-limits.ts';
 
 /**
  * The first letters of the keys of stored rows. Each hold, waiter and answer is a separate row, so one change in a
@@ -69,17 +69,29 @@ export const limitForm: RowForm<Lock> = {
 /**
  * The number of cells in the row of a lock record, which identifies its format. `plain` is a plain exclusive acquire.
  * The owner may be null only in a row with options. `begun` is a bounded hold whose time has started, and `logged`
- * one that has also had a checkpoint.
+ * one that has also had a checkpoint or an extension.
  */
-export const claimWidths = { plain: 5, withTerms: 8, withOwner: 10, withOptions: 11, begun: 12, logged: 13 } as const;
+export const claimWidths = {
+  plain: 5,
+  lease: 7,
+  withTerms: 8,
+  withOwner: 10,
+  withOptions: 11,
+  begun: 12,
+  logged: 13,
+} as const;
 
 function claimValue({ lock, session, sequence, mode, since, terms }: LockRecord): RowValue {
   const cells: (RowCell | readonly RowCell[])[] = [lock.name, session.id, sequence, mode, since];
   if (terms === undefined) return cells;
+  const { leaseId, timeLimit } = terms;
+  if (leaseId !== undefined && timeLimit !== undefined) return [...cells, leaseId, countCells(timeLimit)];
   cells.push(terms.permits, terms.limit, terms.upgrades?.token ?? 0);
   const { owner, reentries, options } = terms;
   if (options !== undefined) cells.push(owner ?? null, reentries, optionCells(options));
-  if (terms.timeLimit !== undefined) cells.push(true, ...loggedFromCells(terms.timeLimit));
+  if (timeLimit !== undefined) {
+    cells.push(true, ...(timeLimit.extensions > 0 ? [countCells(timeLimit)] : loggedFromCells(timeLimit)));
+  }
   if (options === undefined && owner !== undefined) cells.push(owner, reentries);
   return cells;
 }

@@ -210,6 +210,7 @@ const makesMore = (kind: UnguardedCommand['kind']): boolean => {
     case 'upgrade':
     case 'steal':
     case 'take-over':
+    case 'take-lease':
     case 'limit':
     case 'write':
     case 'proclaim':

@@ -65,7 +65,7 @@ export interface TableState {
   readonly sessionsByNonce: Map<string, Session>;
   /** The sessions that are disconnected or absent, in no particular order. */
   readonly marked: Set<SessionId>;
-  /** Not a real session. It contains the sticky holds whose sessions have ended, in no particular order. */
+  /** Not a real session. It contains the leases, and the sticky holds whose sessions have ended, in no particular order. */
   readonly orphanSession: Session;
   readonly runs: Map<string, NodeRun>;
   readonly owners: OwnerIndex;
@@ -92,6 +92,7 @@ export interface Totals {
   waiters: number;
   /** Sticky holds and sticky waiters. */
   sticky: number;
+  leases: number;
 }
 
 /** The rows that the next checkpoint must write. */
@@ -131,7 +132,7 @@ export const newState = (limits: TableLimits): TableState => ({
   results: { byName: new Map(), bytes: 0 },
   timeLimits: new TimeLimits(),
   delayed: new Set(),
-  totals: { holds: 0, waiters: 0, sticky: 0 },
+  totals: { holds: 0, waiters: 0, sticky: 0, leases: 0 },
   changes: {
     runs: new ChangedRows(runForm),
     limits: new ChangedRows(limitForm),

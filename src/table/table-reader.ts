@@ -20,10 +20,11 @@ import {
   type SessionRequest,
   type SessionView,
   sessionPageMax,
+  timeLimitsLevel,
   type WaiterView,
 } from '../commands/index.ts';
 import { nextInTurn, presenceOf } from './absence.ts';
-import { firstNames, rangeOf } from './name-paging.ts';
+import { firstNames, rangeOf } from './collections/name-paging.ts';
 import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
@@ -184,6 +185,7 @@ export class TableReader {
 
   /** The locks with a hold whose maximum hold time will never begin, because its session has ended. None from level 6 on. */
   locksWithStuckHolds(): readonly string[] {
+    if (this.#state.level >= timeLimitsLevel) return [];
     const names = new Set<string>();
     for (const hold of this.#state.orphanSession.holds.values()) if (hold.awaitsStart) names.add(hold.lock.name);
     return [...names].sort();
@@ -285,7 +287,7 @@ export class TableReader {
 
   /** Sticky holds whose sessions have ended. */
   get orphans(): number {
-    return this.#state.orphanSession.holds.size;
+    return this.#state.orphanSession.holds.size - this.#state.totals.leases;
   }
 
   /**
@@ -346,6 +348,7 @@ function summaryOf(lock: Lock, present: number): LockSummary {
     ...whoOf(record, present),
     entries: record.terms?.reentries ?? 1,
     token: record.token,
+    ...(record.isLease ? { lease: true as const } : {}),
   }));
   const { name, kind, queue, delay } = lock;
   const limit = kind === 'semaphore' ? lock.limit : null;

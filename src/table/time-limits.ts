@@ -1,21 +1,38 @@
-import { ChurnSet, FieldError, field, type TimePassed } from '../commands/index.ts';
+import { ChurnSet, FieldError, field, type RowCell, type TimePassed } from '../commands/index.ts';
 
-/** A time that is running: the `maxHold` of a hold, a lock delay, or the `keepFor` of a result. */
+/** A time that is running: the `maxHold` of a hold, a lease, a lock delay, or the `keepFor` of a result. */
 export interface TimeLimit {
   /** With `name` and `token`, the command by which the leader ends it. */
   readonly endedBy: 'overdue' | 'delay-over' | 'result-over';
   readonly name: string;
   token: number;
   readonly ms: number;
-  /** The logged time at the first checkpoint after its start; undefined before that. */
+  /** The logged time at the first checkpoint after its start; undefined before that. An extension can move it. */
   loggedFromMs: number | undefined;
+  /** How often its hold was extended. The command that ends it must have this number. */
+  extensions: number;
+  /** The longest extension since the latest checkpoint, which is less than `ms`; 0 if there was none. */
+  extensionMs: number;
 }
+
+/** How long a limit is, and how far it has come. */
+export type LimitCount = Pick<TimeLimit, 'ms' | 'loggedFromMs' | 'extensions' | 'extensionMs'>;
+
+/** The count of a limit that was never extended. */
+export const countOf = (ms: number, loggedFromMs?: number): LimitCount => ({
+  ms,
+  loggedFromMs,
+  extensions: 0,
+  extensionMs: 0,
+});
 
 /** Is told of each change while the table applies a command. It must not use the table. */
 export interface TimeLimitWatcher {
   started(limit: Readonly<TimeLimit>): void;
   /** The limit goes on under another token, so a command with the former one will not end it. */
   renamed(limit: Readonly<TimeLimit>): void;
+  /** The limit must also last for `ms` from now. */
+  extended(limit: Readonly<TimeLimit>, ms: number): void;
   /** The limit does not run any more, whether its time had passed or not. */
   ended(limit: Readonly<TimeLimit>): void;
   /** A checkpoint was accepted. */
@@ -34,10 +51,12 @@ export type RunningLimits = Pick<TimeLimits, 'running' | 'loggedMs' | 'remaining
  *   1. The logged time is 50 s, and a limit of 60 s starts.
  *   2. A checkpoint adds 10 s. Some of them were before the start, so none counts: the limit runs from 60 s to 120 s.
  *   3. Further checkpoints add 45 s. A node that loads the table now knows that at most 15 s remain.
+ *   4. The hold is extended to 12 s. The table cannot tell which ends later, so it keeps both. A node with a clock can.
+ *   5. A checkpoint adds 10 s. At most 5 s remain of the limit and 12 s of the extension, so the limit now runs to 127 s.
  */
 export class TimeLimits {
   readonly #running = new ChurnSet<TimeLimit>();
-  /** The limits that await their first checkpoint, each with a function that marks its row as changed. */
+  /** The limits that were started or extended since the latest checkpoint, each with a function that marks its row as changed. */
   readonly #unlogged = new Map<TimeLimit, () => void>();
   #loggedMs = 0;
   #watcher: TimeLimitWatcher | undefined;
@@ -64,8 +83,21 @@ export class TimeLimits {
   /** Starts a limit, or goes on with a stored one. `rowChanged` is called when it gets its `loggedFromMs`. */
   start(limit: TimeLimit, rowChanged: () => void): TimeLimit {
     this.#running.add(limit);
-    if (limit.loggedFromMs === undefined) this.#unlogged.set(limit, rowChanged);
+    if (limit.loggedFromMs === undefined || limit.extensionMs > 0) this.#unlogged.set(limit, rowChanged);
     this.#watcher?.started(limit);
+    return limit;
+  }
+
+  /** Lets a limit last for at least `ms` from now. Returns it, or a new one in its place if no more than that remained. */
+  extend(limit: TimeLimit, ms: number, rowChanged: () => void): TimeLimit {
+    limit.extensions += 1;
+    if (ms >= Math.max(this.remainingMsOf(limit) ?? limit.ms, limit.extensionMs)) {
+      this.end(limit);
+      return this.start({ ...limit, ms, loggedFromMs: undefined, extensionMs: 0 }, rowChanged);
+    }
+    limit.extensionMs = Math.max(limit.extensionMs, ms);
+    this.#unlogged.set(limit, rowChanged);
+    this.#watcher?.extended(limit, ms);
     return limit;
   }
 
@@ -85,7 +117,9 @@ export class TimeLimits {
     if (fromMs !== this.#loggedMs) return;
     this.#loggedMs += ms;
     for (const [limit, rowChanged] of this.#unlogged) {
-      limit.loggedFromMs = this.#loggedMs;
+      const fromMsOfExtension = this.#loggedMs - (limit.ms - limit.extensionMs);
+      limit.loggedFromMs = Math.max(limit.loggedFromMs ?? this.#loggedMs, fromMsOfExtension);
+      limit.extensionMs = 0;
       rowChanged();
     }
     this.#unlogged.clear();
@@ -97,6 +131,19 @@ export class TimeLimits {
     this.#loggedMs = loggedMs;
   }
 
+  /** The inverse of `countCells`. Throws a `FieldError` if the cells are invalid. */
+  countField(value: unknown): LimitCount {
+    const [ms, loggedFrom, extensions, extensionMs] = field.tupleOf(value, 'its time limit', 4);
+    const count: LimitCount = {
+      ms: field.positive(ms, 'its time'),
+      loggedFromMs: this.loggedFromField(loggedFrom ?? undefined),
+      extensions: field.nonNegative(extensions, 'its extensions'),
+      extensionMs: field.nonNegative(extensionMs, 'its extension'),
+    };
+    if (count.extensionMs >= count.ms) throw new FieldError('its extension is not shorter than its time');
+    return count;
+  }
+
   /** The inverse of `loggedFromCells`. Throws a `FieldError` if the cell is invalid. */
   loggedFromField(cell: unknown): number | undefined {
     if (cell === undefined) return undefined;
@@ -106,6 +153,14 @@ export class TimeLimits {
   }
 }
 
-/** What a limit adds at the end of its row: nothing before its first checkpoint, and so nothing below level 6. */
+/** The limit of a lease or an extended hold in its row. */
+export const countCells = ({ ms, loggedFromMs, extensions, extensionMs }: LimitCount): readonly RowCell[] => [
+  ms,
+  loggedFromMs ?? null,
+  extensions,
+  extensionMs,
+];
+
+/** What any other limit adds at the end of its row: nothing before its first checkpoint, and so nothing below level 6. */
 export const loggedFromCells = (limit: TimeLimit | undefined): readonly number[] =>
   limit?.loggedFromMs === undefined ? [] : [limit.loggedFromMs];

@@ -29,6 +29,13 @@ export type Command = { readonly node: number } & (
   | { readonly kind: 'enter'; readonly which: number }
   | { readonly kind: 'release'; readonly which: number }
   | { readonly kind: 'inspect'; readonly lock: number; readonly isLocal: boolean }
+  | {
+      readonly kind: 'lease';
+      readonly call: 'tryAcquire' | 'extend' | 'release';
+      readonly id: string;
+      readonly ms: number;
+    }
+  | { readonly kind: 'extend'; readonly which: number; readonly ms: number }
   | { readonly kind: 'close' }
   | { readonly kind: 'pass'; readonly ms: number }
   | { readonly kind: 'kill' | 'restart' | 'isolate' | 'pause' | 'resume' | 'heal' }
@@ -48,6 +55,8 @@ export interface Scenario {
   readonly kind?: 'rw' | 'semaphore' | undefined;
   /** Uses four locks: two exclusive ones, a reader-writer lock and a semaphore. */
   readonly isMixed?: boolean | undefined;
+  /** The first lock is also leased, and all other holds have a `maxHold`. */
+  readonly hasLeases?: boolean | undefined;
 }
 
 const node = fc.nat({ max: 2 });
@@ -161,6 +170,27 @@ const mixed: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: pass },
   { weight: 2, arbitrary: fault },
 );
+
+const leasing: fc.Arbitrary<Command> = fc.record({
+  kind: kind('lease'),
+  node,
+  call: fc.constantFrom('tryAcquire', 'tryAcquire', 'extend', 'extend', 'release'),
+  id: fc.constantFrom('ann', 'ann', 'bob'),
+  ms: fc.integer({ min: 100, max: 3_000 }),
+});
+
+const withLeases: fc.Arbitrary<Command> = fc.oneof(
+  { weight: 5, arbitrary: leasing },
+  { weight: 2, arbitrary: fc.record({ kind: kind('extend'), node, which: how, ms: fc.constantFrom(1_000, 3_000) }) },
+  { weight: 2, arbitrary: pass },
+  // A read does not show whose a lease is.
+  { weight: 7, arbitrary: command.filter((each) => each.kind !== 'inspect') },
+);
+
+/** Scenarios with leases, and with holds that are extended. */
+export const leaseScenarios: fc.Arbitrary<Scenario> = fc
+  .record({ scenario: scenarios, commands: fc.array(withLeases, { minLength: 20, maxLength: 60, size: 'max' }) })
+  .map(({ scenario, commands }) => ({ ...scenario, commands, hasLeases: true }));
 
 /** Scenarios with locks of all kinds, requested one at a time or together. */
 export const mixedScenarios: fc.Arbitrary<Scenario> = fc

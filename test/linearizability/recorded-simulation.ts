@@ -62,6 +62,7 @@ export class RecordedSimulation {
   runCommands(): readonly string[] {
     for (const id of this.#nodeIds) this.#start(id);
     this.#cluster.untilReady();
+    if (this.#scenario.hasLeases === true) this.#raiseLevel();
     // A quarter of the runs stays at the first level, like a cluster that was upgraded and never raised.
     if (this.#scenario.seed % 4 !== 0) ask(this.#cluster, { kind: 'need-level', level: knownLevels.max });
     for (const command of this.#scenario.commands) {
@@ -123,6 +124,12 @@ export class RecordedSimulation {
       case 'upgrade':
       case 'downgrade':
         return simulationLocks.convertOne(this.#able(), command, this.#scenario.ttlMs);
+      case 'lease':
+        return this.#lease(nodeId, command);
+      case 'extend': {
+        const held = this.#able().filter((hold) => hold.isHeld);
+        return held[command.which % Math.max(1, held.length)]?.extend(command.ms, () => {});
+      }
       case 'enter':
         return this.#enter(command.which);
       case 'limit':
@@ -154,6 +161,10 @@ export class RecordedSimulation {
 
   #acquire(nodeId: string, command: Extract<Command, { readonly kind: 'acquire' }>): void {
     const { lock, waits, limitMs, how = 0, owner, reenters } = command;
+    if (this.#scenario.hasLeases === true) {
+      const part = { name: `lock-${lock}`, mode: 'X', ...simulationLocks.plain } as const;
+      return this.#ask(nodeId, { name: part.name, parts: [part], options: { holdMsMax: 2_000 }, waits, limitMs });
+    }
     const named = simulationLocks.ownerOf(owner);
     const isPlain = named === undefined && (lock === 0 || lock === 3);
     const parts = isPlain ? undefined : this.#partsOf([lock], how);
@@ -168,6 +179,22 @@ export class RecordedSimulation {
       how,
     );
     this.#ask(nodeId, { name: parts?.[0]?.name ?? '', parts, owner: simulationLocks.ownerOf(owner), waits, limitMs });
+  }
+
+  #raiseLevel(): void {
+    this.#cluster.runtime('n1').administer({ kind: 'level' }, () => {});
+    this.#pass(1_000);
+  }
+
+  #lease(nodeId: string, { call, id, ms }: Extract<Command, { readonly kind: 'lease' }>): void {
+    const seat = this.#seats.get(nodeId);
+    if (seat === undefined || !this.#runs(seat)) return;
+    const [lease, undone] = [{ name: 'lock-0', id }, 'no answer'];
+    const kind = call === 'tryAcquire' ? 'take-lease' : 'extend-lease';
+    seat.pool.run({ body: { kind, ...lease, ttlMs: call === 'release' ? 0 : ms }, undone }, (outcome) => {
+      if (call !== 'release' || !outcome.ok || outcome.answer.kind !== 'leased') return;
+      seat.pool.run({ body: { kind: 'release-lease', ...lease, token: outcome.answer.token }, undone }, () => {});
+    });
   }
 
   #enter(which: number): void {
@@ -309,7 +336,7 @@ export class RecordedSimulation {
       simulationLocks.servedWithinMs,
       'everybody gets the lock once more',
     );
-    this.#inspect(this.#nodeIds[0] ?? 'n1', 'lock-0', false);
+    if (this.#scenario.hasLeases !== true) this.#inspect(this.#nodeIds[0] ?? 'n1', 'lock-0', false);
     this.#pass(1_000);
   }
 

@@ -5,7 +5,7 @@ import type { CallToWrite, Mode as ModeToWrite, PartToWrite, ResultToWrite } fro
 export type RecordedRequest = Exclude<SessionRequest, { readonly kind: (typeof unrecorded)[number] }>;
 
 const unrecorded = [
-  ...(['begun', 'proclaim', 'guarded', 'abandon', 'publish'] as const),
+  ...(['proclaim', 'guarded', 'publish'] as const),
   ...(['force-release', 'end-session', 'request-revoke', 'steal', 'take-over'] as const),
 ] as const;
 
@@ -36,6 +36,17 @@ export function callOf(request: Exclude<RecordedRequest, Cancel>, client: string
       };
     case 'limit':
       return { f: 'setLimit', name: request.name, client, permits: request.limit };
+    case 'begun':
+    case 'extend':
+      return { f: 'validate', name: request.name, client, token: request.token };
+    // The client of a lease is its id, whichever session asks.
+    case 'take-lease':
+      return { f: 'tryAcquire', name: request.name, client: request.id };
+    case 'extend-lease':
+      return { f: 'holder', name: request.name };
+    case 'release-lease':
+      return { f: 'release', name: request.name, client: request.id, token: request.token };
+    case 'abandon':
     case 'release':
       return { f: 'release', name: request.name, client, token: request.token };
     default:
@@ -53,6 +64,16 @@ export function resultOf(request: RecordedRequest, answer: Answer): ResultToWrit
     case 'downgrade':
     case 'limit':
       return doneBy(answer);
+    case 'begun':
+    case 'extend':
+      return answer.kind === 'session-expired' ? undefined : { held: answer.kind !== 'not-held' };
+    case 'take-lease':
+      if (answer.kind === 'leased') return { granted: true, token: answer.token };
+      return answer.kind === 'busy' ? grantingOf(answer) : undefined;
+    case 'extend-lease':
+      return answer.kind === 'leased' ? { holders: [{ client: request.id, token: answer.token }] } : undefined;
+    case 'release-lease':
+    case 'abandon':
     case 'release':
       return releaseOf(answer);
     case 'cancel':

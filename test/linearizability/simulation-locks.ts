@@ -96,8 +96,9 @@ export function convertOne(
 }
 
 /** The first line of the history. */
-export const metaOf = ({ ttlMs, kind, isMixed }: Scenario, rateSpread: number): MetaToWrite => ({
-  sessions: 'strict',
+export const metaOf = ({ ttlMs, kind, isMixed, hasLeases }: Scenario, rateSpread: number): MetaToWrite => ({
+  // Histories have no time limits. `LeaseOracle` checks those.
+  sessions: hasLeases === true ? 'any' : 'strict',
   ttl_ms: ttlMs,
   // The clock of a leader may be faster than that of the history.
   ttl_slack_ms: ttlMs * rateSpread,

@@ -1,6 +1,7 @@
 import type {
   AcquireAll,
   Command,
+  LeaseRequest,
   MarkSessions,
   OpenSession,
   OperatorRequest,
@@ -81,11 +82,8 @@ export class CommandGenerator {
         return this.#marks(kind, picks);
       case 'hosted':
         return { kind, session: this.#session(who), host: when % 3 === 0 ? undefined : runOf(when, what) };
-      case 'overdue': {
-        const begun = this.#model.claims.filter(({ hasBegun }) => hasBegun);
-        const meant = when % 5 === 0 ? undefined : pick(begun, who);
-        return overdue(meant?.name ?? nameOf(who), meant?.token ?? 1 + (what % 9));
-      }
+      case 'overdue':
+        return this.#overdue(picks);
       case 'delay-over': {
         const delays = [...this.#model.delays.byName].map(([name, { token }]) => ({ name, token }));
         const meant = when % 5 === 0 ? undefined : pick(delays, who);
@@ -153,6 +151,12 @@ export class CommandGenerator {
         return cancel(turn, this.#target(session, sequence, what));
       case 'begun':
         return begun(turn, this.#bounded(session, what) ?? hold);
+      case 'extend':
+        return { ...begun(turn, this.#bounded(session, what) ?? hold), kind, ms: 1_000 + 3 * how };
+      case 'take-lease':
+      case 'extend-lease':
+      case 'release-lease':
+        return this.#lease(kind, turn, [what, how]);
       case 'release':
         return release(turn, hold.name, hold.token);
       case 'abandon':
@@ -167,14 +171,32 @@ export class CommandGenerator {
         return guarded(this.#guard(when, how), this.#writing(turn, what, how));
       case 'take-over':
         return takeOver(turn, this.#ticket(what, how));
-      case 'force-release':
-      case 'request-revoke':
-      case 'steal':
-      case 'end-session':
-        return this.#order(kind, turn, [what, how]);
       default:
-        return kind satisfies never;
+        return this.#order(kind, turn, [what, how]);
     }
+  }
+
+  /** In most cases for a running limit. Some were decided before its latest extension. */
+  #overdue([who, when, what, how]: Plan['picks']): Command {
+    const running = this.#model.claims.filter(({ hasBegun }) => hasBegun);
+    const meant = when % 5 === 0 ? undefined : pick(running, who);
+    const command = overdue(meant?.name ?? nameOf(who), meant?.token ?? 1 + (what % 9));
+    const extensions = (meant?.extensions?.length ?? 0) - (how % 2);
+    return extensions > 0 ? { ...command, extensions } : command;
+  }
+
+  /** In most cases about an existing lease. Some ids are the owner or the secret of another hold. */
+  #lease(
+    kind: LeaseRequest['kind'],
+    [session, sequence, mark]: readonly [number, number, number],
+    [what, how]: readonly [number, number],
+  ): LeaseRequest {
+    const holds = this.#model.claims.filter(({ leaseId }) => leaseId !== undefined || how % 7 === 0);
+    const meant = kind === 'take-lease' ? undefined : pick(holds, what);
+    const id = (how % 6 === 0 ? undefined : meant?.leaseId) ?? (what % 2 === 0 ? 'ann' : secretOf(how));
+    const lease = { session, sequence, mark, name: meant?.name ?? nameOf(what), id };
+    if (kind === 'release-lease') return { kind, ...lease, token: (meant?.token ?? 1) + (how % 4 === 0 ? 1 : 0) };
+    return { kind, ...lease, ttlMs: kind === 'extend-lease' && what % 5 === 0 ? 0 : 100 + 3 * how };
   }
 
   /** In most cases under an exclusive hold, of any session. Some have a guard. */

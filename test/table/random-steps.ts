@@ -48,6 +48,10 @@ const everything = {
   guarded: 5,
   write: 16,
   begun: 5,
+  extend: 2,
+  'take-lease': 2,
+  'extend-lease': 1,
+  'release-lease': 1,
   overdue: 4,
   'delay-over': 6,
   'force-release': 4,
@@ -122,6 +126,8 @@ const absences: Weights = {
   hosted: 2,
   acquire: 6,
   'acquire-one': 30,
+  'take-lease': 3,
+  'release-lease': 3,
   'acquire-all': 6,
   limit: 1,
   cancel: 2,
@@ -166,6 +172,20 @@ export const limitSteps = stepsOf({
   'result-over': 1,
   'time-passed': 12,
   'raise-level': 8,
+});
+
+/** Steps with leases, and with extensions of them and of other holds. */
+export const leaseSteps = stepsOf({
+  ...transfers,
+  'take-over': 5,
+  extend: 16,
+  'take-lease': 20,
+  'extend-lease': 20,
+  'release-lease': 6,
+  overdue: 10,
+  'time-passed': 16,
+  absent: 2,
+  steal: 1,
 });
 
 /** Steps that lead to deadlocks. */

@@ -218,8 +218,8 @@ export class Election {
   }
 
   get #handles() {
-    const { logger, verify, pool } = this.#context;
-    return { logger, verify, ttlMs: pool.ttlMs, pool };
+    const { logger, verify, pool, levels } = this.#context;
+    return { logger, verify, ttlMs: pool.ttlMs, pool, levels };
   }
 }
 

@@ -24,6 +24,7 @@ import {
 } from '../../session/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
+import type { Levels } from './level-requests.ts';
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
@@ -39,6 +40,7 @@ export interface LockContext {
   readonly scope: OwnerScope;
   /** Asks the cluster whether a hold is current. */
   readonly verify: Verify;
+  readonly levels: Levels;
 }
 
 /** For each outcome of a request that was given up, a text that explains it. */

@@ -90,6 +90,11 @@ export class CompositeHandle implements AsyncDisposable {
     return this.#ofAll(() => Math.min(...this.parts.map((part) => part.remaining())));
   }
 
+  /** Like {@link LockHandle.extend}, for all locks. If it rejects with the outcome `unknown`, some may be extended. */
+  async extend(ms: number, options: SignalOptions = {}): Promise<void> {
+    await this.parts[0]?.extendAll(this.holds, ms, options);
+  }
+
   /** Like {@link LockHandle.verify}: whether all holds are current. */
   async verify(options: QueryOptions = {}): Promise<boolean> {
     const answers = await Promise.all(this.parts.map((part) => part.verify(options)));
@@ -152,10 +157,10 @@ export function multiLockTarget(
 
 /** Makes the handle for a hold of any kind of lock. */
 export function handleOf(hold: Hold, context: LockContext): PartHandle {
-  const { logger, verify, pool } = context;
+  const { logger, verify, pool, levels } = context;
   switch (hold.mode) {
     case 'X':
-      return new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool });
+      return new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool, levels });
     case 'S':
       return new SemaphoreHandle(hold, context);
     default:

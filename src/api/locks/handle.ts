@@ -14,6 +14,7 @@ import { cancelledError, type SignalOptions, signalIn } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
+import { type ExtendContext, extendHolds } from './extend-holds.ts';
 import { isHarmless, mayGoUnawaited, unconfirmedRelease } from './unconfirmed-release.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
@@ -48,9 +49,8 @@ export type HandleEvent = keyof HandleEvents;
 /** A listener of a handle. Exceptions that it throws are logged, or emitted as process warnings without a logger. */
 export type HandleListener<E extends HandleEvent> = (...args: HandleEvents[E]) => void;
 
-export interface HandleContext {
+export interface HandleContext extends ExtendContext {
   readonly logger: Logger;
-  readonly ttlMs: number;
   readonly verify: Verify;
   /** Knows why the cluster did not answer in time. */
   readonly pool: OutageSource;
@@ -236,6 +236,31 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
+   * Moves the end of `maxHold` to `ms` milliseconds from now, less the usual margin, unless it is later already. Handle and
+   * token stay. The former limit applies until the cluster has confirmed the new one.
+   *
+   * @example
+   * ```ts
+   * await using handle = await holdfast.acquireLock('invoices', { maxHold: 30_000 });
+   * await save(invoice, handle.fencingToken);
+   * await handle.extend(30_000);
+   * ```
+   * @throws Rejects with a TypeError or RangeError if `ms` is no valid `maxHold`, and with a TypeError if the lock was
+   * acquired without `maxHold` or with `localHandOff`.
+   * @throws Rejects with {@link LockLostError} if the lock is lost, and with {@link NotHeldError} if it was released.
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm within one session TTL.
+   * @throws Rejects with {@link UpgradePendingError} if the cluster cannot rise to feature level 6.
+   */
+  extend(ms: number, options: SignalOptions = {}): Promise<void> {
+    return this.extendAll(this.holds, ms, options);
+  }
+
+  /** @internal */
+  extendAll(holds: readonly Hold[], ms: number, options: SignalOptions): Promise<void> {
+    return extendHolds(holds, this.#context, ms, options);
+  }
+
+  /**
    * Like {@link LockProvider.verify} for this hold. Resolves to false also if the handle was lost or released before
    * the answer arrived.
    */
@@ -381,10 +406,13 @@ export interface HoldTicket {
 }
 
 /** The exclusive lock with this name, which the caller has checked. */
-export const exclusiveTarget = (name: string, { logger, pool, verify }: LockContext): AcquireTarget<LockHandle> => ({
+export const exclusiveTarget = (
+  name: string,
+  { logger, pool, verify, levels }: LockContext,
+): AcquireTarget<LockHandle> => ({
   name,
   shown: () => `lock ${JSON.stringify(name)}`,
-  handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool }),
+  handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool, levels }),
 });
 
 /** What further calls of `release` return once the first one has settled. */

@@ -4,7 +4,7 @@ import type { ImmediateOutcome, SessionPool } from '../../session/index.ts';
 import { cancellable } from '../arguments.ts';
 
 /**
- * Sends a request that never waits in a queue, and resolves to its answer. Rejects after one session TTL at the latest,
+ * Sends a request that never waits in a queue, and resolves to its answer. Rejects after its time limit at the latest,
  * or when the signal aborts; a request that has not been sent by then never is. `what` names the request in the
  * message of a `CancelledError`.
  */

@@ -33,6 +33,7 @@ export class ReaderWriterHandle extends LockHandle {
       verify: context.verify,
       ttlMs: context.pool.ttlMs,
       pool: context.pool,
+      levels: context.levels,
     });
     this.#hold = hold;
     this.#context = context;

@@ -7,6 +7,7 @@ import type { EventSource } from '../event-source.ts';
 import type {
   AcquireOptions,
   CompositeHandle,
+  DistributedLease,
   LockHandle,
   LockRequest,
   Scope,
@@ -27,7 +28,7 @@ import type { LockProvider } from './lock-provider.ts';
 
 /**
  * Everything that {@link HoldfastNode}, {@link HoldfastClient} and {@link FleetProvider} have in common: the calls of
- * {@link LockProvider}, and also `oncePerTick`, `singleFlight`, partitions, listeners of {@link ProviderEvents}, metrics
+ * {@link LockProvider}, and also `oncePerTick`, `singleFlight`, leases, partitions, listeners of {@link ProviderEvents}, metrics
  * and the administration of the cluster.
  *
  * Use it for code that works with whatever `Holdfast.open` or `Holdfast.connect` returns. It grows with
@@ -40,6 +41,19 @@ import type { LockProvider } from './lock-provider.ts';
  * ```
  */
 export interface HoldfastProvider extends LockProvider, EventSource<ProviderEvents> {
+  /**
+   * Returns the lease of the lock `name` for `id`, without a network request. Every process that passes the same two strings
+   * has the same lease. The id has 1 to 256 bytes. Views and logs leave it out, but it is no credential.
+   *
+   * @example
+   * ```ts
+   * const lease = holdfast.createLease('cart/7', 'order-1042');
+   * if ((await lease.tryAcquire({ ttl: 30_000 })) === null) console.log('the cart is in use');
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError for an invalid id.
+   */
+  createLease(name: string, id: string): DistributedLease;
+
   /**
    * Runs a scheduled job once for each scheduled time, however many processes call this. `slot` is that time, not the
    * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots

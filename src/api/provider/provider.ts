@@ -28,6 +28,7 @@ import {
   checkMaxCount,
   checkOwner,
   closeSession,
+  DistributedLease,
   DistributedLock,
   DistributedReaderWriterLock,
   DistributedRegister,
@@ -39,6 +40,7 @@ import {
   type HoldersOptions,
   type HoldReference,
   type HoldTicket,
+  LevelRequests,
   type LockContext,
   type LockHandle,
   type LockRequest,
@@ -166,10 +168,16 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       this.#calls.abandon();
     };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
+    const levels = new LevelRequests({
+      clock,
+      pool,
+      level: () => gateway.level,
+      needLevel: (level, signal) => this.#calls.administer({ signal }, (requests) => requests.needLevel(level)),
+    });
     this.#host = host;
     this.#catchingUp = catchingUp;
     this.#pool = pool;
-    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify };
+    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels };
     this.#measured = source;
     this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
@@ -255,6 +263,14 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return this.#context.scope.run(checkOwner(owner), fn);
   }
 
+  createLease(name: string, id: string): DistributedLease {
+    return new DistributedLease(checkName(name), id, {
+      pool: this.#pool,
+      clock: this.#host.clock,
+      levels: this.#context.levels,
+    });
+  }
+
   createElection(name: string): Election {
     const ask: QueryCluster = (query, done, signal) => {
       this.#calls.ask(query, signal).then(
@@ -285,8 +301,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       ...this.#context,
       clock: this.#host.clock,
       ask: (query, signal) => this.#calls.ask(query, signal),
-      level: () => this.#host.gateway.level,
-      needLevel: (level, signal) => this.#calls.administer({ signal }, (requests) => requests.needLevel(level)),
     });
     return this.#flights.call(checkName(key), work, options);
   }

@@ -103,7 +103,9 @@ const summary = {
   name: z.string(),
   kind: z.enum(['exclusive', 'reader-writer', 'semaphore']),
   limit: z.number().nullable(),
-  holders: z.array(z.object({ ...who, entries: z.number(), token: z.number() })),
+  holders: z.array(
+    z.object({ ...who, entries: z.number(), token: z.number(), lease: z.literal(true).exactOptional() }),
+  ),
   waiting: z.number(),
   // Nodes of earlier versions do not send this field.
   lockDelay: z.number().nullable().default(null),

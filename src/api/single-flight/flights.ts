@@ -34,11 +34,7 @@ export interface SingleFlightOptions extends SignalOptions {
 }
 
 /** The components that the flights of a node or client use. */
-export interface FlightsDeps extends Omit<FlightContext, 'reachLevel' | 'notKept' | 'reads'> {
-  /** The feature level that the cluster is known to have. */
-  readonly level: () => number;
-  readonly needLevel: (level: number, signal: AbortSignal) => Promise<void>;
-}
+export type FlightsDeps = Omit<FlightContext, 'reachLevel' | 'notKept' | 'reads'>;
 
 /** The shortest time between two warnings that the quota is used up, in milliseconds. */
 const warningMs = 60_000;
@@ -49,8 +45,8 @@ export class Flights {
   readonly #context: FlightContext;
   readonly #byKey = new Map<string, Flight>();
   readonly #selfWaits: SelfWaits;
-  /** The open request for the feature level. It is withdrawn when the last flight ends. */
-  #raising: { readonly reached: Promise<void>; readonly withdrawal: AbortController } | undefined;
+  /** Withdraws the request for the feature level when the last flight ends. */
+  #raising: AbortController | undefined;
   readonly #quotaWarnings = new LogLimit({ periodMs: warningMs });
 
   constructor(deps: FlightsDeps) {
@@ -94,20 +90,16 @@ export class Flights {
 
   #onEnded(key: string): void {
     this.#byKey.delete(key);
-    if (this.#byKey.size === 0) this.#raising?.withdrawal.abort();
+    if (this.#byKey.size > 0) return;
+    this.#raising?.abort();
+    this.#raising = undefined;
   }
 
-  /** A node accepts one such request at a time from a client. */
   async #reachLevel(): Promise<void> {
-    if (this.#deps.level() >= resultsLevel) return;
-    if (this.#raising === undefined) {
-      const withdrawal = new AbortController();
-      const reached = this.#deps.needLevel(resultsLevel, withdrawal.signal).finally(() => {
-        this.#raising = undefined;
-      });
-      this.#raising = { reached, withdrawal };
-    }
-    await this.#raising.reached;
+    const { levels } = this.#deps;
+    if (levels.has(resultsLevel)) return;
+    this.#raising ??= new AbortController();
+    await levels.reach(resultsLevel, { what: 'singleFlight', signal: this.#raising.signal });
   }
 
   #warn(key: string): void {

@@ -57,12 +57,13 @@ async function keep(path: string, lines: readonly string[], { json }: { readonly
   if (path === standardStream) return await printBackup(lines);
   await writeBackupFile(path, lines);
   const count = (wanted: string): number => facts.filter(({ kind }) => kind === wanted).length;
-  const counts = { registers: count('register'), limits: count('limit'), holds: count('hold') };
+  const counts = { registers: count('register'), limits: count('limit'), holds: count('hold'), leases: count('lease') };
   const { clusterId, term, index, time } = head;
   if (json === true) return printJson({ file: path, clusterId, term, index, time, ...counts });
-  const { registers, limits, holds } = counts;
+  const { registers, limits, holds, leases } = counts;
+  const leased = leases > 0 ? `, ${leases} leases` : '';
   print(
-    `${path}: ${registers} registers, ${limits} limits of semaphores and ${holds} sticky holds at term ${term}, index ${index}`,
+    `${path}: ${registers} registers, ${limits} limits of semaphores${leased} and ${holds} sticky holds at term ${term}, index ${index}`,
   );
 }
 

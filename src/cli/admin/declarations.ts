@@ -157,7 +157,9 @@ export function addWipe(root: Command): void {
 export function addBackup(root: Command): void {
   const backup = root
     .command('backup')
-    .description('write registers, limits of semaphores, sticky holds and the counters to a file; it contains secrets')
+    .description(
+      'write registers, limits of semaphores, sticky holds, leases and the counters to a file; it contains secrets',
+    )
     .argument('<file>', 'replaced only when the new backup is complete; - for standard output', homePath)
     .option('--local', 'take what the connected node has, without asking a quorum')
     .option(

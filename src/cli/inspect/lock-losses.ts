@@ -67,7 +67,7 @@ function rememberedText({ losses, lossCount, lossesSince }: LockLosses): string 
   if (losses.length === 0) return `no loss of this lock since ${since}; earlier ones are not remembered`;
   const rows = losses.map((loss) => [
     shownTime(loss.time),
-    holderText(loss),
+    loss.session === 0 ? 'a lease or sticky hold' : holderText(loss),
     String(loss.session),
     loss.node ?? '',
     String(loss.token),

@@ -95,7 +95,7 @@ const holderRows = ({ name, limit, holders, waiting }: Omit<LockSummary, 'kind'>
   holders.map(({ label, session, node, token, since, ...how }) => [
     name,
     modeText(how, limit),
-    holderText({ label, session }),
+    holderText({ label, session, ...how }),
     node ?? '',
     String(token),
     ago(since),

@@ -56,6 +56,7 @@ function wordsOf(event: ClusterEvent, labels: Labels, { loss, claims }: Explanat
   switch (event.kind) {
     case 'granted':
     case 'released':
+      return [event.name, `token ${event.token}`, event.session === 0 ? 'lease' : sessionText(event.session, labels)];
     case 'orphaned':
       return [event.name, `token ${event.token}`, sessionText(event.session, labels)];
     case 'lost': {

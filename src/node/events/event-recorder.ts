@@ -48,11 +48,8 @@ export class EventRecorder {
       case 'upgrade':
         this.#isRepeated = command.waits && views.waitsAt(command.session, command.sequence).length > 0;
         return;
-      case 'cancel': {
-        const waits = views.waitsAt(command.session, command.target);
-        if (waits.length > 0) this.#waits.set(command.session, [...waits]);
-        return;
-      }
+      case 'cancel':
+        return this.#mayCancel(command.session, views.waitsAt(command.session, command.target));
       case 'open':
         this.#isRepeated = views.sessionOf(command.nonce) !== undefined;
         return;
@@ -81,6 +78,10 @@ export class EventRecorder {
       case 'result-over':
       case 'time-passed':
       case 'begun':
+      case 'extend':
+      case 'take-lease':
+      case 'extend-lease':
+      case 'release-lease':
       case 'overdue':
       case 'delay-over':
       case 'request-revoke':
@@ -161,6 +162,7 @@ export class EventRecorder {
   }
 
   #mayCancel(session: SessionId, waits: readonly QueuedRequest[]): void {
+    if (waits.length === 0) return;
     const known = this.#waits.get(session);
     if (known === undefined) this.#waits.set(session, [...waits]);
     else known.push(...waits);

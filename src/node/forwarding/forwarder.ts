@@ -358,6 +358,10 @@ function ownNames(asked: UnguardedCommand): number {
     case 'write':
     case 'publish':
       return 1 + namesPerValue;
+    case 'take-lease':
+    case 'extend-lease':
+    case 'release-lease':
+      return 2;
     case 'force-release':
     case 'request-revoke':
     case 'end-session':

@@ -1,4 +1,4 @@
-import { timeLimitsLevel } from '../../commands/index.ts';
+import { type Command, timeLimitsLevel } from '../../commands/index.ts';
 import type { TimeLimit, TimeLimitWatcher } from '../../table/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
 import { CheckpointSchedule } from '../time-limits/checkpoint-schedule.ts';
@@ -13,8 +13,11 @@ export interface LimitDeadlinesDeps extends Pick<DutyDeps, 'table' | 'propose'> 
 /** The most limits that are ended in one sweep, so that many that are due at once do not block the event loop. */
 const endsPerSweepMax = 4_096;
 
+const endOf = ({ endedBy: kind, name, token, extensions }: Readonly<TimeLimit>): Command =>
+  kind === 'overdue' && extensions > 0 ? { kind, name, token, extensions } : { kind, name, token };
+
 /**
- * Ends holds with `maxHold`, lock delays and kept results when `LimitClock` says that their time has passed, and logs
+ * Ends holds with `maxHold`, leases, lock delays and kept results when `LimitClock` says that their time has passed, and logs
  * checkpoints while they run.
  */
 export class LimitDeadlines implements Duty, TimeLimitWatcher {
@@ -45,6 +48,11 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     this.#enqueue(limit);
   }
 
+  /** Its end may have been proposed, which has no effect now. */
+  extended(limit: Readonly<TimeLimit>): void {
+    this.started(limit);
+  }
+
   ended(limit: Readonly<TimeLimit>): void {
     this.#schedule.delete(limit);
     this.#deadlines.delete(limit);
@@ -60,7 +68,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     if (table().isSealed) return;
     for (const limit of this.#deadlines.takeDue(now, endsPerSweepMax)) {
       this.#schedule.delete(limit);
-      propose({ kind: limit.endedBy, name: limit.name, token: limit.token }, () => this.#enqueue(limit));
+      propose(endOf(limit), () => this.#enqueue(limit));
     }
     if (table().level >= timeLimitsLevel && !this.#isCheckpointProposed) this.#logTimeIfDue(now);
   }

@@ -42,6 +42,7 @@ export function makesTableGrow(command: Command): boolean {
     case 'steal':
     case 'limit':
     case 'publish':
+    case 'take-lease':
     case 'open':
       return true;
     case 'write':

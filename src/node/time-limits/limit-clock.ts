@@ -11,6 +11,8 @@ import type { RunningLimits, TimeLimit, TimeLimitWatcher } from '../../table/ind
  *   - What remained at the latest checkpoint has passed since this node applied that checkpoint. This is the earlier one
  *     after a restart or a snapshot.
  *
+ * In both ways, the extensions that the limit or the checkpoint does not include must have passed too.
+ *
  * Neither is early. An entry is applied only after it was proposed, so each way adds up periods that lie after the start
  * and do not overlap. Each period is measured by one clock, and the clocks of two nodes are never compared.
  */
@@ -20,6 +22,8 @@ export class LimitClock implements TimeLimitWatcher {
   readonly #limits: RunningLimits;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #startedAt = new ChurnMap<Readonly<TimeLimit>, number>();
+  /** When this node applied the latest extension of a limit, and when all that it has applied will have passed. */
+  readonly #extensions = new Map<Readonly<TimeLimit>, { readonly latestAt: number; readonly endAt: number }>();
   #checkpointAt: number;
   #leader: TimeLimitWatcher | undefined;
 
@@ -51,7 +55,11 @@ export class LimitClock implements TimeLimitWatcher {
   /** When a running limit will certainly have passed. */
   deadlineOf(limit: Readonly<TimeLimit>): number {
     const remainingMs = this.#limits.remainingMsOf(limit) ?? Number.POSITIVE_INFINITY;
-    return Math.min(this.startOf(limit) + limit.ms, this.#checkpointAt + remainingMs);
+    const startedAt = this.startOf(limit);
+    const { latestAt = startedAt, endAt = startedAt } = this.#extensions.get(limit) ?? {};
+    const byStart = Math.max(startedAt + limit.ms, endAt);
+    const byCheckpoint = Math.max(this.#checkpointAt + remainingMs, latestAt + limit.extensionMs);
+    return Math.min(byStart, byCheckpoint);
   }
 
   /** Tells `leader` of the running limits, the oldest first, and then of each change until `unwatch`. */
@@ -73,8 +81,18 @@ export class LimitClock implements TimeLimitWatcher {
     this.#leader?.renamed(limit);
   }
 
+  extended(limit: Readonly<TimeLimit>, ms: number): void {
+    const now = this.#clock.now();
+    this.#extensions.set(limit, {
+      latestAt: now,
+      endAt: Math.max(now + ms, this.#extensions.get(limit)?.endAt ?? now),
+    });
+    this.#leader?.extended(limit, ms);
+  }
+
   ended(limit: Readonly<TimeLimit>): void {
     this.#startedAt.delete(limit);
+    this.#extensions.delete(limit);
     this.#leader?.ended(limit);
   }
 

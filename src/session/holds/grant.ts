@@ -135,15 +135,25 @@ export class Grant implements ConvertedGrant {
     const holdMsMax = view.options?.holdMsMax;
     if (holdMsMax !== undefined) this.#bounded += 1;
     if (this.#cause !== undefined) return this.end(this.#cause, 'cluster');
-    const { clock, changes, ttlMs } = this.session.deps;
+    const { clock, ttlMs } = this.session.deps;
     if (holdMsMax !== undefined && this.#deadline === undefined) {
       const limitMs = Math.min(this.#holdMsMax, holdMsMax);
       this.#limitMs = limitMs;
       this.#deadline = clock.now() + limitMs - maxHoldMargin(limitMs, ttlMs);
       if (Number.isFinite(this.#holdMsMax)) this.#reportStart();
     }
-    if (this.#deadline !== undefined)
-      this.#timer ??= changes.after(this.remainingMs, () => this.end(this.#overdue, 'holder'));
+    this.#armTimer();
+  }
+
+  /** The cluster has confirmed an extension to `ms`, which was first sent at `sentAt`. */
+  extend(sentAt: number, ms: number): void {
+    const deadline = sentAt + ms - maxHoldMargin(ms, this.session.deps.ttlMs);
+    if (this.#cause !== undefined || this.#deadline === undefined || deadline <= this.#deadline) return;
+    this.#deadline = deadline;
+    this.#limitMs = ms;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#held.size > 0) this.#armTimer();
   }
 
   /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
@@ -258,6 +268,12 @@ export class Grant implements ConvertedGrant {
 
   get #overdue(): TerminationCause {
     return overdueAfter(this.#limitMs);
+  }
+
+  #armTimer(): void {
+    const { changes } = this.session.deps;
+    if (this.#deadline !== undefined)
+      this.#timer ??= changes.after(this.remainingMs, () => this.end(this.#overdue, 'holder'));
   }
 
   #tellGateway(call: 'watchHold' | 'unwatchHold'): void {

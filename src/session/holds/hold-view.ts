@@ -14,6 +14,7 @@ import type { SessionDeps } from '../requests/request-session.ts';
 import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
 import { uptimeEveryMsAtGrant } from '../session-lease.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
+import { type ExtendCallback, Extension, extensionRefusal } from './extension.ts';
 import type { EndedBy, Grant, GrantView } from './grant.ts';
 import type { GrantTerms } from './grants.ts';
 import type { Hold, HoldListener } from './hold.ts';
@@ -185,6 +186,18 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.grant.conversions ??= new Conversions(this.grant, this);
     const { conversions } = this.grant;
     return this.#deps.changes.make(() => conversions.add(params, done));
+  }
+
+  extensionRefusal(): Error | undefined {
+    this.#deps.changes.make(() => this.#check());
+    return extensionRefusal(this);
+  }
+
+  extend(ms: number, done: ExtendCallback): void {
+    this.#deps.changes.make(() => {
+      this.#check();
+      new Extension(this, ms, done).send();
+    });
   }
 
   proclaim(params: ProclaimParams, done: ProclaimCallback): void {

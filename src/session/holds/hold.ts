@@ -2,6 +2,7 @@ import type { HoldOptions, Mode } from '../../commands/index.ts';
 import type { ForcedBy, LockLostError } from '../../errors.ts';
 import type { PendingCall, ReleaseOutcome } from '../requests/reply-handler.ts';
 import type { ConversionOutcome, ConversionParams } from './conversion.ts';
+import type { ExtendCallback } from './extension.ts';
 import type { ProclaimCallback, ProclaimParams } from './proclamations.ts';
 
 /** Receives the events of a hold, after the change of state that caused them. Implemented by the handle. */
@@ -63,6 +64,10 @@ export interface Hold {
   release(done: (outcome: ReleaseOutcome) => void): void;
   /** Changes the mode; `done` is called once. Call it only while the lock is held. See `Conversions`. */
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall;
+  /** Why `extend` would be refused, if it would. Compares clocks, like `isHeld`. */
+  extensionRefusal(): Error | undefined;
+  /** Moves the maximum hold time to `ms` from now, unless it ends later; `done` is called once. Needs `leasesLevel`. */
+  extend(ms: number, done: ExtendCallback): void;
   /** Replaces the metadata of the hold; `done` is called once. Values are applied in the order of the calls. */
   proclaim(params: ProclaimParams, done: ProclaimCallback): void;
 }

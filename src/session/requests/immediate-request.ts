@@ -9,6 +9,8 @@ export interface ImmediateRequestParams {
   readonly body: RequestBody;
   /** How the error begins if no answer came in time, such as `the limit was not changed`. */
   readonly undone: string;
+  /** How long the caller waits, in milliseconds. Default: one session TTL. */
+  readonly limitMs?: number | undefined;
 }
 
 /** The requests of administrators, such as a forced release. */
@@ -38,18 +40,19 @@ export class ImmediateRequest implements ReplyHandler {
   readonly #left: (request: ImmediateRequest) => void;
   #isAsked = false;
 
-  /** `done` is called once, at the latest after one session TTL. `left`: the request waits for a session no longer. */
+  /** `done` is called once, at the latest after its time limit. `left`: the request waits for a session no longer. */
   constructor(
-    { body, undone }: ImmediateRequestParams,
+    { body, undone, limitMs }: ImmediateRequestParams,
     { changes, ttlMs, outage }: SessionDeps,
     left: (request: ImmediateRequest) => void,
     done: (outcome: ImmediateOutcome) => void,
   ) {
     this.#body = body;
     this.#left = left;
-    this.#settle = changes.firstOutcome(done, ttlMs, () => ({
+    const waitMs = limitMs ?? ttlMs;
+    this.#settle = changes.firstOutcome(done, waitMs, () => ({
       ok: false,
-      error: timeoutError(`${undone} within ${ttlMs} ms`, this.withdraw(), outage?.()),
+      error: timeoutError(`${undone} within ${waitMs} ms`, this.withdraw(), outage?.()),
     }));
   }
 

@@ -11,6 +11,7 @@ import { handingOn, refusingTickets } from './conformance-hand-over.ts';
 import { commonRules } from './conformance-hazards.ts';
 import { bounding, describing, queueing } from './conformance-hold-options.ts';
 import { leading } from './conformance-leading.ts';
+import { leasing } from './conformance-leases.ts';
 import { delaying } from './conformance-lock-delay.ts';
 import { acquiring, givingUp, releasing } from './conformance-locks.ts';
 import { administering } from './conformance-members.ts';
@@ -39,6 +40,7 @@ const throughGateway: readonly (readonly [string, Suite])[] = [
   ['members', administering],
   ['partitions', partitioning],
   ['single flight', sharingResults],
+  ['leases and extensions', leasing],
 ];
 
 /** Tests of code that all providers share. */

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { type Lead, LeaderTerm } from '../../../src/api/election/leader-term.ts';
 import { Leadership } from '../../../src/api/election/leadership.ts';
 import { simulatedProcesses, ttlMs } from '../../session/process.ts';
+import { allLevels } from '../all-levels.ts';
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -14,7 +15,11 @@ const setUp = (lead: Lead) => {
   const asked = one.acquire('x');
   clock.pass(10);
   const term = new LeaderTerm(
-    new Leadership(asked.hold, { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined } }, 'v'),
+    new Leadership(
+      asked.hold,
+      { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined }, levels: allLevels },
+      'v',
+    ),
     lead,
   );
   const outcomes: unknown[] = [];

@@ -8,6 +8,7 @@ import { type Logger, silentLogger as silent } from '../../../src/platform/logge
 import type { AcquireOutcome } from '../../../src/session/acquire/acquisition.ts';
 import { acquireParams } from '../../acquire-params.ts';
 import { type Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
+import { allLevels } from '../all-levels.ts';
 import { outcomeOf } from '../pair.ts';
 import { manualProvider } from '../provider/manual-provider.ts';
 
@@ -27,7 +28,13 @@ const acquireBoth = (process: Process) => {
     return new CompositeHandle(
       holds.map(
         (hold) =>
-          new LockHandle(hold, { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined } }),
+          new LockHandle(hold, {
+            logger: silent,
+            ttlMs,
+            verify: async () => true,
+            pool: { outage: undefined },
+            levels: allLevels,
+          }),
       ),
       silent,
     );

@@ -4,6 +4,7 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import type { Logger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
+import { allLevels } from '../all-levels.ts';
 
 /** A lock of one process in virtual time. */
 const setUp = () => {
@@ -19,6 +20,7 @@ const setUp = () => {
     logger,
     now: () => clock.now(),
     scope: new OwnerScope(),
+    levels: allLevels,
     verify: async () => true,
   });
   const acquired = async (): Promise<LockHandle> => {
@@ -201,6 +203,7 @@ describe('an acquire that is aborted by the signal of a lost lock', () => {
         logger,
         now: () => clock.now(),
         scope: new OwnerScope(),
+        levels: allLevels,
         verify: async () => true,
       });
     const held = [lockOf(rival, 'inner').acquire(), lockOf(owner, 'outer').acquire()] as const;

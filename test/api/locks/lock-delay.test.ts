@@ -5,6 +5,7 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
+import { allLevels } from '../all-levels.ts';
 
 const lockDelay = 60_000;
 const maxHold = 20_000;
@@ -15,7 +16,14 @@ const setUp = () => {
   const process = new Process(cluster, clock);
   const { pool, gateway } = process;
   const verify = async (): Promise<boolean> => true;
-  const context = { pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify };
+  const context = {
+    pool,
+    logger: silentLogger,
+    now: () => clock.now(),
+    scope: new OwnerScope(),
+    levels: allLevels,
+    verify,
+  };
   const lock = new DistributedLock('x', context);
   const acquired = async (options: AcquireOptions): Promise<LockHandle> => {
     const acquiring = lock.acquire(options);

@@ -6,6 +6,7 @@ import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
 import { boundsOf } from '../../table/table-harness.ts';
+import { allLevels } from '../all-levels.ts';
 
 /** 10 % of the bound, or of the TTL if that is more. */
 const marginMs = 2_000;
@@ -17,7 +18,14 @@ const setUp = () => {
   const process = new Process(cluster, clock);
   const { pool } = process;
   const verify = async (): Promise<boolean> => true;
-  const context = { pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify };
+  const context = {
+    pool,
+    logger: silentLogger,
+    now: () => clock.now(),
+    scope: new OwnerScope(),
+    levels: allLevels,
+    verify,
+  };
   const lock = new DistributedLock('x', context);
   const acquired = async (options: ReentrantOptions = { maxHold }): Promise<LockHandle> => {
     const acquiring = lock.acquire(options);

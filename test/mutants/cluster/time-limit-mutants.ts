@@ -8,8 +8,8 @@ export const timeLimitMutants: readonly Mutant[] = [
     id: 'time-limit-too-short',
     guard: 'no limit ends before its time',
     in: 'LimitClock',
-    find: 'this.startOf(limit) + limit.ms',
-    plant: 'this.startOf(limit) + limit.ms * 0.7',
+    find: 'startedAt + limit.ms',
+    plant: 'startedAt + limit.ms * 0.7',
     killer: { ...killer, seeds: 30 },
   },
   {

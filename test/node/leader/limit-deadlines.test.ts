@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Command, timeLimitsLevel } from '../../../src/commands/index.ts';
+import { type Command, leaseLimitMs, timeLimitsLevel } from '../../../src/commands/index.ts';
 import { LimitDeadlines } from '../../../src/node/leader/limit-deadlines.ts';
 import { LimitClock } from '../../../src/node/time-limits/limit-clock.ts';
 import { secretOf } from '../../table/choices.ts';
@@ -144,6 +144,64 @@ describe.each(limitKinds)('%s', (kind) => {
           if (isEnding) expect(leader.now).toBeGreaterThanOrEqual(dueAt);
         }
       }),
+    );
+  });
+});
+
+describe('an extended limit', () => {
+  /** Takes the lease at the first call, and extends it at later ones. Returns until when it must last for that call. */
+  const leasing = (leader: Leader): ((ttlMs: number) => number) => {
+    const lease = { session: leader.harness.open(1), sequence: 0, mark: 0, name: 'x', id: 'i' };
+    return (ttlMs) => {
+      lease.sequence += 1;
+      leader.harness.apply({ ...lease, kind: lease.sequence === 1 ? 'take-lease' : 'extend-lease', ttlMs });
+      return leader.now + leaseLimitMs(ttlMs);
+    };
+  };
+
+  it.each([100, 5_000])('ignores an end that was proposed before its extension to %i ms', (ttlMs) => {
+    const leader = new Leader();
+    const secure = leasing(leader);
+    leader.sweepAt(secure(1_000));
+    expect(leader.proposed.map(({ command }) => command.kind)).toEqual(['overdue']);
+
+    const end = secure(ttlMs);
+    const running = [end - 1, end].map((at) => {
+      leader.sweepAt(at);
+      leader.commit();
+      return leader.running;
+    });
+
+    expect(running).toEqual([1, 0]);
+  });
+
+  it('ends with the latest of all its times, and at most two intervals later for each restart', () => {
+    const step = fc.record({ ttlMs: fc.integer({ min: 100, max: 9_000 }), sweeps: fc.nat(40), restarts: fc.nat(3) });
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
+        const leader = new Leader();
+        const secure = leasing(leader);
+        const pass = (sweeps: number): void => {
+          for (let left = sweeps; left > 0 && leader.running > 0; left -= 1) {
+            leader.sweepAt(leader.now + 100);
+            leader.commit();
+          }
+        };
+        let [end, lateMsMax] = [0, 100];
+        for (const { ttlMs, sweeps, restarts } of steps) {
+          end = Math.max(end, secure(ttlMs));
+          pass(sweeps);
+          if (leader.running === 0) break;
+          if (restarts > 0) continue;
+          leader.restart();
+          lateMsMax += 2_000;
+        }
+        pass(1_000);
+
+        expect(leader.now).toBeGreaterThanOrEqual(end);
+        expect(leader.now).toBeLessThanOrEqual(end + lateMsMax);
+      }),
+      { numRuns: 500 },
     );
   });
 });

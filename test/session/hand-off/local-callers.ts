@@ -4,6 +4,7 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
+import { allLevels } from '../../api/all-levels.ts';
 import { outcomeOf } from '../../api/pair.ts';
 import { Process, simulatedProcesses, ttlMs } from '../process.ts';
 
@@ -17,6 +18,7 @@ export const callers = (outage?: Failure) => {
       logger: silentLogger,
       now: () => clock.now(),
       scope: new OwnerScope(),
+      levels: allLevels,
       verify: async () => true,
     });
   const [lock, other] = [lockOf(here), lockOf(there)];

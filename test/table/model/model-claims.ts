@@ -32,6 +32,9 @@ export interface ModelClaim extends Part {
   entries: number;
   options: HoldOptions | undefined;
   hasBegun: boolean;
+  /** Every extension so far. Each is a time of its own, and the hold lasts until all have passed. */
+  extensions?: readonly { readonly ms: number }[];
+  readonly leaseId?: string;
   /** The time of the grant. */
   since: number;
 }
@@ -203,9 +206,10 @@ export class ModelClaims {
   }
 
   /** The maximum hold time has passed on the leader. This has no effect if the holder counts it itself. */
-  overdue({ name, token }: MaxHoldExpired): void {
+  overdue({ name, token, extensions = 0 }: MaxHoldExpired): void {
     const held = this.claims.find((claim) => claim.name === name && claim.token === token && claim.hasBegun);
-    if (held === undefined) return;
+    if (held === undefined || (held.extensions?.length ?? 0) !== extensions) return;
+    if (held.leaseId !== undefined) return this.leave(held, { kind: 'released', name, session: 0, token });
     this.leave(held, { kind: 'lost', name, session: held.session, token, reason: 'overdue' });
   }
 

@@ -90,6 +90,7 @@ export class ModelOperators extends ModelClaims {
     const taken = this.tokens;
     Object.assign(hold, { session: session.id, sequence, token: taken, since: this.time, entries: 1 });
     hold.hasBegun = false;
+    hold.extensions = [];
     const former = this.session(had.session);
     if (former !== undefined) this.forgetBelowMark(former, had.sequence);
     this.events.push({ kind: 'lost', name, session: had.session, token: had.token, reason: 'handed-over', by });

@@ -1,5 +1,6 @@
 import type { Fact, RestorePart } from '../../../src/commands/index.ts';
 import type { ModelClaims } from './model-claims.ts';
+import { leaseClaim } from './model-leases.ts';
 import type { ModelRegisters } from './model-registers.ts';
 
 /** Whether the cluster of the model is sealed, and the restore of a backup that does not contradict itself. */
@@ -52,6 +53,9 @@ function add(fact: Fact, model: ModelClaims & { readonly registers: ModelRegiste
       return;
     case 'register':
       return model.registers.restore(fact);
+    case 'lease':
+      model.claims.push({ ...leaseClaim(fact.name, fact.id, fact.limitMs, model.time), token: fact.token });
+      return;
     case 'hold': {
       const { kind: _, owner, ...hold } = fact;
       const { time: since } = model;

@@ -10,21 +10,13 @@ import {
   absenceSteps,
   deadlockSteps,
   flightSteps,
+  leaseSteps,
   limitSteps,
   randomSteps,
   type Step,
   transferSteps,
 } from '../random-steps.ts';
-import {
-  acquireWith,
-  limitsOf,
-  nonceOf,
-  read,
-  readUpgradeable,
-  rowsOf,
-  TableHarness,
-  upgrade,
-} from '../table-harness.ts';
+import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
 import { Model } from './model.ts';
 import type { ModelClaim } from './model-claims.ts';
 
@@ -38,6 +30,7 @@ const tight = {
   earlySessionsMax: 3,
   locksMax: 2,
   stickyMax: 1,
+  leasesMax: 1,
   nodesMax: 2,
   registersMax: 2,
   registerBytesMax: 20,
@@ -73,15 +66,23 @@ function runSteps(
       const command = generator.write(step);
       compare(harness.apply(command, step.stamp), model.apply(step.stamp, command));
       compare(resultsOf(harness), expectedResultsOf(model));
-      compare(limitTexts(limitsOf(harness.table)), limitTexts(model.timeLimits));
+      compare(limitTexts(limitsIn(harness)), limitTexts(model.timeLimits));
     }
   }
   return { harness, model };
 }
 
+const limitsIn = ({ table: { timeLimits } }: TableHarness) =>
+  Array.from(timeLimits.running, (limit) => ({ ...limit, remainingMs: timeLimits.remainingMsOf(limit) }));
+
+/** The table merges extensions and the model does not, so only the time that remains of all is compared. */
 const limitTexts = (limits: readonly Omit<Model['timeLimits'][number], 'of'>[]): readonly string[] =>
   limits
-    .map(({ endedBy, name, token, ms, remainingMs }) => `${endedBy} ${name} ${token}: ${remainingMs} of ${ms}`)
+    .map(({ endedBy, name, token, ms, remainingMs, extensions, extensionMs }) =>
+      extensions === 0
+        ? `${endedBy} ${name} ${token}: ${remainingMs} of ${ms}`
+        : `${name} ${token}: ${Math.max(remainingMs ?? ms, extensionMs)} after ${extensions} extensions`,
+    )
     .sort();
 
 /** No event shows that a result has ended, so the results are compared after each command. */
@@ -447,6 +448,41 @@ function missing(
     if (left.size === 0) break;
   }
   return [...left.keys()];
+}
+
+describe('leases and extensions', { timeout: 600_000 }, () => {
+  it('are those of the model, through checkpoints of their time, restarts and snapshots', () => {
+    fc.assert(
+      fc.property(leaseSteps, fc.boolean(), (steps, isTight) =>
+        live(steps, isTight ? { leasesMax: 1, locksMax: 3 } : {}),
+      ),
+      { numRuns: runs(200) },
+    );
+  });
+
+  it('are driven to every answer and every end', () => {
+    const fates = [
+      ...['leased', 'busy', 'kind-mismatch', 'leases'].map((answer) => `take-lease ${answer}`),
+      ...['extended', 'unbounded', 'not-held'].map((answer) => `extend ${answer}`),
+      ...['extend-lease leased', 'extend-lease not-held', 'release-lease released', 'release-lease not-held'],
+      ...['overdue released', 'overdue before an extension'],
+    ];
+    expect(missing(fates, 5, fc.sample(leaseSteps, 300), [{ leasesMax: 1 }], fatesOfLeases)).toEqual([]);
+  });
+});
+
+function fatesOfLeases(steps: readonly Step[], limits: Partial<typeof tight>): readonly string[] {
+  const model = new Model({ ...defaultTableLimits, ...limits });
+  const generator = new CommandGenerator(model);
+  return steps.flatMap((step) => {
+    if (typeof step === 'string') return [];
+    const command = generator.write(step);
+    const fates = model.apply(step.stamp, command).map((event) => `${command.kind} ${labelOf(event)}`);
+    const isKept =
+      command.kind === 'overdue' &&
+      model.holdersOf(command.name).some(({ token, hasBegun }) => hasBegun && token === command.token);
+    return isKept ? ['overdue before an extension'] : fates;
+  });
 }
 
 describe('time limits', () => {

@@ -17,6 +17,7 @@ import type {
   Upgrade,
 } from '../../../src/commands/index.ts';
 import { isHold, kinds, type ModelClaim, type ModelSession } from './model-claims.ts';
+import { answerToLease, extendHold } from './model-leases.ts';
 import { ModelOperators } from './model-operators.ts';
 import { ModelRegisters } from './model-registers.ts';
 import { isSame, mayWait } from './model-requests.ts';
@@ -86,11 +87,21 @@ export class Model extends ModelOperators {
       of: object,
       endedBy: string,
       { name, token = 0, ms = 0 }: Partial<Record<'token' | 'ms', number | undefined>> & { name: string },
-    ) => ({ of, endedBy, name, token, ms, remainingMs: this.logged.remainingMs(of, ms) });
+      extensions: ModelClaim['extensions'] = [],
+    ) => ({
+      of,
+      endedBy,
+      name,
+      token,
+      ms,
+      remainingMs: this.logged.remainingMs(of, ms),
+      extensions: extensions.length,
+      extensionMs: Math.max(0, ...extensions.map((each) => this.logged.remainingMs(each, each.ms) ?? each.ms)),
+    });
     return [
       ...this.claims
         .filter((hold) => hold.hasBegun)
-        .map((hold) => limit(hold, 'overdue', { ...hold, ms: hold.options?.holdMsMax })),
+        .map((hold) => limit(hold, 'overdue', { ...hold, ms: hold.options?.holdMsMax }, hold.extensions)),
       ...[...this.delays.byName].map(([name, delay]) => limit(delay, 'delay-over', { ...delay, name })),
       ...this.results.all
         .filter((kept) => kept.keepMs > 0)
@@ -99,7 +110,7 @@ export class Model extends ModelOperators {
   }
 
   #limited(): readonly object[] {
-    return this.timeLimits.map(({ of }) => of);
+    return [...this.timeLimits.map(({ of }) => of), ...this.claims.flatMap(({ extensions = [] }) => extensions)];
   }
 
   #beginOrphans(): void {
@@ -174,9 +185,17 @@ export class Model extends ModelOperators {
     const mine = this.answers.filter((old) => old.session === id);
     const first = mine.find((old) => old.sequence === sequence);
     const { kind } = command.kind === 'guarded' ? command.request : command;
-    const takes = ['acquire', 'acquire-all', 'upgrade', 'limit', 'proclaim', 'write', 'steal', 'take-over'].includes(
-      kind,
-    );
+    const takes = [
+      'acquire',
+      'acquire-all',
+      'upgrade',
+      'limit',
+      'proclaim',
+      'write',
+      'steal',
+      'take-over',
+      'take-lease',
+    ].includes(kind);
     const room = this.#limits.answersPerSessionMax * (takes ? 1 : 2);
     if (first !== undefined) say(isSame(first.command, command) ? first.answer : { kind: 'mismatch' });
     else if (sequence <= session.mark) say({ kind: 'stale' });
@@ -209,6 +228,12 @@ export class Model extends ModelOperators {
         return this.#changeLimit(command);
       case 'begun':
         return this.begin(session, command);
+      case 'extend':
+        return extendHold(this, command);
+      case 'take-lease':
+      case 'extend-lease':
+      case 'release-lease':
+        return answerToLease(this, this.#limits, command);
       case 'cancel':
         return this.#cancel(session, command);
       case 'release':

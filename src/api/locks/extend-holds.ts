@@ -1,0 +1,37 @@
+import { leasesLevel } from '../../commands/index.ts';
+import { LockLostError } from '../../errors.ts';
+import { rethrow } from '../../platform/index.ts';
+import { afterEffect, type Hold } from '../../session/index.ts';
+import { cancellable, checkKeys, type SignalOptions, signalIn } from '../arguments.ts';
+import { checkHoldMs } from './acquire.ts';
+import { checkMaxHold } from './acquire-options.ts';
+import type { Levels } from './level-requests.ts';
+
+export interface ExtendContext {
+  readonly ttlMs: number;
+  readonly levels: Levels;
+}
+
+/** Extends the holds of one handle. Nothing is sent if one of them is known to be refused. See `LockHandle.extend`. */
+export async function extendHolds(
+  holds: readonly Hold[],
+  { ttlMs, levels }: ExtendContext,
+  ms: number,
+  options: SignalOptions,
+): Promise<void> {
+  checkHoldMs(checkMaxHold(ms), ttlMs);
+  checkKeys(options, ['signal'], 'extend');
+  const call = { what: 'the extension', signal: signalIn(options) };
+  const refusal = firstOf(holds.map((hold) => hold.extensionRefusal()));
+  if (refusal !== undefined) rethrow(refusal);
+  if (!levels.has(leasesLevel)) await levels.reach(leasesLevel, { ...call, limitMs: ttlMs });
+  const errors = await cancellable({ ...call, outcome: 'unknown' }, () =>
+    Promise.all(holds.map((hold) => new Promise<Error | undefined>((resolve) => hold.extend(ms, resolve)))),
+  );
+  // One hold can be lost while another waits for its answer.
+  const error = firstOf([...errors, ...holds.map((hold) => hold.extensionRefusal())]);
+  if (error !== undefined) rethrow(holds.length === 1 && error === errors[0] ? error : afterEffect(error));
+}
+
+const firstOf = (errors: readonly (Error | undefined)[]): Error | undefined =>
+  errors.find((error) => error instanceof LockLostError) ?? errors.find((error) => error !== undefined);

@@ -1,0 +1,160 @@
+import { type Answer, leasesLevel, type RequestBody, validateOwner } from '../../commands/index.ts';
+import { wrongType } from '../../errors.ts';
+import type { Clock } from '../../platform/index.ts';
+import { Countdown, errorForAnswer, type SessionPool } from '../../session/index.ts';
+import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
+import { checkTimeout } from './acquire-options.ts';
+import { answerTo } from './immediate-request.ts';
+import type { Levels } from './level-requests.ts';
+
+/** Options of every call of a lease. */
+export interface LeaseCallOptions extends SignalOptions {
+  /** Milliseconds to wait for the cluster's answer. Without a finite value above 0, it is one session TTL. */
+  readonly timeout?: number | undefined;
+}
+
+/** Options for taking or extending a lease. */
+export interface LeaseOptions extends LeaseCallOptions {
+  /** Whole milliseconds from the call for which the lease lasts at least: 100 or more. The cluster adds a margin. */
+  readonly ttl: number;
+}
+
+/** What one call has secured of a lease. It can be the `guard` of a request, and be passed to `verify`. */
+export interface LeaseTerm {
+  /** The name of the lock. */
+  readonly name: string;
+  /** Higher than that of every earlier grant of any lock in the cluster. An extension keeps it. */
+  readonly fencingToken: number;
+  /**
+   * Milliseconds that are left of the `ttl` of this call, by the clocks of this process. It is 0 after a suspend, and after
+   * `release` of the same {@link DistributedLease} object. It knows nothing of other extensions and releases.
+   */
+  remaining(): number;
+}
+
+export interface LeaseDeps {
+  readonly pool: SessionPool;
+  readonly clock: Clock;
+  readonly levels: Levels;
+}
+
+/** One call, which can consist of several requests. */
+interface Call {
+  readonly what: string;
+  readonly signal: AbortSignal | undefined;
+  readonly deadline: number;
+}
+
+const ttlMsMin = 100;
+
+/**
+ * An exclusive hold that belongs to an id, and to no process. Any process with the same name and id can extend or release it,
+ * and otherwise it runs out. It never waits in a queue, and has no signal of loss. See docs/locks.md#leases.
+ *
+ * @example
+ * ```ts
+ * const lease = holdfast.createLease('cart/7', 'order-1042');
+ * const term = await lease.tryAcquire({ ttl: 30_000 });
+ * if (term !== null) await save(invoice, term.fencingToken);
+ * ```
+ */
+export class DistributedLease {
+  /** The name of the lock. */
+  readonly name: string;
+  readonly #id: string;
+  readonly #deps: LeaseDeps;
+  /** The highest token that this object has begun to release. */
+  #releasedToken = 0;
+
+  /** Internal: use `createLease`, which checks the name. */
+  constructor(name: string, id: string, deps: LeaseDeps) {
+    const fault = validateOwner(id);
+    if (fault !== undefined) throw wrongType(`the id of a lease is ${fault}`);
+    this.name = name;
+    this.#id = id;
+    this.#deps = deps;
+  }
+
+  /**
+   * Takes the lease for at least `ttl` milliseconds. Resolves to `null` if the lock is held, even by this id, or if others
+   * wait for it.
+   *
+   * @example
+   * ```ts
+   * const term = await holdfast.createLease('cart/7', 'order-1042').tryAcquire({ ttl: 30_000 });
+   * console.log(term?.fencingToken, term?.remaining());
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. After the outcome `unknown`, this id may have the
+   * lease until it runs out: nothing is released in the background.
+   * @throws Rejects with {@link KindMismatchError} if the name is in use as another kind of lock, and with
+   * {@link LimitExceededError} if there are too many leases.
+   * @throws Rejects with {@link UpgradePendingError} if the cluster cannot rise to feature level 6.
+   */
+  tryAcquire(options: LeaseOptions): Promise<LeaseTerm | null> {
+    return this.#secure('take-lease', 'tryAcquire', options);
+  }
+
+  /**
+   * Like {@link DistributedLease.tryAcquire}, but lets the lease that this id holds last for at least `ttl` milliseconds from
+   * now. It keeps its token, and never gets shorter. Resolves to `null` if this id does not hold it.
+   */
+  extend(options: LeaseOptions): Promise<LeaseTerm | null> {
+    return this.#secure('extend-lease', 'extend', options);
+  }
+
+  /**
+   * Ends the lease, and resolves to whether this id held it. It first learns the current token and ends only that hold, so
+   * a release that is delayed cannot end a lease that was taken after the call had settled.
+   *
+   * @example
+   * ```ts
+   * const wasHeld = await holdfast.createLease('cart/7', 'order-1042').release();
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. The lease may then last until it runs out.
+   */
+  async release(options: LeaseCallOptions = {}): Promise<boolean> {
+    checkKeys(options, ['timeout', 'signal'], 'the release of a lease');
+    const call = this.#callOf('release', options);
+    const lease = { name: this.name, id: this.#id };
+    const found = await this.#ask({ kind: 'extend-lease', ...lease, ttlMs: 0 }, call);
+    if (found.kind !== 'leased') return false;
+    this.#releasedToken = Math.max(this.#releasedToken, found.token);
+    const { kind } = await this.#ask({ kind: 'release-lease', ...lease, token: found.token }, call);
+    return kind === 'released';
+  }
+
+  async #secure(kind: 'take-lease' | 'extend-lease', method: string, options: LeaseOptions): Promise<LeaseTerm | null> {
+    if (typeof options !== 'object')
+      throw wrongType(`${method} of a lease needs its time: pass { ttl } in milliseconds`);
+    checkKeys(options, ['ttl', 'timeout', 'signal'], `${method} of a lease`);
+    const ttlMs = checkWhole(options.ttl, 'ttl', ttlMsMin);
+    const { name } = this;
+    const countdown = new Countdown(this.#deps.clock, ttlMs);
+    const answer = await this.#ask({ kind, name, id: this.#id, ttlMs }, this.#callOf(method, options));
+    if (answer.kind !== 'leased') return null;
+    const { token } = answer;
+    return { name, fencingToken: token, remaining: () => (token <= this.#releasedToken ? 0 : countdown.remainingMs) };
+  }
+
+  #callOf(method: string, { timeout, signal }: LeaseCallOptions): Call {
+    const { clock, pool } = this.#deps;
+    const deadline = clock.now() + (checkTimeout(timeout) || pool.ttlMs);
+    return { what: `${method} of lease ${JSON.stringify(this.name)}`, signal: checkSignal(signal), deadline };
+  }
+
+  async #ask(body: RequestBody, { what, signal, deadline }: Call): Promise<Answer> {
+    const { pool, clock, levels } = this.#deps;
+    const leftMs = (): number => Math.max(0, Math.ceil(deadline - clock.now()));
+    if (!levels.has(leasesLevel)) await levels.reach(leasesLevel, { what, signal, limitMs: leftMs() });
+    const answer = await answerTo(
+      pool,
+      { body, undone: `${what} was not confirmed`, limitMs: leftMs() },
+      { signal, what },
+    );
+    const { kind } = answer;
+    if (kind === 'leased' || kind === 'released' || kind === 'busy' || kind === 'not-held') return answer;
+    throw errorForAnswer({ name: this.name, shown: `lease ${JSON.stringify(this.name)}` }, answer);
+  }
+}

@@ -1,0 +1,84 @@
+import { LockError } from '../../errors.ts';
+import { type OutageSource, timeoutError } from '../../gateway/index.ts';
+import type { Clock, Timer } from '../../platform/index.ts';
+import { cancellable, cancelledError } from '../arguments.ts';
+
+export interface LevelRequestsDeps {
+  readonly clock: Clock;
+  readonly pool: OutageSource;
+  /** The feature level that the cluster is known to have. */
+  readonly level: () => number;
+  readonly needLevel: (level: number, signal: AbortSignal) => Promise<void>;
+}
+
+/** A call that needs a feature level before it can be sent. */
+export interface LevelWait {
+  /** Names the call in messages. */
+  readonly what: string;
+  readonly signal: AbortSignal | undefined;
+  readonly limitMs?: number;
+}
+
+/** What calls need of `LevelRequests`. */
+export type Levels = Pick<LevelRequests, 'has' | 'reach'>;
+
+interface OpenRequest {
+  readonly reached: Promise<void>;
+  readonly withdrawal: AbortController;
+  callers: number;
+}
+
+/**
+ * Raises the feature level at the first use of a feature. A node accepts one such request at a time from a client, so all
+ * calls for one level share a request, and those for different levels take turns.
+ */
+export class LevelRequests {
+  readonly #deps: LevelRequestsDeps;
+  readonly #open = new Map<number, OpenRequest>();
+  #last: Promise<void> = Promise.resolve();
+
+  constructor(deps: LevelRequestsDeps) {
+    this.#deps = deps;
+  }
+
+  has(level: number): boolean {
+    return this.#deps.level() >= level;
+  }
+
+  /** Resolves when the cluster has the level. The call itself was not sent yet, so each error is `not-applied`. */
+  async reach(level: number, { what, signal, limitMs }: LevelWait): Promise<void> {
+    const { clock, pool } = this.#deps;
+    if (signal?.aborted === true) throw cancelledError({ signal, what, outcome: 'not-applied' });
+    const request = this.#open.get(level) ?? this.#ask(level);
+    let timer: Timer | undefined;
+    const wait = (): Promise<void> =>
+      new Promise((resolve, reject) => {
+        const late = (): void =>
+          reject(timeoutError(`${what} could not be sent within ${limitMs} ms`, 'not-applied', pool.outage));
+        if (limitMs !== undefined) timer = clock.after(limitMs, late);
+        request.reached.then(resolve, reject);
+      });
+    request.callers += 1;
+    try {
+      await cancellable({ signal, what, outcome: 'not-applied' }, wait);
+    } catch (error) {
+      throw error instanceof LockError ? Object.assign(error, { outcome: 'not-applied' }) : error;
+    } finally {
+      timer?.cancel();
+      request.callers -= 1;
+      if (request.callers === 0) {
+        this.#open.delete(level);
+        request.withdrawal.abort();
+      }
+    }
+  }
+
+  #ask(level: number): OpenRequest {
+    const withdrawal = new AbortController();
+    const reached = this.#last.then(() => this.#deps.needLevel(level, withdrawal.signal));
+    this.#last = reached.catch(() => undefined);
+    const request = { reached, withdrawal, callers: 0 };
+    this.#open.set(level, request);
+    return request;
+  }
+}

@@ -1,0 +1,79 @@
+import { grouped } from './grouped.ts';
+
+/** A call about a lock that is also leased. All times are milliseconds of one clock. */
+export interface LeaseCall {
+  /** `lock` is an ordinary acquire, and `force` a forced release or a steal. */
+  readonly kind: 'tryAcquire' | 'extend' | 'release' | 'lock' | 'force';
+  readonly name: string;
+  readonly id: string | undefined;
+  readonly from: number;
+  /** Infinite as long as its outcome is unknown. */
+  until: number;
+  /** `refused`: null or false. `failed`: an error with the outcome `not-applied`. */
+  outcome: 'unknown' | 'done' | 'refused' | 'failed';
+  /** That of its term or handle; otherwise 0. */
+  token: number;
+  /** Until when its `remaining()` was above zero. */
+  reliedUntil: number;
+}
+
+/** What a call has resolved to. */
+export type LeaseResult = { readonly fencingToken: number; remaining(): number } | boolean | null;
+
+/**
+ * Checks what the callers of leases see. While `remaining()` of a term is above zero and nobody has ended its lease, nobody
+ * else is granted the lock, and its id is not told that it holds nothing. Tokens rise, and each belongs to one id.
+ */
+export class LeaseOracle {
+  readonly #calls: LeaseCall[] = [];
+
+  begin(call: Pick<LeaseCall, 'kind' | 'name' | 'id' | 'from'>): LeaseCall {
+    const begun: LeaseCall = { ...call, until: Number.POSITIVE_INFINITY, outcome: 'unknown', token: 0, reliedUntil: 0 };
+    this.#calls.push(begun);
+    return begun;
+  }
+
+  resolved(call: LeaseCall, now: number, result: LeaseResult): void {
+    call.until = now;
+    call.outcome = result === null || result === false ? 'refused' : 'done';
+    if (typeof result === 'boolean' || result === null) return;
+    const remainingMs = result.remaining();
+    call.token = result.fencingToken;
+    call.reliedUntil = remainingMs > 0 ? now + remainingMs : 0;
+  }
+
+  rejected(call: LeaseCall, now: number, outcome: unknown): void {
+    if (outcome === 'not-applied') call.outcome = 'failed';
+    // A release that is still under way has its token, so it cannot end a later lease.
+    if (outcome === 'not-applied' || call.kind === 'release') call.until = now;
+  }
+
+  violations(): readonly string[] {
+    return [...grouped(this.#calls, ({ name }) => name).values()].flatMap((calls) =>
+      calls.flatMap((call) => (call.token === 0 || call.kind === 'lock' ? [] : violationsOf(call, calls))),
+    );
+  }
+}
+
+function violationsOf(term: LeaseCall, calls: readonly LeaseCall[]): readonly string[] {
+  const takenFrom = calls.find(({ kind, token }) => kind === 'tryAcquire' && token === term.token)?.from ?? 0;
+  const endings = calls.filter(
+    ({ kind, id, outcome, until }) =>
+      (kind === 'force' || (kind === 'release' && id === term.id)) &&
+      (outcome === 'done' ? until >= term.from : outcome === 'unknown' && until >= takenFrom),
+  );
+  const sureUntil = Math.min(term.reliedUntil, ...endings.map(({ from }) => from));
+  return calls.flatMap((other) => {
+    const why = other === term ? undefined : contradiction(term, other, sureUntil);
+    return why === undefined ? [] : [`${why}: ${JSON.stringify(term)} and ${JSON.stringify(other)}`];
+  });
+}
+
+function contradiction(term: LeaseCall, other: LeaseCall, sureUntil: number): string | undefined {
+  if (other.token > term.token && other.until < sureUntil) return 'a lock was granted during a lease';
+  if (other.token > term.token && other.until < term.from) return 'a lease has a token that was superseded';
+  const isTakenTwice = term.kind === 'tryAcquire' && other.kind === 'tryAcquire';
+  if (other.token === term.token && (other.id !== term.id || isTakenTwice)) return 'a token was granted twice';
+  const isDenied = other.outcome === 'refused' && other.kind !== 'tryAcquire' && other.id === term.id;
+  return isDenied && other.from > term.until && other.until < sureUntil ? 'a lease ended early' : undefined;
+}

@@ -1,0 +1,168 @@
+import { assert, expect, it, onTestFinished } from 'vitest';
+import { TestCluster } from '../../src/testing/test-cluster.ts';
+import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import { codeOf, start } from './start.ts';
+
+const ttl = 30_000;
+
+/** The client `taker` has the lease `x` for the id `order`. */
+async function leased() {
+  const cluster = await start({ time: 'virtual' });
+  const [taker, other] = [cluster.client('taker'), cluster.client('other')];
+  const lease = taker.createLease('x', 'order');
+  const calledAt = cluster.now;
+  const term = await cluster.settle(lease.tryAcquire({ ttl }));
+  assert(term !== null);
+  return { cluster, taker, other, lease, term, calledAt };
+}
+
+async function atLevel(level: number): Promise<TestCluster> {
+  const cluster = await TestCluster.start({ ...checkTestClusterOptions({ time: 'virtual' }), level });
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
+it('a lease outlives its process, is not shortened, and runs out without a loss', async () => {
+  const { cluster, taker, other, term, calledAt } = await leased();
+  await cluster.settle(taker.close({ gracePeriod: ttl }), 1_000);
+  await cluster.settle(other.createLease('x', 'order').extend({ ttl: 100 }));
+  const event = other.events({ prefix: 'x' }).next();
+
+  expect((await cluster.settle(event)).value).toMatchObject({ kind: 'released', session: 0, token: term.fencingToken });
+  expect(cluster.now - calledAt).toBeGreaterThan(ttl / 0.9);
+  expect(cluster.now - calledAt).toBeLessThan(ttl / 0.9 + 1_000);
+  expect((await cluster.settle(other.recentLosses({ limit: 10 })))?.losses).toEqual([]);
+});
+
+it('a lease keeps its token and its extension through a power loss of all nodes', async () => {
+  const { cluster, other, lease, term } = await leased();
+  const extended = await cluster.settle(lease.extend({ ttl: 2 * ttl }));
+  for (const id of cluster.nodeIds) cluster.kill(id);
+  await Promise.all(cluster.nodeIds.map((id) => cluster.restart(id)));
+  await cluster.until(() => extended?.remaining() === 0);
+
+  expect(await cluster.settle(other.verify(term))).toBe(true);
+  await cluster.settle(other.acquireLock('x'), 15_000);
+});
+
+it('a lease and a transferable hold never match each other, and views leave out the id', async () => {
+  const { cluster, other } = await leased();
+  const secret = 'a'.repeat(32);
+  await cluster.settle(other.createLease('leased', secret).tryAcquire({ ttl }));
+  await cluster.settle(other.acquireLock('held', { secret, owner: secret, sticky: true, maxHold: ttl }));
+
+  expect(await cluster.settle(codeOf(other.attachLock({ name: 'leased', secret })))).toBe('NOT_HELD');
+  for (const lease of [other.createLease('held', secret), other.createLease('x', secret)]) {
+    const calls = [lease.tryAcquire({ ttl }), lease.extend({ ttl }), lease.release()];
+    expect(await cluster.settle(Promise.all(calls))).toEqual([null, null, false]);
+  }
+  expect(JSON.stringify(await cluster.settle(other.list()))).not.toContain('order');
+});
+
+it('a term guards writes until the lease is released by force', async () => {
+  const { cluster, other, lease, term } = await leased();
+  const write = () => cluster.settle(codeOf(other.createRegister('r').set('v', { guard: term })));
+  expect(await write()).toBe('none');
+
+  await cluster.settle(other.forceRelease('x', { actor: 'ann', reason: 'stuck' }));
+
+  expect([await write(), await cluster.settle(lease.extend({ ttl }))]).toEqual(['FENCED', null]);
+});
+
+it('a term counts from its call, and ends at a suspend or its release', async () => {
+  const { cluster, lease, term, calledAt } = await leased();
+  expect(term.remaining()).toBeCloseTo(calledAt + ttl - cluster.now);
+  cluster.suspend('taker');
+  await cluster.advance(500);
+  cluster.resume('taker');
+  expect(term.remaining()).toBe(0);
+
+  const next = await cluster.settle(lease.extend({ ttl }));
+  expect(next?.remaining()).toBeGreaterThan(ttl - 1_000);
+  await cluster.settle(lease.release());
+  expect(next?.remaining()).toBe(0);
+});
+
+it('a call that was sent and given up is unknown, and its lease is not released', async () => {
+  const { cluster, taker, other } = await leased();
+  const abort = new AbortController();
+  for (const id of cluster.nodeIds) cluster.pause(id);
+  const calls = Promise.allSettled([
+    taker.createLease('late', 'i').tryAcquire({ ttl, timeout: 100 }),
+    taker.createLease('aborted', 'i').tryAcquire({ ttl, signal: abort.signal }),
+    taker.createLease('unsent', 'i').tryAcquire({ ttl, signal: AbortSignal.abort() }),
+    other.createLease('no session', 'i').tryAcquire({ ttl, timeout: 100 }),
+  ]);
+  abort.abort();
+
+  expect(await cluster.settle(calls, 150)).toMatchObject([
+    { reason: { code: 'TIMEOUT', outcome: 'unknown' } },
+    { reason: { code: 'CANCELLED', outcome: 'unknown' } },
+    { reason: { code: 'CANCELLED', outcome: 'not-applied' } },
+    { reason: { code: 'TIMEOUT', outcome: 'not-applied' } },
+  ]);
+  for (const id of cluster.nodeIds) cluster.resume(id);
+  await cluster.advance(ttl / 2);
+  expect((await cluster.settle(other.list())).locks.map(({ name }) => name)).toEqual(['aborted', 'late', 'x']);
+});
+
+it('a lease checks its arguments, and accepts the largest ttl', async () => {
+  const { cluster, taker, lease, term } = await leased();
+  expect(() => taker.createLease('x', '')).toThrow('the id of a lease is empty');
+  for (const options of [
+    undefined,
+    null,
+    5_000,
+    {},
+    { ttl: 99 },
+    { ttl: Infinity },
+    { ttl, maxHold: ttl },
+    { ttl, timeout: -1 },
+  ]) {
+    expect(await codeOf(lease.extend(options as never))).toBe('INVALID_ARGUMENT');
+  }
+
+  await cluster.settle(lease.extend({ ttl: Number.MAX_SAFE_INTEGER }));
+  await cluster.advance(2 * ttl);
+
+  expect(await cluster.settle(taker.verify(term))).toBe(true);
+});
+
+it('first calls raise the feature level together, unless it is held', async () => {
+  const [free, held] = [await atLevel(1), await atLevel(5)];
+  const client = free.client();
+  const handle = await free.settle(client.acquireLock('h', { maxHold: ttl }));
+  const calls = [
+    client.singleFlight('f', () => 1),
+    client.createLease('x', 'i').tryAcquire({ ttl }),
+    handle.extend(ttl),
+  ];
+  expect(await free.settle(Promise.all(calls.map(codeOf)))).toEqual(['none', 'none', 'none']);
+
+  await held.settle(held.node('a').holdLevel());
+  const refused = held.settle(held.client().createLease('x', 'i').tryAcquire({ ttl }));
+  await expect(refused).rejects.toMatchObject({ code: 'UPGRADE_PENDING', outcome: 'not-applied' });
+});
+
+it('a backup keeps leases and extensions, and its restore raises the level', async () => {
+  const { cluster, taker, term } = await leased();
+  const sticky = await cluster.settle(taker.acquireLock('s', { sticky: true, maxHold: 5_000 }));
+  await cluster.settle(sticky.extend(ttl));
+  // Virtual time must not run on while the module is loaded.
+  await import('../../src/backup/index.ts');
+  const lines: string[] = [];
+  const read = async (): Promise<void> => {
+    for await (const line of taker.backup()) lines.push(line);
+  };
+  await cluster.settle(read());
+  const restored = await atLevel(2);
+  const client = restored.client();
+
+  await restored.settle(client.restore(lines));
+  await restored.advance(ttl - 1_000);
+
+  expect(await restored.settle(client.verify(sticky))).toBe(true);
+  const again = await restored.settle(client.createLease('x', 'order').extend({ ttl: 100 }));
+  expect(again?.fencingToken).toBe(term.fencingToken);
+  await restored.settle(client.acquireAll([{ lock: 'x' }, { lock: 's' }]), 6_000);
+});
