@@ -59,6 +59,7 @@ describe('the table', () => {
       'waiting requests of one session': defaultTableLimits.waitersPerSessionMax,
       locks: defaultTableLimits.locksMax,
       'sticky holds': defaultTableLimits.stickyMax,
+      leases: defaultTableLimits.leasesMax,
       registers: defaultTableLimits.registersMax,
       'bytes in the names and values of all registers': defaultTableLimits.registerBytesMax,
     });
