@@ -73,7 +73,20 @@ function episodesOf(parts: ReturnType<typeof partsOf>): Readonly<Record<Episode,
       sometimes(40, beyondTtl),
       restart,
     ),
+    finishing: finishingOf(parts),
   };
+}
+
+/** Work takes a second lock in a grace period. Then the process closes without waiting for its release. */
+function finishingOf({ request, burst, special }: ReturnType<typeof partsOf>): Steps {
+  return sequence(
+    sequence(request({ role: 0, owner: 'ann', way: 'acquire', target: 'one permit' }), wait(20)),
+    sequence(burst(0, 1), fixed({ kind: 'close', role: 0, gracePeriod: 6_000 })),
+    sequence(request({ role: 0, owner: 'ann', target: 'y' }), wait(20)),
+    sequence(sometimes(40, holdBack(first, 'to', 'from')), sometimes(50, special)),
+    sequence(repeated(release(0), 1, 3), gap, fixed({ kind: 'close', role: 0, gracePeriod: 0 })),
+    sequence(wait(10, 900), deliver('all', 'lose'), wait(1_100), restart),
+  );
 }
 
 function partsOf(theme: Theme, ttlMs: number) {

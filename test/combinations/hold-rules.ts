@@ -107,8 +107,13 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
   const { journal, cluster } = world;
   const releasedAt = cluster.now;
   const superseded = holds.filter((hold) => endedAt(world, hold) !== undefined);
-  // A tick writes its register first.
-  const isInTime = holds.every(({ handle, call }) => call.kind !== 'tick' && handle?.isHeld === true);
+  // Reading a handle compares the clocks, which the release must do by itself in the other scenarios.
+  const leftMs = world.scenario.polls ? Math.min(...holds.map(({ handle }) => handle?.remaining() ?? 0)) : 0;
+  // A tick writes its register before it releases.
+  const isInTime = leftMs > 0 && holds[0]?.call.kind !== 'tick';
+  // After a fault, the session can end before the answer: by a close, or after its deadline.
+  const mayLackAnswer = ({ process }: Hold): boolean =>
+    world.hadFaults && (process.closingSince !== undefined || cluster.now >= releasedAt + (leftMs || world.ttlMs / 2));
   const isBounded = world.calls.some(({ terms }) => terms.maxHold !== undefined);
   return (failure) => {
     const isUntouched = (hold: Hold): boolean =>
@@ -129,7 +134,7 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
     // A holder that is not told of a forced release can pass the lock on, or wait in vain for the answer to its release.
     const cannotKnow = (hold: Hold): boolean =>
       mayBeForced(world, hold) &&
-      (hold.call.terms.localHandOff === true || cluster.now >= releasedAt + world.ttlMs - 1);
+      (hold.call.terms.localHandOff === true || cluster.now >= releasedAt + world.ttlMs - 1 || mayLackAnswer(hold));
     const lost = holds.find((hold) => hold.signal.aborted || (superseded.includes(hold) && !cannotKnow(hold)));
     if (lost === undefined || lost.process.end === 'killed') return;
     journal.violate(

@@ -14,7 +14,8 @@ export type Episode =
   | 'outage'
   | 'crash'
   | 'lagging follower'
-  | 'closing';
+  | 'closing'
+  | 'finishing';
 
 /** The features that a scenario combines. With all features at once, no two calls would meet on one hold. */
 export interface Theme {
