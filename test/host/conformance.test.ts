@@ -229,6 +229,18 @@ describe.each(cases)('$mode, thread: $thread', ({ mode, thread, name }) => {
     });
   }
 
+  it('grants a holder another lock in a grace period, and confirms releases that close follows', async () => {
+    const { subject, provider } = current();
+    const first = await provider.acquireLock(`${name}/stock`, { owner: name });
+    void provider.close({ gracePeriod: 20_000 });
+    const second = await provider.acquireLock(`${name}/ledger`, { owner: name });
+
+    const outcomes = await Promise.allSettled([first.release(), second.release(), provider.close()]);
+
+    current().provider = await subject.open({ thread });
+    expect(outcomes.filter(({ status }) => status === 'rejected')).toEqual([]);
+  });
+
   it('releases its locks at close, refuses later calls, and frees its directory and ports', async () => {
     const { subject, provider } = current();
     // The restart of a node would free the lock, too, but with this delay.

@@ -19,6 +19,7 @@ export const expectedFleetEvents = [
   'drained machines',
   'forced deletions',
   'evictions under a budget',
+  'locks kept by voters that a short pause has demoted',
   'votes taken before a leader stops',
   'votes taken before a follower stops',
   'machines lost while only founders vote',

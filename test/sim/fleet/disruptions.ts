@@ -1,5 +1,7 @@
 import { nodeIdOf } from '../../../raft/index.ts';
+import type { Hold } from '../../../src/session/index.ts';
 import { RandomStream, simulatedTimings } from '../../../src/testing/index.ts';
+import { acquireParams } from '../../acquire-params.ts';
 import { assertRule } from '../violation.ts';
 import { type ClusterHistory, describe } from './cluster-history.ts';
 import type { Disruption } from './fleet-conditions.ts';
@@ -17,7 +19,7 @@ const repairTimeouts = 5;
 /** How long a fleet may take to give votes to its standbys, in virtual milliseconds. */
 const growthMs = 20_000;
 
-/** Kills processes of a healthy fleet as a platform does, and checks the rules D1 to D4 of README.md. */
+/** Kills processes of a healthy fleet as a platform does, and checks the rules D1 to D5 of README.md. */
 export class Disruptions {
   readonly #fleet: FleetSimulation;
   readonly #stream: RandomStream;
@@ -33,6 +35,7 @@ export class Disruptions {
     this.#untilAllAreReady();
     if (disruption === 'evictions') this.#evict(cluster);
     else if (disruption === 'machine-loss') this.#loseMachine(cluster);
+    else if (disruption === 'short-pause') this.#pauseOthers(cluster);
     else this.#stopBesideDead(cluster);
     this.#untilAllAreReady();
   }
@@ -97,6 +100,34 @@ export class Disruptions {
     this.#requireGrant();
     this.#restart([founder]);
     fleet.add();
+  }
+
+  /** The two voters that are no founders hold locks, and are paused together for less than their sessions last. */
+  #pauseOthers(cluster: ClusterHistory): void {
+    const fleet = this.#fleet;
+    const voters = (): readonly string[] => cluster.voters.map(({ id }) => nodeIdOf(id));
+    while (fleet.names.length < 5) fleet.add();
+    fleet.run(growthMs, () => voters().length >= 5);
+    const names = voters().filter((name) => !fleet.isFounder(name) && name !== fleet.leader());
+    if (names.length < 2 || !voters().every((name) => fleet.isUp(name))) return;
+    const processes = names.flatMap((name) => fleet.processes.get(name) ?? []);
+    const holds: Hold[] = [];
+    for (const { pool, name } of processes) {
+      const params = acquireParams({ name: `kept by ${name}`, waits: true, limitMs: undefined });
+      pool.acquire(params, (outcome) => outcome.kind === 'granted' && holds.push(outcome.hold));
+    }
+    fleet.run(readyMs, () => holds.length === names.length);
+    fleet.run(this.#stream.between(2_000, 4_000));
+    for (const each of processes) each.pause();
+    fleet.run(this.#stream.between(3_500, 6_000));
+    const wereDemoted = names.some((name) => !voters().includes(name));
+    for (const each of processes) each.resume();
+    fleet.run(fleet.options.ttlMs);
+    for (const hold of holds) {
+      assertRule(hold.isHeld, 'D5', () => `after a short pause, ${hold.loss?.message}`);
+      if (wereDemoted) fleet.journal.count('locks kept by voters that a short pause has demoted');
+      hold.release(() => undefined);
+    }
   }
 
   #loseMachine(cluster: ClusterHistory): void {

@@ -9,7 +9,7 @@ export const operations = ['rolling-update', 'empty-update', 'surge', 'scale-up'
 export type Operation = (typeof operations)[number];
 
 /** What else happens to a healthy fleet on a platform. Unlike operations, these kill processes. */
-export const disruptions = ['evictions', 'machine-loss', 'stops-beside-dead'] as const;
+export const disruptions = ['evictions', 'machine-loss', 'short-pause', 'stops-beside-dead'] as const;
 
 export type Disruption = (typeof disruptions)[number];
 
@@ -107,6 +107,7 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   const isDrawn = {
     evictions: machines.chance(0.5),
     'machine-loss': onlyFoundersShare === 1,
+    'short-pause': onlyFoundersShare === 0 && fleet.ttlMs === fleetTtlMsMax,
     'stops-beside-dead': onlyFoundersShare === 0,
   };
   const nearMs = stream.logUniform(0.2, 10);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { Disruptions } from './disruptions.ts';
 import { independentFaults } from './fleet-conditions.ts';
 import { FleetSimulation } from './fleet-simulation.ts';
 import { simulateFleet } from './simulate.ts';
@@ -19,6 +20,16 @@ describe('a fleet of processes that join by themselves', { timeout }, () => {
     expect(simulateFleet(2, { without: [], safetyMs: 5_000 })).toEqual(
       simulateFleet(2, { without: [], safetyMs: 5_000 }),
     );
+  });
+
+  it('keeps the locks of voters that lose their votes in a short pause', () => {
+    const fleet = new FleetSimulation({ seed: 1, processes: 5, founders: 3, ttlMs: 10_000, locks: 1 });
+    for (const name of fleet.names) fleet.start(name);
+    fleet.run(60_000, () => fleet.oracle.grants > 0);
+
+    new Disruptions(fleet).perform('short-pause');
+
+    expect(fleet.journal.counts.get('locks kept by voters that a short pause has demoted')).toBe(2);
   });
 
   it('neither founds nor joins a cluster while discovery finds one with other founders', () => {
