@@ -15,7 +15,6 @@ const deterministicFolders = [
   'node',
   'session',
   'client',
-  'server',
   'thread',
   'diagnosis',
   'config',
@@ -37,6 +36,7 @@ const shortDeterministic = tests(
   'backup/{clients,format,lines,nodes,waiting}',
   'docs/*',
   'security/{denied-requests,message-permissions}',
+  'server/!(client-protocol|large-crowd)',
   'storage/consistency/{large-sectors,oracle,pairs,segments}',
   'storage/{damage,leveldb/table-damage}',
   'testing/!(conformance|hazards|test-cluster)',
@@ -47,6 +47,7 @@ const longDeterministic = tests(
   `{${deterministicFolders}}/**/scenarios/**/*`,
   'host/auto-join/scenarios/platform',
   'linearizability/long*',
+  'server/scenarios/*',
   'storage/scenarios/!(other-users|second-open)',
 );
 

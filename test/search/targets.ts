@@ -21,12 +21,6 @@ export interface Target {
 
 /** All that the search runs, in this order. Time that a target leaves goes to the later ones. */
 export const targets: readonly Target[] = [
-  testTarget('damage', 2, {
-    files: ['test/storage/scenarios/places.test.ts', 'test/storage/scenarios/bytes.test.ts'],
-    variables: { HOLDFAST_TEST_PLACES: 'all' },
-    // These try fixed places, so a second round would find nothing new.
-    roundsMax: 1,
-  }),
   testTarget('properties', 5, {
     files: propertyTests(),
     variables: { HOLDFAST_TEST_RUNS: '2' },

@@ -14,6 +14,7 @@ import { serveUi } from '../../src/dashboard/index.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import { checkNodeOptions } from '../../src/settings.ts';
+import { testSeed } from '../seed.ts';
 import { freePorts } from '../support/ports.ts';
 import { Issuer, ofAuthority, ofNodeA } from './issuer.ts';
 
@@ -213,7 +214,9 @@ const examples: Given[] = [
 const numRuns = examples.length + Math.ceil(Number(process.env['HOLDFAST_TEST_RUNS'] ?? 0.5) / 2);
 
 describe('No error, log line or output shows a secret that is given to', () => {
-  it.each([...libraryOptions, ...commandLine, ...reloads])('%s', async (_name, give) => {
+  const places = [...libraryOptions, ...commandLine, ...reloads];
+
+  it.each(places)('%s', async (name, give) => {
     for (const stream of [process.stdout, process.stderr]) vi.spyOn(stream, 'write').mockImplementation(see);
     const anyForm = fc.constantFrom(...Object.keys(forms));
     const property = fc.asyncProperty(anyForm, fc.nat(), fc.boolean(), async (form, seed, isInFile) => {
@@ -221,7 +224,9 @@ describe('No error, log line or output shows a secret that is given to', () => {
       const shown = await shownAfter(give, isInFile ? issuer.write('secret', String(secret)) : secret);
       expect(piecesIn(shown, secret), shown).toEqual([]);
     });
-    await fc.assert(property, { numRuns, examples, endOnFailure: true });
+    // With one seed for all, each place would get the same form.
+    const seed = testSeed + 7_919 * places.findIndex(([each]) => each === name);
+    await fc.assert(property, { seed, numRuns, examples, endOnFailure: true });
   });
 
   it('any flag, because those above are all that concern secrets', () => {

@@ -93,7 +93,7 @@ export class RemoteClients {
   /** When each machine last had a full disk. */
   readonly #diskFullAt = new Map<string, number>();
   /** For each client, the nodes that would serve it, and by when it must have found that out. */
-  readonly #alternatives = new WeakMap<RemoteClient, ReadonlyMap<string, number>>();
+  readonly #alternatives = new WeakMap<RemoteClient, Map<string, Alternative>>();
   #started = 0;
 
   constructor(fleet: FleetSimulation, hasThreads: boolean) {
@@ -196,15 +196,26 @@ export class RemoteClients {
     }
   }
 
-  /** Returns whether the client should know a node with space. It pauses before it dials one again that was unusable. */
+  /**
+   * Returns whether the client should know a node with space. It pauses before it dials one again that was unusable. Each
+   * pause is twice the one before, so the latest is at most about as long as the node has been unusable in all.
+   */
   #reviewAlternatives(client: RemoteClient): boolean {
-    const { now } = this.#fleet;
-    const before = this.#alternatives.get(client);
-    if (before === undefined && client.gateway.view?.isReady !== true) return false;
-    const foundBy = now + diskNewsMs + (before === undefined ? 0 : postponement.maxMs);
-    const alternatives = new Map(this.#nodesWithSpace(client).map((id) => [id, before?.get(id) ?? foundBy]));
-    this.#alternatives.set(client, alternatives);
-    return [...alternatives.values()].some((at) => at <= now);
+    const { now, names } = this.#fleet;
+    if (!this.#alternatives.has(client) && client.gateway.view?.isReady !== true) return false;
+    const known = this.#alternatives.get(client) ?? new Map<string, Alternative>();
+    const usable = this.#nodesWithSpace(client);
+    this.#alternatives.set(client, known);
+    for (const id of names) {
+      const node = known.get(id) ?? { reviewedAt: now, unusableMs: 0, foundBy: now + diskNewsMs };
+      known.set(id, node);
+      if (!usable.includes(id)) {
+        node.unusableMs += now - node.reviewedAt;
+        node.foundBy = now + diskNewsMs + Math.min(postponement.maxMs, postponement.minMs + 2 * node.unusableMs);
+      }
+      node.reviewedAt = now;
+    }
+    return usable.some((id) => (known.get(id)?.foundBy ?? now) <= now);
   }
 
   /** Without such a node, as during a partition or an election, a client stays at a full disk and is refused there. */
@@ -228,4 +239,12 @@ export class RemoteClients {
     client.kill();
     this.#start(client.name);
   }
+}
+
+/** A node to which a client could move from a full disk. */
+interface Alternative {
+  reviewedAt: number;
+  unusableMs: number;
+  /** By when the client must have found it, if it stays usable. */
+  foundBy: number;
 }

@@ -495,7 +495,7 @@ describe('time limits', () => {
 
   it('of each kind are counted down by random commands, and orphans begin in both ways', () => {
     const reached = new Set<string>();
-    for (const steps of fc.sample(limitSteps, 600)) {
+    for (const steps of fc.sample(limitSteps, { numRuns: 600, seed: 1 })) {
       const model = new Model(defaultTableLimits);
       const generator = new CommandGenerator(model);
       for (const step of steps.filter((each) => typeof each !== 'string')) {
