@@ -11,6 +11,7 @@ import {
 import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
 import { afterEffect, type SessionPool } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
+import { LevelRequests } from '../locks/index.ts';
 import type { AsOf } from '../queries/index.ts';
 import { Administration } from './administration.ts';
 
@@ -28,6 +29,7 @@ export type Answered = { readonly value: unknown } & AsOf;
 
 /** The calls of a provider that need no session: reads, and changes of the cluster itself. None outlives the provider. */
 export class ClusterCalls {
+  readonly levels: LevelRequests;
   readonly #deps: ClusterCallsDeps;
   /** Ends each read that has no answer yet. */
   readonly #reads = new Set<(outcome: QueryOutcome) => void>();
@@ -38,6 +40,12 @@ export class ClusterCalls {
 
   constructor(deps: ClusterCallsDeps) {
     this.#deps = deps;
+    this.levels = new LevelRequests({
+      clock: deps.clock,
+      pool: deps.pool,
+      level: () => this.level,
+      needLevel: (level, signal) => this.administer({ signal }, (requests) => requests.needLevel(level)),
+    });
   }
 
   /** See `Gateway`. */

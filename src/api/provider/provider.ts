@@ -40,7 +40,6 @@ import {
   type HoldersOptions,
   type HoldReference,
   type HoldTicket,
-  LevelRequests,
   type LockContext,
   type LockHandle,
   type LockRequest,
@@ -168,18 +167,13 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       this.#calls.abandon();
     };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
-    const levels = new LevelRequests({
-      clock,
-      pool,
-      level: () => gateway.level,
-      needLevel: (level, signal) => this.#calls.administer({ signal }, (requests) => requests.needLevel(level)),
-    });
+    this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
+    const { levels } = this.#calls;
     this.#host = host;
     this.#catchingUp = catchingUp;
     this.#pool = pool;
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels };
     this.#measured = source;
-    this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
     const metrics: InboxReader['metrics'] = (format, type) => {
       if (type === source.type) return this.metrics(format);
