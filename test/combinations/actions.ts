@@ -5,6 +5,7 @@ import { close } from './closing.ts';
 import type { Hold } from './hold.ts';
 import { checkGrant } from './hold-rules.ts';
 import { keep, withdrawUpgrades } from './holder.ts';
+import { callLease, extend } from './leases.ts';
 import type { Process } from './process.ts';
 import { namesOf, request } from './requests.ts';
 import type { Action } from './steps.ts';
@@ -41,6 +42,12 @@ export function act(world: World, step: Action): void {
       const hold = picked(ownOrAny(convertible, process), step.pick);
       return hold && convert(world, hold, step.kind, 'timeout' in step ? step.timeout : undefined);
     }
+    case 'extend': {
+      const hold = picked(ownOrAny(holds, process), step.pick);
+      return hold && extend(world, hold, step.ms);
+    }
+    case 'lease':
+      return callLease(world, process, step);
     case 'attach': {
       const ticket = picked(world.tickets, step.pick);
       return ticket && attach(world, process, ticket, { timeout: step.timeout });
@@ -49,16 +56,8 @@ export function act(world: World, step: Action): void {
       return forceRelease(world, process, namesOf(step.target)[0]);
     case 'steal':
       return steal(world, process, namesOf(step.target)[0]);
-    case 'request revoke': {
-      const [name] = namesOf(step.target);
-      return void makeCall(world, process, {
-        kind: step.kind,
-        names: [],
-        text: `asks for the release of ${name}`,
-        limitMs: world.ttlMs,
-        start: () => process.provider.requestRevoke(name, operator),
-      });
-    }
+    case 'request revoke':
+      return requestRevoke(world, process, namesOf(step.target)[0]);
     case 'close session':
       return closeSession(world, process, world.processAt(step.of));
     case 'close':
@@ -71,6 +70,7 @@ export function act(world: World, step: Action): void {
 }
 
 export function forceRelease(world: World, process: Process, name: string, token?: number): void {
+  world.leases.begin({ kind: 'force', name, id: undefined, from: world.cluster.now });
   makeCall(world, process, {
     kind: 'force release',
     names: [name],
@@ -84,7 +84,8 @@ export function forceRelease(world: World, process: Process, name: string, token
 }
 
 const isAbortable = ({ isPending, isWorking, isRequest, kind }: Call): boolean =>
-  isPending && (kind === 'lead' || kind === 'upgrade' || (isRequest && !isWorking && kind !== 'steal'));
+  isPending &&
+  (kind === 'lead' || kind === 'upgrade' || kind === 'lease' || (isRequest && !isWorking && kind !== 'steal'));
 
 /** If the process has nothing for its step, another one takes the step. */
 function ownOrAny<T extends { readonly process: Process }>(list: readonly T[], process: Process): readonly T[] {
@@ -126,6 +127,7 @@ function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'do
 function steal(world: World, process: Process, name: string): void {
   const { provider } = process;
   if (name === 's') return;
+  world.leases.begin({ kind: 'force', name, id: undefined, from: world.cluster.now });
   makeCall(world, process, {
     kind: 'steal',
     names: [name],
@@ -133,6 +135,16 @@ function steal(world: World, process: Process, name: string): void {
     limitMs: world.ttlMs,
     start: () => (name === 'rw' ? provider.stealWriteLock(name, operator) : provider.stealLock(name, operator)),
     resolved: (handle, call) => keep(world, call, handle),
+  });
+}
+
+function requestRevoke(world: World, process: Process, name: string): void {
+  makeCall(world, process, {
+    kind: 'request revoke',
+    names: [],
+    text: `asks for the release of ${name}`,
+    limitMs: world.ttlMs,
+    start: () => process.provider.requestRevoke(name, operator),
   });
 }
 

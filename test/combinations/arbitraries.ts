@@ -66,6 +66,17 @@ export function actionsOf(kind: Theme['actions'][number], { targets }: Theme): f
       return fc.record({ kind: oneOf(kind), role: oneOf<Role>(1, 2), of: oneOf<Role>(0) });
     case 'close':
       return fc.record({ kind: oneOf(kind), role, gracePeriod: oneOf(0, 300, 6_000, 6_000) });
+    case 'extend':
+      return fc.record({ kind: oneOf(kind), role, pick, ms: oneOf(1_000, 1_800, 3_000) });
+    case 'lease':
+      return fc.record({
+        kind: oneOf(kind),
+        role,
+        call: oneOf('tryAcquire', 'tryAcquire', 'extend', 'extend', 'release'),
+        id: oneOf('ann', 'ann', 'ann', 'bob'),
+        ttl: oneOf(100, 1_000, 3_000),
+        timeout: oneOf(0, 0, 0, 1, 600),
+      });
     case 'raise level':
       return fc.record({ kind: oneOf(kind), role: rival });
     default:

@@ -29,7 +29,8 @@ function overdueOf(
   // A reentry shares the terms of the hold that it has entered.
   const entries = holds.filter(({ lock, token }) => lock === hold.lock && token === hold.token);
   if ([hold, ...entries].some((entry) => entry.call.terms.transfer !== undefined)) return undefined;
-  const isOwn = reentrant === undefined && localHandOff === undefined;
+  const isOwn =
+    reentrant === undefined && localHandOff === undefined && entries.every(({ extensions }) => extensions.length === 0);
   if (isOwn && cluster.now >= grantedAtMs + maxHold + sweepMs) return { hold, rule: 'unreported-start' };
   const limitMs = Math.max(process.thread?.blockMsMax ?? 0, sweepMs);
   return process.blockedMs >= limitMs + ttlMs - 1e-3 ? { hold, rule: 'hung-holder' } : undefined;

@@ -128,6 +128,8 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
 }
 
 function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): boolean {
+  if (call.kind === 'extend' && ['INVALID_ARGUMENT', 'NOT_HELD', 'LOCK_LOST'].includes(code)) return true;
+  if (call.kind === 'extend' && code === 'TIMEOUT') return world.wasDisturbed;
   const converts = call.converted !== undefined;
   // The end of the session is a loss, unless the caller has released the hold.
   const needsLoss = call.converted?.isEnding === false;
@@ -144,7 +146,7 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
     case 'CONNECTION':
     case 'NOT_READY':
     case 'UPGRADE_PENDING':
-      if (call.kind === 'flight')
+      if (call.kind === 'flight' || call.kind === 'lease' || call.kind === 'extend')
         return code === 'UPGRADE_PENDING' && (world.wasDisturbed || world.scenario.level === 3);
       return world.wasDisturbed && ['tick', 'query', 'read events', 'raise level', 'close session'].includes(call.kind);
     case 'LOCK_LOST':

@@ -32,6 +32,7 @@ export async function end(world: World): Promise<void> {
   for (const hold of [...holds]) hold.end();
   for (const call of calls) if (['lead', 'partitions', 'read events'].includes(call.kind)) abortCall(world, call);
   await drain(world);
+  for (const text of world.leases.violations()) journal.violate('lease', text);
   for (const hold of holds) if (hold.handle !== undefined) listenForLoss(world, hold);
   await world.cluster.advance(0);
   for (const hold of holds) {

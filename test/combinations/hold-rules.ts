@@ -21,6 +21,11 @@ export function checkGrant(world: World, hold: Hold, call: Call): void {
     );
   }
   grants.push(grant);
+  world.leases.resolved(
+    world.leases.begin({ kind: 'lock', name: hold.lock, id: undefined, from: cluster.now }),
+    cluster.now,
+    { fencingToken: hold.token, remaining: () => 0 },
+  );
   for (const other of holds) {
     if (other === hold || other.lock !== hold.lock) continue;
     if (other.token === hold.token) checkSameToken(world, hold, other);
@@ -58,7 +63,9 @@ export function poll(world: World, hold: Hold): boolean {
     ...possibleOrigins(world, hold).map(({ terms }) => terms.maxHold ?? Number.POSITIVE_INFINITY),
   );
   const [first = hold] = world.holds.filter(({ token }) => token === hold.token);
-  if (cluster.now > first.grantedAtMs + maxHold) journal.violate('max-hold', `${hold.name} is held beyond its maxHold`);
+  const extensions = world.holds.flatMap((each) => (each.token === hold.token ? each.extensions : []));
+  if (cluster.now > Math.max(first.grantedAtMs + maxHold, ...extensions.map(({ ms, settledAtMs }) => settledAtMs + ms)))
+    journal.violate('max-hold', `${hold.name} is held beyond its maxHold`);
   hold.heldAtMs = cluster.now;
   return true;
 }

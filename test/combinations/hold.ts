@@ -44,6 +44,8 @@ export class Hold {
   /** For each listener for `lost`, how often it was called. */
   readonly lostEvents: number[] = [];
   readonly upgrades: Call[] = [];
+  /** The calls of `extend`. None is first sent after it has settled. */
+  readonly extensions: { readonly ms: number; readonly settledAtMs: number }[] = [];
   readonly #given: LockHandle | WebLock;
 
   constructor(

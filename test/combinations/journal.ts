@@ -5,6 +5,7 @@ export const rules = [
   'held-after-end',
   'forced-loss-unnoticed',
   'max-hold',
+  'lease',
   'lock-delay',
   'overdue-entry',
   'tick-twice',

@@ -71,6 +71,9 @@ export const coverage: Coverage = {
     'clean after a fault',
   ],
   rare: [
+    'extension',
+    'extension fails: LOCK_LOST',
+    ...each('lease:', 'tryAcquire done', 'tryAcquire refused', 'extend done', 'extend refused', 'release done'),
     ...each('grant:', 'campaign', 'lead', 'tick', 'flight', 'mutex', 'web lock', 'steal', 'attach'),
     ...each('grant with', 'isScoped', 'endsWithHold'),
     ...each('loss:', 'session', 'handed-over', 'closed', 'failed'),

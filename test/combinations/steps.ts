@@ -80,9 +80,21 @@ export interface ReadEvents {
   readonly endsBy: 'signal' | 'return' | 'break';
 }
 
+export interface LeaseStep {
+  readonly kind: 'lease';
+  readonly role: Role;
+  readonly call: 'tryAcquire' | 'extend' | 'release';
+  readonly id: string;
+  readonly ttl: number;
+  /** 0 is the default. */
+  readonly timeout: number;
+}
+
 /** What a process does. `pick` counts back from the newest hold, call or ticket. A step with nothing to pick is skipped. */
 export type Action =
   | Request
+  | LeaseStep
+  | { readonly kind: 'extend'; readonly role: Role; readonly pick: number; readonly ms: number }
   | { readonly kind: 'release' | 'abort' | 'downgrade' | 'try upgrade'; readonly role: Role; readonly pick: number }
   | { readonly kind: 'upgrade' | 'attach'; readonly role: Role; readonly pick: number; readonly timeout?: number }
   | { readonly kind: 'force release' | 'steal' | 'request revoke'; readonly role: Role; readonly target: Target }

@@ -123,6 +123,27 @@ const themes: readonly Theme[] = [
     ],
     favours: ['race', 'outage', 'crash', 'crash', 'closing'],
   },
+  {
+    ...exclusive,
+    extras: ['owner', 'reentrant', 'maxHold'],
+    actions: ['extend', 'extend', 'extend'],
+    opening: [
+      { role: 0, target: 'x', maxHold: 1_800 },
+      { kind: 'extend', role: 0, pick: 0, ms: 3_000 },
+    ],
+    favours: ['race', 'deadline'],
+  },
+  { ...readerWriter, extras: ['maxHold'], actions: ['upgrade', 'extend', 'extend'], favours: ['race', 'lost report'] },
+  {
+    ...exclusive,
+    extras: ['isBrief', 'timeout'],
+    actions: ['lease', 'lease', 'lease', 'lease', 'lease'],
+    opening: [
+      { kind: 'lease', role: 0, call: 'tryAcquire', id: 'ann', ttl: 1_000, timeout: 0 },
+      { kind: 'lease', role: 1, call: 'extend', id: 'ann', ttl: 3_000, timeout: 0 },
+    ],
+    favours: ['calls', 'race', 'crash'],
+  },
   { ...exclusive, ways: ['mutex', 'mutex', 'use'], extras: [], favours: ['clock jump', 'blocked loop'] },
   {
     ...exclusive,
@@ -142,7 +163,7 @@ export const mixedThemes: fc.Arbitrary<Theme> = fc
   .tuple(
     fc.constantFrom(...themes),
     fc.subarray<keyof Extras>([...extras, 'watches', 'isBrief', 'onLost'], { maxLength: 3 }),
-    fc.subarray([...actions], { maxLength: 1 }),
+    fc.subarray([...actions, 'extend' as const, 'lease' as const], { maxLength: 1 }),
   )
   .map(([theme, moreExtras, moreActions]) => ({
     ...theme,

@@ -3,6 +3,7 @@ import type { HoldTicket } from '../../src/index.ts';
 import type { SimulatedCluster, VirtualTime } from '../../src/testing/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import { LeaseOracle } from '../linearizability/lease-oracle.ts';
 import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
 import { AbsenceChecker } from '../sim/disconnects/absence-checker.ts';
@@ -49,6 +50,7 @@ export class World {
   readonly tickets: Ticket[] = [];
   /** By job and slot: how often the work has begun, and whether a call has reported it as done. */
   readonly slots = new Map<string, { runs: number; isDone: boolean }>();
+  readonly leases: LeaseOracle = new LeaseOracle();
   readonly flights: Flights = new Flights(this);
   readonly partitions: PartitionWorkers = new PartitionWorkers(this);
   readonly probe: ClusterProbe;

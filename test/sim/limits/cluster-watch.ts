@@ -1,5 +1,12 @@
 import type { Entry } from '../../../raft/index.ts';
-import { type TableEvent, timeLimitsLevel, type UnguardedCommand, withoutGuard } from '../../../src/commands/index.ts';
+import {
+  type Answer,
+  leaseLimitMs,
+  type TableEvent,
+  timeLimitsLevel,
+  type UnguardedCommand,
+  withoutGuard,
+} from '../../../src/commands/index.ts';
 import type { LockHandle } from '../../../src/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import type { Table } from '../../../src/table/index.ts';
@@ -33,6 +40,8 @@ export class ClusterWatch {
   readonly #rows = new Map<string, (table: Table) => boolean>();
   /** By node: the last entry that it has applied. */
   readonly #applied = new Map<string, number>();
+  /** The requests that have begun or extended a limit. A repetition gets the same answer, but must have no effect. */
+  readonly #executed = new Set<string>();
   #leader: Sample['leader'];
   #index = 0;
   #indexAtLastSample = 0;
@@ -101,6 +110,10 @@ export class ClusterWatch {
     const commands = decodeBatch(entry.payload).commands.map(withoutGuard);
     for (const command of commands) if (command.kind === 'time-passed') this.#onCheckpoint(command);
     for (const event of events) this.#onEvent(event, commands, table);
+    for (const command of commands) {
+      if (command.kind === 'overdue' && table.views.isCurrent(command))
+        this.#world.count('extensions that raced an expiry');
+    }
     for (const [id, isIn] of this.#rows) {
       if (isIn(table)) continue;
       this.#rows.delete(id);
@@ -138,6 +151,7 @@ export class ClusterWatch {
       const request = commands.find(
         (each) => 'sequence' in each && each.session === session && each.sequence === sequence,
       );
+      if (request !== undefined) this.#onSecured(request, answer);
       if (request?.kind === 'publish') this.#onPublished(request, table);
       const hold = request?.kind === 'begun' && answer.kind === 'begun' ? this.#holds.get(request.token) : undefined;
       if (hold !== undefined) this.limits.begin(hold.id, 'maxHold', hold.ms);
@@ -148,6 +162,23 @@ export class ClusterWatch {
       this.limits.begin(id, 'lockDelay', event.delayMs);
       this.#rows.set(id, ({ views }) => Boolean(views.inspect(event.name)?.lockDelay));
     } else if ('token' in event) this.#onHoldEvent(event, commands);
+  }
+
+  #onSecured(request: UnguardedCommand, answer: Answer): void {
+    if (!('sequence' in request) || (answer.kind !== 'leased' && answer.kind !== 'extended')) return;
+    const key = `${request.session} ${request.sequence}`;
+    if (this.#executed.has(key)) return;
+    this.#executed.add(key);
+    if (request.kind === 'extend') {
+      const hold = this.#holds.get(request.token);
+      if (hold === undefined) return;
+      this.limits.begin(hold.id, 'maxHold', hold.ms);
+      this.limits.extend(hold.id, request.ms);
+    } else if (answer.kind === 'leased' && 'ttlMs' in request && request.ttlMs > 0) {
+      const [id, ms] = [`${request.name} (token ${answer.token})`, leaseLimitMs(request.ttlMs)];
+      if (request.kind === 'take-lease') this.limits.begin(id, 'lease', ms);
+      else this.limits.extend(id, ms);
+    }
   }
 
   #onPublished({ name, token, keepMs }: Extract<UnguardedCommand, { kind: 'publish' }>, table: Table): void {
@@ -161,6 +192,10 @@ export class ClusterWatch {
 
   #onHoldEvent(event: Extract<TableEvent, { token: number }>, commands: readonly UnguardedCommand[]): void {
     const { kind, name, token } = event;
+    if (kind === 'released' && event.session === 0) {
+      const isReleased = commands.some((each) => each.kind === 'release-lease' && each.token === token);
+      return this.limits[isReleased ? 'cancel' : 'expire'](`${name} (token ${token})`);
+    }
     const ms = this.maxHolds.get(name);
     if (kind === 'orphaned' || (kind === 'lost' && event.by === undefined)) this.#checkHolder(name, token);
     if (ms === undefined) return;

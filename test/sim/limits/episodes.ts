@@ -58,6 +58,7 @@ export class Episode {
       const handles = await world.call(host, name, this.#kind === 'attached' ? attach() : this.#ask(provider, options));
       this.#isCalling = false;
       this.#watch.handles.push(...(handles ?? []));
+      for (const handle of handles ?? []) world.spawn(() => this.#extend(host, handle));
       await Promise.all((handles ?? []).map(({ signal }) => stopped(signal)));
       // A holder that closed at once would end its hold even if nothing else did.
       await world.sleep(3_000);
@@ -82,6 +83,16 @@ export class Episode {
       else world.spawn(() => world.closeClient(host, client, fate === 'closed' ? 0 : 1_500));
     });
     return client;
+  }
+
+  /** Some extensions are shorter than what remains, and some come at the last moment. */
+  async #extend(host: string, handle: LockHandle): Promise<void> {
+    const [world, stream] = [this.#world, this.#world.stream(`extensions of ${handle.name}`)];
+    while (stream.chance(0.6)) {
+      await world.sleep(Math.max(0, handle.remaining() - stream.logUniform(5, 10_000)));
+      if (!world.hasFaults || world.ended.has(host) || !handle.isHeld) return;
+      await world.call(host, `the extension of ${handle.name}`, handle.extend(this.#drawLimitMs()));
+    }
   }
 
   async #contend(rival: HoldfastClient, holdMs: number): Promise<void> {

@@ -1,7 +1,7 @@
 import type { Journal } from '../sick/journal.ts';
 import type { LimitConditions } from './conditions.ts';
 
-export type LimitKind = 'maxHold' | 'lockDelay' | 'keepFor';
+export type LimitKind = 'maxHold' | 'lockDelay' | 'keepFor' | 'lease';
 
 /** The state of the cluster during a short time. */
 export interface Sample {
@@ -19,6 +19,8 @@ interface Limit {
   readonly kind: LimitKind;
   readonly ms: number;
   readonly beganAt: number;
+  /** That of its checkpoints. An extension can have the one of a longer time before it. */
+  readonly intervalMs: number;
   /** The time since then in which commits have succeeded. */
   servedMs: number;
   /** By node: how much of that time it may have missed. */
@@ -48,7 +50,8 @@ export interface LimitOracleDeps {
 export class LimitOracle {
   readonly #deps: LimitOracleDeps;
   readonly #rates: readonly number[];
-  readonly #running = new Map<string, Limit>();
+  /** Each limit with its extensions. It is early if one of them is, and due when all are. */
+  readonly #running = new Map<string, readonly Limit[]>();
   #term = 0;
 
   constructor(deps: LimitOracleDeps) {
@@ -62,22 +65,16 @@ export class LimitOracle {
 
   /** The first node has applied the start. A repeated start has no effect. */
   begin(id: string, kind: LimitKind, ms: number): void {
-    if (this.#running.has(id)) return;
-    const counts = {
-      servedMs: 0,
-      dueMs: 0,
-      unloggedMs: this.#intervalMs(ms),
-      missedMs: new Map(),
-      passedOnMs: new Map(),
-    };
-    this.#running.set(id, {
-      kind,
-      ms,
-      beganAt: this.#deps.time.now,
-      reloaded: new Set(),
-      survived: new Set(),
-      ...counts,
-    });
+    if (!this.#running.has(id)) this.#running.set(id, [this.#limitOf(kind, ms, 0)]);
+  }
+
+  /** The first node has applied an extension. */
+  extend(id: string, ms: number): void {
+    const limits = this.#running.get(id) ?? [];
+    const last = limits.at(-1);
+    if (last === undefined) return this.#deps.journal.violate('T1', `${id} is extended, but does not run`);
+    limits[0]?.survived.add('an extension');
+    this.#running.set(id, [...limits, this.#limitOf(last.kind, ms, last.intervalMs)]);
   }
 
   /** The limit does not apply any more, as after a release. */
@@ -88,10 +85,11 @@ export class LimitOracle {
   /** The cluster has decided that the time is over. */
   expire(id: string): void {
     const { time, journal } = this.#deps;
-    const limit = this.#running.get(id);
+    const limits = this.#running.get(id) ?? [];
+    const [limit] = limits;
     if (limit === undefined) return journal.violate('T1', `${id} ends before it has begun`);
     this.#running.delete(id);
-    const earlyMs = limit.beganAt + limit.ms / Math.max(...this.#rates) - time.now;
+    const earlyMs = Math.max(...limits.map(({ beganAt, ms }) => beganAt + ms / Math.max(...this.#rates))) - time.now;
     if (earlyMs > 0.001) journal.violate('T1', `${id} ends ${earlyMs.toFixed(3)} ms early`);
     this.#deps.count(`${limit.kind} ends`);
     for (const event of limit.survived) this.#deps.count(`${limit.kind} ends after ${event}`);
@@ -99,8 +97,8 @@ export class LimitOracle {
 
   /** The node has forgotten its counts. It goes on from the last checkpoint if there are any, and otherwise counts anew. */
   reload(nodeId: string, cause: 'a restart' | 'a snapshot', hasCheckpoints: boolean): void {
-    for (const limit of this.#running.values()) {
-      const missedMs = (limit.missedMs.get(nodeId) ?? 0) + this.#intervalMs(limit.ms);
+    for (const limit of [...this.#running.values()].flat()) {
+      const missedMs = (limit.missedMs.get(nodeId) ?? 0) + limit.intervalMs;
       limit.missedMs.set(nodeId, hasCheckpoints ? missedMs : limit.servedMs);
       if (hasCheckpoints) limit.reloaded.add(nodeId);
       limit.survived.add(cause);
@@ -108,11 +106,11 @@ export class LimitOracle {
   }
 
   checkpoint(commitMs: number): void {
-    for (const limit of this.#running.values()) limit.unloggedMs += commitMs;
+    for (const limit of [...this.#running.values()].flat()) limit.unloggedMs += commitMs;
   }
 
   pass({ ms, leader, away }: Sample): void {
-    for (const [id, limit] of this.#running) {
+    for (const limit of [...this.#running.values()].flat()) {
       if (leader?.term !== this.#term) limit.dueMs = 0;
       if (leader === undefined) continue;
       if (leader.term !== this.#term) limit.survived.add('a change of leader');
@@ -120,11 +118,20 @@ export class LimitOracle {
       for (const nodeId of away) limit.missedMs.set(nodeId, (limit.missedMs.get(nodeId) ?? 0) + ms);
       limit.passedOnMs.set(leader.nodeId, limit.missedMs.get(leader.nodeId) ?? 0);
       if (limit.servedMs >= this.#boundMs(limit, leader.nodeId)) limit.dueMs += ms;
-      if (limit.dueMs <= endingMs) continue;
+    }
+    for (const [id, limits] of this.#running) {
+      const limit = limits.at(-1);
+      if (limit === undefined || limits.some(({ dueMs }) => dueMs <= endingMs)) continue;
       const text = `${id}, of ${limit.ms} ms, has not ended after ${limit.servedMs} ms of commits`;
       this.#deps.journal.violate('T2', [text, ...limit.survived].join(', and '));
     }
     this.#term = leader?.term ?? this.#term;
+  }
+
+  #limitOf(kind: LimitKind, ms: number, intervalMsMin: number): Limit {
+    const intervalMs = Math.max(intervalMsMin, this.#intervalMs(ms));
+    const counts = { servedMs: 0, dueMs: 0, unloggedMs: intervalMs, missedMs: new Map(), passedOnMs: new Map() };
+    return { kind, ms, intervalMs, beganAt: this.#deps.time.now, reloaded: new Set(), survived: new Set(), ...counts };
   }
 
   /** Only a leader that relies on checkpoints lacks more than it has missed itself. */

@@ -6,6 +6,7 @@ import { ClusterWatch } from './cluster-watch.ts';
 import { drawLimitConditions } from './conditions.ts';
 import { Episode, fates, holdKinds, rivalHost, runBurst } from './episodes.ts';
 import { runFaults, upgrade } from './faults.ts';
+import { Leases } from './leases.ts';
 import { Workers } from './workers.ts';
 import { World } from './world.ts';
 
@@ -23,12 +24,16 @@ const recoveryMs = 360_000;
 export const limitCoverage: Coverage = {
   seedsMin: 100,
   frequent: [
-    ...['maxHold', 'lockDelay', 'keepFor'].flatMap((kind) =>
+    ...['maxHold', 'lockDelay', 'keepFor', 'lease'].flatMap((kind) =>
       ['a change of leader', 'a restart', 'a snapshot'].map((event) => `${kind} ends after ${event}`),
     ),
     ...holdKinds.map((kind) => `maxHold ends: ${kind}`),
     ...fates.flatMap((fate) => [`${fate} during a call`, `${fate} after a call`]),
     'holds that begin as orphans',
+    'extensions that raced an expiry',
+    'maxHold ends after an extension',
+    'lease ends after an extension',
+    ...['tryAcquire', 'extend', 'release', 'lock'].map((call) => `lease: ${call} done`),
     'losses that a holder must have noticed',
     'session ends after a pause or stall',
     'stalls of over a TTL',
@@ -84,6 +89,7 @@ async function run(world: World): Promise<void> {
   const [rival, workers] = [hosts.client(rivalHost), new Workers(world)];
   for (let number = 1; number <= episodeCount; number += 1)
     world.spawn(() => new Episode(world, watch, number).run(rival));
+  const leases = new Leases(world);
   await Promise.all([runFaults(world), world.has('bursts') && runBurst(world)]);
   if (world.has('old-level')) await upgrade(world);
   world.hasFaults = false;
@@ -92,6 +98,7 @@ async function run(world: World): Promise<void> {
   workers.stop();
   // A call can wait for a dead session, a hold and its delay, and then leave a result.
   await awaitNone(world, 'T6', 4 * conditions.limitMsMax, () => [...new Set(world.openCalls), ...watch.open]);
+  for (const text of leases.oracle.violations()) world.journal.violate('T8', text);
 }
 
 async function awaitNone(world: World, rule: string, withinMs: number, left: () => readonly string[]): Promise<void> {

@@ -1,0 +1,58 @@
+import type { LeaseResult } from '../linearizability/lease-oracle.ts';
+import { slackMs } from './call.ts';
+import { makeCall } from './call-rules.ts';
+import type { Hold } from './hold.ts';
+import { mayBeForced, poll } from './hold-rules.ts';
+import type { Process } from './process.ts';
+import type { LeaseStep } from './steps.ts';
+import type { World } from './world.ts';
+
+/** Makes a call of a lease of the lock `x`. */
+export function callLease(world: World, process: Process, { call: kind, id, ttl, timeout }: LeaseStep): void {
+  const { leases, cluster, journal } = world;
+  const lease = process.provider.createLease('x', id);
+  const recorded = leases.begin({ kind, name: 'x', id, from: cluster.now });
+  makeCall<LeaseResult>(world, process, {
+    kind: 'lease',
+    names: ['x'],
+    text: `calls ${kind} of the lease of ${id} with ttl ${ttl} and timeout ${timeout}`,
+    limitMs: timeout || world.ttlMs,
+    start: ({ signal }) =>
+      kind === 'release' ? lease.release({ timeout, signal }) : lease[kind]({ ttl, timeout, signal }),
+    resolved: (result) => {
+      leases.resolved(recorded, cluster.now, result);
+      journal.count(`lease: ${kind} ${recorded.outcome}`);
+      for (const hold of world.holds.filter(({ lock, token }) => lock === 'x' && token < recorded.token)) {
+        if (poll(world, hold) && !mayBeForced(world, hold))
+          journal.violate('two-holders', `${hold.name} says that it is held, but x was leased since`);
+      }
+    },
+    rejected: ({ outcome }) => leases.rejected(recorded, cluster.now, outcome),
+  });
+}
+
+export function extend(world: World, hold: Hold, ms: number): void {
+  const { handle, process } = hold;
+  if (handle === undefined) return;
+  const extension = { ms, settledAtMs: Number.POSITIVE_INFINITY };
+  hold.extensions.push(extension);
+  const call = makeCall(world, process, {
+    kind: 'extend',
+    names: [],
+    text: `extends ${hold.name} to ${ms}`,
+    start: () => handle.extend(ms),
+    resolved: () => {
+      extension.settledAtMs = world.cluster.now;
+      world.journal.count('extension');
+    },
+    rejected: ({ code }) => {
+      extension.settledAtMs = world.cluster.now;
+      world.journal.count(`extension fails: ${code}`);
+      const { maxHold, reentrant, localHandOff } = hold.call.terms;
+      if (code === 'INVALID_ARGUMENT' && maxHold !== undefined && !reentrant && !localHandOff)
+        world.journal.violate('wrong-error', `${hold.name} has a maxHold of its own, but cannot be extended`);
+    },
+  });
+  // It may have to raise the level first.
+  call.dueIn(2 * world.ttlMs + slackMs, 'late-timeout');
+}
