@@ -20,7 +20,7 @@ const graceMs = 1_000;
 /** With more recent suspects than this, roll calls wait for the next sweep, so that a crowd shares few log entries. */
 const promptSuspectsMax = 8;
 
-/** How long a new leader delays requests for its first roll call at most, in election timeouts. */
+/** How long requests wait for a roll call at most, in election timeouts. */
 const delayTimeoutsMax = 0.25;
 
 /** A session that may be attached nowhere. */
@@ -56,33 +56,30 @@ export class Absences implements Duty {
   #undecided = 0;
   #hasCaughtUp = false;
   #delaysUntil: number | undefined;
+  #flushedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: AbsencesDeps) {
     this.#deps = deps;
-    if (deps.table().level < absenceLevel) return;
-    const isHostLost = [...deps.table().views.sessionIds()].some((session) => this.#hasLostHost(session));
-    if (isHostLost) this.#delaysUntil = deps.clock.now() + delayTimeoutsMax * deps.electionTimeoutMs;
+    this.#delayFor(deps.table().views.sessionIds());
   }
 
   /**
-   * Whether the commands of sessions must wait for the first roll call. If the process of the former leader was a waiter, a
-   * release that was made during the election would otherwise grant it the lock.
+   * Whether the commands of sessions must wait for a roll call. If the process of a node was a waiter, a release that was
+   * made during the election or the takeover would otherwise grant it the lock.
    */
   get delaysRequests(): boolean {
     return this.#delaysUntil !== undefined;
   }
 
   catchingUp(now: number): void {
-    this.turnEnded(now);
+    if (this.#isDelayOver(now)) this.#endDelay();
   }
 
-  /** The marks of a roll call that has ended in this turn are in the log by now. */
-  turnEnded(now: number): void {
-    if (this.#delaysUntil === undefined) return;
-    const isCalling = !this.#hasCaughtUp || this.#isCallDue || this.#call !== undefined;
-    if (isCalling && now < this.#delaysUntil) return;
-    this.#delaysUntil = undefined;
-    this.#deps.wake();
+  /** The marks that `flush` has proposed in this turn are in the log by now. */
+  turnEnded(): void {
+    if (!this.delaysRequests) return;
+    const isCalling = this.#isCallDue || this.#call !== undefined;
+    if (!isCalling || this.#isDelayOver(this.#flushedAt)) this.#endDelay();
   }
 
   /** Marks of earlier leaders get the whole second again, because clients cannot attach without a leader. */
@@ -91,7 +88,7 @@ export class Absences implements Duty {
     this.#hasCaughtUp = true;
     for (const session of views.sessionIds()) this.#readHost(session);
     for (const session of views.markedSessions()) this.#suspect(session, now);
-    this.#callNow();
+    this.#checkHosts();
   }
 
   /** A member repeats a disconnect until it is acknowledged, so that it also reaches the next leader. */
@@ -130,7 +127,8 @@ export class Absences implements Duty {
 
   /** The port of a member has begun to refuse connections. */
   peerRefused(): void {
-    this.#callNow();
+    if (this.#hasCaughtUp) this.#checkHosts();
+    else this.#delayFor(this.#deps.table().views.sessionIds());
   }
 
   onEvent(event: TableEvent): void {
@@ -139,7 +137,7 @@ export class Absences implements Duty {
       if (event.answer.kind === 'queued' && this.#suspects.has(event.session)) this.#callPromptly();
     } else if (event.kind === 'session-opened') this.#readHost(event.session);
     else if (event.kind === 'session-ended') this.#hosted.delete(event.session);
-    else if (event.kind === 'started') this.#callNow();
+    else if (event.kind === 'started') this.#checkHosts();
   }
 
   executed(command: Command): void {
@@ -150,9 +148,11 @@ export class Absences implements Duty {
   }
 
   flush(now: number): void {
+    this.#flushedAt = now;
     if (this.#undecided > 0) return;
     if (this.#found.size > 0) this.#logReturns();
     if (this.#call?.isComplete(now) === true) this.#finishCall(this.#call);
+    else if (this.#isDelayOver(now) && this.#call?.hasMajority === true) this.#finishEarly(this.#call);
     if (this.#isCallDue && this.#call === undefined) this.#startCall(now);
   }
 
@@ -165,6 +165,33 @@ export class Absences implements Duty {
     }
     if (this.#call === undefined) this.#startCall(now);
     else this.#call.ask();
+  }
+
+  #checkHosts(): void {
+    this.#delayFor(this.#hosted);
+    this.#callNow();
+  }
+
+  /** Delays requests if one of these sessions has lost its host, and could still be granted a lock. */
+  #delayFor(sessions: Iterable<SessionId>): void {
+    const { table, clock, electionTimeoutMs } = this.#deps;
+    const { level, views } = table();
+    const needsMark = (session: SessionId): boolean =>
+      views.isWaiting(session) && !this.#isMarked(session) && this.#hasLostHost(session);
+    const unmarked = level < absenceLevel ? [] : [...sessions].filter(needsMark);
+    if (unmarked.length === 0) return;
+    this.#delaysUntil ??= clock.now() + delayTimeoutsMax * electionTimeoutMs;
+    // The call that asks for them must not wait behind an earlier one.
+    if (!unmarked.every((session) => this.#call?.missing.has(session))) this.#call = undefined;
+  }
+
+  #isDelayOver(now: number): boolean {
+    return now >= (this.#delaysUntil ?? Number.POSITIVE_INFINITY);
+  }
+
+  #endDelay(): void {
+    this.#delaysUntil = undefined;
+    this.#deps.wake();
   }
 
   #callPromptly(): void {
@@ -191,6 +218,12 @@ export class Absences implements Duty {
     this.#call.ask();
   }
 
+  /** Clients are left to the next call, because they may have moved to a member that has not replied. */
+  #finishEarly(call: RollCall): void {
+    for (const session of call.missing) if (!this.#hasLostHost(session)) call.exclude(session);
+    this.#finishCall(call);
+  }
+
   #finishCall(call: RollCall): void {
     const { views } = this.#deps.table();
     const disconnected: SessionId[] = [];
@@ -201,7 +234,8 @@ export class Absences implements Duty {
       if (!this.#suspects.has(session) || !views.isWaiting(session)) continue;
       const presence = views.presenceOf(session);
       if (presence === 'present') disconnected.push(session);
-      if (presence !== 'absent' && this.#isOverdue(session, call.startedAt)) absent.push(session);
+      const hasLostTurn = this.#isTakenOver(session) || this.#isOverdue(session, call.startedAt);
+      if (presence !== 'absent' && hasLostTurn) absent.push(session);
     }
     this.#log('disconnected', disconnected);
     this.#log('absent', absent);
@@ -262,8 +296,14 @@ export class Absences implements Duty {
   /** Whether the session lives in the process of a node that has gone, or that another process has taken over. */
   #hasLostHost(session: SessionId, isGone = (member: MemberId) => this.#deps.connections.isRefusedBy(member)): boolean {
     const host = this.#deps.table().views.hostOf(session);
+    return host !== undefined && (this.#isTakenOver(session) || isGone(memberId(host.node, host.incarnation)));
+  }
+
+  /** Whether the session's node has started again. The queue has waited for that already, so no grace follows. */
+  #isTakenOver(session: SessionId): boolean {
+    const host = this.#deps.table().views.hostOf(session);
     if (host === undefined) return false;
     const { incarnation, run } = this.#deps.table().views.runOf(host.node) ?? host;
-    return incarnation !== host.incarnation || run > host.run || isGone(memberId(host.node, host.incarnation));
+    return incarnation !== host.incarnation || run > host.run;
   }
 }

@@ -32,6 +32,12 @@ export class RollCall {
     return this.#missing;
   }
 
+  /** Whether most voters have replied. */
+  get hasMajority(): boolean {
+    const { voters } = this.#deps.status().configuration;
+    return voters.filter(({ id }) => this.#links.has(id)).length > voters.length / 2;
+  }
+
   /** Repeat it until the call is complete: messages can be lost, and a member may notice late that a peer has gone. */
   ask(): void {
     for (const member of this.#members) this.#deps.sendPresence(member, this.#request);

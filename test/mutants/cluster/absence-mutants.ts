@@ -32,7 +32,7 @@ export const absenceMutants: readonly Mutant[] = [
     id: 'absence-without-grace',
     guard: 'a disconnected waiter keeps its turn for a second',
     in: 'Absences',
-    find: ' && this.#isOverdue(session, call.startedAt)',
+    find: ' && hasLostTurn',
     plant: '',
     killer,
   },
@@ -82,6 +82,14 @@ export const absenceMutants: readonly Mutant[] = [
     in: 'RollCall',
     find: ' && !isLinked',
     plant: '',
+    killer,
+  },
+  {
+    id: 'absence-without-majority',
+    guard: 'a roll call does not end early with the reply of the leader alone',
+    in: 'RollCall',
+    find: 'voters.length / 2',
+    plant: '0',
     killer,
   },
   {

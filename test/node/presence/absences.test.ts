@@ -22,6 +22,14 @@ describe.each(roles)('a waiting client of the %s', (role) => {
     expect(scene.marks).toEqual(['disconnected', 'absent']);
   });
 
+  it.each([0, 30, 60])('is marked without waiting for a sweep (offset %i ms)', (offsetMs) => {
+    const { scene, process } = queueAt(role);
+    scene.pass(offsetMs);
+    process.disconnect();
+    scene.pass(12);
+    expect(scene.marks).toEqual(['disconnected']);
+  });
+
   it('keeps its turn if it is back at another node within the second, even without a heartbeat', () => {
     const { scene, process, first } = queueAt(role);
     process.disconnect();
@@ -250,6 +258,69 @@ describe('a waiter in the process of a node', () => {
     expect(scene.msUntilGrantTo(next)).toBeLessThan(200);
   });
 
+  it.each([1, 30])('costs no time after a slow takeover with a release, if a write takes %i ms', (writeMs) => {
+    const scene = new QueueScene({ nodeIds: ['a'] });
+    const { cluster } = scene;
+    scene.enqueue(hostOf(scene, 'a'));
+    const next = scene.enqueue();
+    cluster.kill('a');
+    scene.release();
+    scene.pass(900);
+    cluster.writeMs = () => writeMs;
+    cluster.start('a');
+    expect(scene.msUntilGrantTo(next)).toBeLessThan(600);
+  });
+
+  it('is not granted a lock that is released during the roll call after a takeover', () => {
+    const scene = new QueueScene();
+    const { cluster, follower } = scene;
+    scene.enqueue(hostOf(scene, follower));
+    const next = scene.enqueue();
+    scene.deliver('roll-call-reply', [200]);
+    cluster.kill(follower);
+    cluster.start(follower);
+    const { entries } = scene;
+    cluster.time.until(() => scene.entries > entries, 5_000, 'the start is logged');
+    scene.release();
+    expect(scene.msUntilGrantTo(next)).toBeLessThan(500);
+  });
+
+  it('is not granted a lock that is released during the roll call after a refusal', () => {
+    const scene = new QueueScene();
+    const { cluster, leader, follower } = scene;
+    scene.enqueue(follower);
+    const next = scene.enqueue();
+    scene.deliver('roll-call-reply', [50]);
+    cluster.kill(follower);
+    cluster.processes.get(leader)?.handlers?.linkDown(follower, undefined, true);
+    scene.release();
+    expect(scene.msUntilGrantTo(next)).toBeLessThan(1_500);
+  });
+
+  it('is marked before a release although another member is silent', () => {
+    const scene = new QueueScene({ nodeIds: ['a', 'b', 'c', 'd', 'e'] });
+    scene.enqueue(scene.leader);
+    const next = scene.enqueue();
+    scene.cluster.pause(scene.follower);
+    scene.cluster.kill(scene.leader);
+    scene.release();
+    scene.msUntilGrantTo(next);
+    expect(scene.marks).toEqual(['disconnected', 'absent']);
+  });
+
+  it('delays no request if it waits for nothing, even during a roll call for another session', () => {
+    const { scene, cluster, process } = queueAt('follower');
+    scene.open(scene.leader);
+    const other = scene.open(scene.other);
+    process.disconnect();
+    scene.pass(50);
+    scene.deliver('roll-call-reply', []);
+    cluster.kill(scene.leader);
+    other.acquire('y');
+    cluster.time.until(() => cluster.leader() !== undefined, 5_000, 'a leader');
+    expect(scene.msUntilGrantTo(other)).toBeLessThan(20);
+  });
+
   it('counts as a client again once it uses another node', () => {
     const scene = new QueueScene();
     const process = new ClientProcess(scene.cluster, 'member').host(scene.follower);
@@ -262,10 +333,11 @@ describe('a waiter in the process of a node', () => {
     expect(scene.marks).toEqual([]);
   });
 
-  it('is not marked when only the link of the leader to its node is refused', () => {
+  it.each([1, 600])('is not marked when only the leader is refused by its node, and replies take %i ms', (ms) => {
     const scene = new QueueScene();
     const { cluster, leader, follower } = scene;
     scene.enqueue(follower);
+    scene.deliver('roll-call-reply', [ms]);
     cluster.cut(leader, follower);
     cluster.breakLink(leader, follower);
     cluster.processes.get(leader)?.handlers?.linkDown(follower, undefined, true);

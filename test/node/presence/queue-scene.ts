@@ -76,7 +76,11 @@ export class QueueScene {
   readonly #holder: TestClient;
   readonly #token: number;
 
-  constructor({ nodeIds = three, level = absenceLevel } = {}) {
+  constructor({
+    nodeIds = three,
+    level = absenceLevel,
+    prepare = (_cluster: SimulatedCluster): void => undefined,
+  } = {}) {
     const cluster = new SimulatedCluster(nodeIds);
     this.cluster = cluster;
     cluster.observerOf = () => ({
@@ -89,6 +93,7 @@ export class QueueScene {
       },
     });
     for (const id of nodeIds) cluster.levelsOf.set(id, { min: 1, max: level });
+    prepare(cluster);
     cluster.startAll();
     this.leader = cluster.untilReady();
     [this.follower = this.leader, this.other = this.leader] = cluster.followers();
