@@ -1,6 +1,7 @@
 import { bindingsOf, type SeenToken } from './bindings.ts';
 import { countsOf, type Gates, shortfallsOf } from './counts.ts';
 import { directViolations } from './direct.ts';
+import { disconnectPeriodsOf } from './disconnect-periods.ts';
 import { type GroupSettings, lockIn } from './group.ts';
 import { groupsIn } from './groups.ts';
 import { type History, namesIn, type Operation, settingsOf } from './history.ts';
@@ -40,8 +41,8 @@ export function checkHistory(source: string | Iterable<string> | History, option
     of: (name) => settingsOf(history.meta, name),
     isGlobal: history.meta.tokens === 'global',
   };
-  const firstFaultAt = history.nemeses[0]?.at;
-  const around = { settings, lifetimes, firstFaultAt, holdsMayEnd: history.meta.sessions === 'any' };
+  const disconnects = disconnectPeriodsOf(history);
+  const around = { settings, lifetimes, disconnects, holdsMayEnd: history.meta.sessions === 'any' };
   for (const { names, operations } of groupsIn(history.operations)) {
     const isBroken = direct.some(({ lock }) => lock !== undefined && names.includes(lock));
     const found = isBroken ? broken : searchGroup(operations, { ...around, budget: options.budget ?? budgetDefault });

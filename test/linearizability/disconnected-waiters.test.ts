@@ -18,11 +18,17 @@ import { RecordedSimulation } from './recorded-simulation.ts';
 
 type Case = readonly [claim: string, meta: Partial<MetaToWrite>, events: readonly Event[]];
 
-const faultAt = (at: number): Event => ({ kind: 'line', at, line: { type: 'nemesis', f: 'cut', phase: 'start' } });
+const faultAt = (at: number, f = 'cut', phase = 'start'): Event => ({
+  kind: 'line',
+  at,
+  line: { type: 'nemesis', f, phase },
+});
 
 const fault = faultAt(2);
 const waiter = acquireRefused('A', [0, 9], 'timeout');
 const refusal = acquireRefused('B', [4, 5]);
+const longWaiter = acquireRefused('A', [0, 9_000], 'timeout');
+const lateRefusal = acquireRefused('B', [4_000, 4_001]);
 
 /** A request for `l` and `m` that is never granted. */
 const waiterForTwo: Event = {
@@ -76,6 +82,8 @@ it('whole nodes first keep the turn of a killed waiter and then pass it, in a li
 describe('the refusal of a free lock', () => {
   it.each<Case>([
     ['a waiter may be disconnected', endlessHolds, [waiter, fault, refusal]],
+    ['the fault lasts', endlessHolds, [longWaiter, fault, refusal, lateRefusal]],
+    ['the cluster may have had no leader since a kill', endlessHolds, [longWaiter, faultAt(2, 'kill'), lateRefusal]],
     ['a waiter for one permit may be disconnected', three, [waiter, fault, refusal]],
     [
       'the waiter is passed over afterwards, and returns',
@@ -95,6 +103,17 @@ describe('the refusal of a free lock', () => {
 
   it.each<Case>([
     ['there was no fault yet', endlessHolds, [waiter, refusal, faultAt(6)]],
+    ['the feature level is too low', { ...endlessHolds, marks_waiters: false }, [waiter, fault, refusal]],
+    [
+      'the cluster has worked for seconds since a kill',
+      endlessHolds,
+      [longWaiter, faultAt(2, 'kill'), refusal, lateRefusal],
+    ],
+    [
+      'the fault ended seconds ago',
+      endlessHolds,
+      [longWaiter, fault, faultAt(3, 'heal', 'stop'), refusal, lateRefusal],
+    ],
     ['the waiter has given up', endlessHolds, [acquireRefused('A', [0, 3], 'timeout'), fault, refusal]],
     ['the session of the waiter has ended', {}, [waiter, fault, expired('A', 3), refusal]],
     ['the waiter wants to write', rw, [waiter, fault, refusal]],

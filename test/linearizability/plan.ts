@@ -1,4 +1,5 @@
 import type { Binding } from './bindings.ts';
+import type { DisconnectPeriod } from './disconnect-periods.ts';
 import type { GroupSettings } from './group.ts';
 import { type Holder, type Operation, only } from './history.ts';
 import type { Lifetimes } from './lifetimes.ts';
@@ -91,7 +92,7 @@ export interface Plan {
 export interface GroupContext {
   readonly settings: GroupSettings;
   readonly lifetimes: Lifetimes;
-  readonly firstFaultAt: bigint | undefined;
+  readonly disconnects: readonly DisconnectPeriod[];
   readonly holdsMayEnd: boolean;
   readonly binding: Binding;
 }

@@ -1,3 +1,4 @@
+import type { DisconnectPeriod } from './disconnect-periods.ts';
 import type { GroupSettings } from './group.ts';
 import type { Operation } from './history.ts';
 import type { Lifetimes } from './lifetimes.ts';
@@ -15,8 +16,7 @@ export type QueueState = 'none' | 'there' | 'elsewhere' | 'disconnected';
 export interface Queues {
   readonly settings: GroupSettings;
   readonly lifetimes: Lifetimes;
-  /** No process is disconnected before this. Undefined if the history has no fault. */
-  readonly firstFaultAt: bigint | undefined;
+  readonly disconnects: readonly DisconnectPeriod[];
   /** Requests that may have been in a queue, by lock. */
   readonly waiters: ReadonlyMap<string, readonly Request[]>;
 }
@@ -36,9 +36,10 @@ export function queueStateAt({ name }: LockRequest, refused: Refused, queues: Qu
 
 /** Only a request for one exclusive lock or one permit keeps its turn at a free lock, and only while its session lives. */
 function mayKeepTurn(name: string, { request, at }: Refused, queues: Queues): boolean {
-  const { waiters, settings, lifetimes, firstFaultAt } = queues;
-  if (firstFaultAt === undefined || firstFaultAt > at || settings.of(name).kind === 'rw') return false;
+  const { waiters, settings, lifetimes, disconnects } = queues;
   const from = request.invokedAt;
+  const isInPeriod = disconnects.some((period) => period.from <= at && from <= (period.until ?? from));
+  if (!isInPeriod || settings.of(name).kind === 'rw') return false;
   return (waiters.get(name) ?? []).some((other) => {
     if (other === request || !mayHaveWaited(other, { from, until: at })) return false;
     const [part, ...more] = partsOf(other);

@@ -44,7 +44,7 @@ export class RecordedSimulation {
     for (const [at, id] of this.#nodeIds.entries())
       this.#cluster.clockRates.set(id, 1 + simulationLocks.rateSpread * ((at % 3) - 1));
     const recorder = new Recorder({
-      meta: simulationLocks.metaOf(scenario, simulationLocks.rateSpread),
+      meta: { ...simulationLocks.metaOf(scenario, simulationLocks.rateSpread), marks_waiters: this.#raisesLevel },
       now: () => this.#now(),
       sink: (line) => this.lines.push(line),
     });
@@ -63,13 +63,17 @@ export class RecordedSimulation {
     for (const id of this.#nodeIds) this.#start(id);
     this.#cluster.untilReady();
     if (this.#scenario.hasLeases === true) this.#raiseLevel();
-    // A quarter of the runs stays at the first level, like a cluster that was upgraded and never raised.
-    if (this.#scenario.seed % 4 !== 0) ask(this.#cluster, { kind: 'need-level', level: knownLevels.max });
+    if (this.#raisesLevel) ask(this.#cluster, { kind: 'need-level', level: knownLevels.max });
     for (const command of this.#scenario.commands) {
       this.#take(command);
       this.#recordHolds();
     }
     return this.lines;
+  }
+
+  /** A quarter of the runs stays at the first level, like a cluster that was upgraded and never raised. */
+  get #raisesLevel(): boolean {
+    return this.#scenario.seed % 4 !== 0 || this.#scenario.hasLeases === true;
   }
 
   /** Strictly rising, so that consecutive events of the simulation do not seem simultaneous. */
