@@ -37,7 +37,7 @@ export class ResettingProxy {
   }
 
   /**
-   * After each pause, resets the next client that joins a queue and some others, and refuses them for up to 3 s. Returns a
+   * After each pause, resets the next client that joins a queue and sometimes others, and refuses them for up to 3 s. Returns a
    * function that ends this.
    */
   resetAtRandom(stream: RandomStream, meanPauseMs: number): () => void {
@@ -47,8 +47,9 @@ export class ResettingProxy {
     };
     const strike = (waiter: string): void => {
       this.#onQueued = undefined;
-      for (const host of this.#channels.keys()) if (host === waiter || stream.chance(0.3)) this.reset(host);
-      timer = time.at(stream.pick([0, 300, 1_100, 1_300, 3_000]), () => {
+      const share = stream.pick([0, 0, 0, 0.5]);
+      for (const host of this.#channels.keys()) if (host === waiter || stream.chance(share)) this.reset(host);
+      timer = time.at(stream.pick([0, 100, 300, 600, 1_500, 2_000, 2_500, 3_000]), () => {
         this.heal();
         timer = time.at(stream.exponential(meanPauseMs), begin);
       });

@@ -46,6 +46,7 @@ function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: F
   applyDelays(fleet, conditions);
   const proxy = new ResettingProxy(fleet.cluster);
   new AbsenceChecker(fleet.cluster, {
+    heartbeatIntervalMs: fleet.options.timings?.heartbeatIntervalMs,
     count: (event) => fleet.journal.count(event),
     starves: (text) => {
       fleet.oracle.violation ??= new Violation('L11', text);

@@ -4,6 +4,7 @@ import { defaultNodeLimits, type NodeLimits, type Timings } from '../../../src/n
 import { RandomStream } from '../../../src/testing/index.ts';
 import { smallBounds } from '../backlogs.ts';
 import { isCrowdedSeed } from '../crowd.ts';
+import { levelPlanOf } from '../level-plan.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
 /** Faults around changes of members and of the leader, and lasting faults. The first five need `administration`. */
@@ -170,7 +171,7 @@ export interface NodeOverrides {
 
 /** Draws the conditions of `seed`. Faults in `without` are off, and everything else stays the same. */
 export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}): NodeConditions {
-  const drawn = drawWithFirstMembers(seed, overrides);
+  const drawn = withWaitingClients(drawWithFirstMembers(seed, overrides), overrides);
   if (!drawn.faults.includes('administration')) return drawn;
   const hasLongTimeouts = drawn.faults.includes('long-timeouts');
   const conditions = hasLongTimeouts ? withLongTimeouts(drawn, overrides) : drawn;
@@ -179,6 +180,13 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   const administration = drawAdministration(seed, { nodes, electionTimeoutMs, hasLongTimeouts });
   // More machines have more workers, which must not make the run much slower.
   return { ...conditions, nodes, administration, think: conditions.think * 2 };
+}
+
+/** A waiter is only passed over at the highest level and at a suitable lock, and only returns if its session lives on. */
+function withWaitingClients(drawn: NodeConditions, overrides: NodeOverrides): NodeConditions {
+  if (!drawn.faults.includes('disconnects') || levelPlanOf(drawn.seed) !== 'at the start') return drawn;
+  const clients = overrides.clients ?? Math.max(drawn.clients, 2);
+  return { ...drawn, ttl: 6_000, clients, kinds: ['exclusive', ...drawn.kinds.slice(1)] };
 }
 
 /** Stretches timeouts, faults and work. Messages and disks stay as fast as they are. */

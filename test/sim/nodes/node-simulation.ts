@@ -157,8 +157,10 @@ export class NodeSimulation {
   }
 
   #startAll(): void {
-    const { seed, clockSpread, clients } = this.conditions;
+    const { seed, clockSpread, clients, network, timings } = this.conditions;
+    const isNetworkGood = network.loss === 0 && network.delay + network.jitter < 100;
     new AbsenceChecker(this.cluster, {
+      heartbeatIntervalMs: isNetworkGood ? timings.heartbeatIntervalMs : undefined,
       count: (event) => this.count(event),
       starves: (text) => this.check(() => this.checker.assert(false, 'L11', () => text)),
     });
