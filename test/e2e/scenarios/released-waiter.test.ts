@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { TcpProxy } from '../../support/proxy.ts';
+import { Serving } from '../../support/serving.ts';
+import { until } from '../../support/waiting.ts';
+import { builtRelease, commitOf, entryOf } from '../released-build.ts';
+
+it.for(['0.1.0', '0.4.0'] as const)(
+  'a client of %s is passed over, and returns to its place',
+  async (release, context) => {
+    const released = await builtRelease(commitOf[release]);
+    if ('missing' in released) return context.skip(released.missing);
+    const { Holdfast } = await entryOf(released.root);
+    await using cluster = await Serving.prepare(['a']);
+    await using proxy = await TcpProxy.to(Number(cluster.addressOf('a').split(':')[1]));
+    // Otherwise the client would learn a way around the proxy.
+    cluster.start('a', ['--advertise', proxy.address]);
+    await using client = await cluster.connect(60_000);
+    await client.raiseLevel();
+    await using former = await Holdfast.connect({ endpoints: [proxy.address], sessionTtl: 60_000 });
+    const first = async () => (await client.inspect('job')).queue[0];
+    const kept = await former.acquireLock('kept');
+    const held = await client.acquireLock('job');
+    const waiting = former.acquireLock('job');
+    const { session } = await until('it waits', first);
+
+    proxy.refuse();
+    await until('it is marked', async () => (await first())?.disconnected);
+    await held.release();
+    const passing = await client.acquireLock('job');
+    expect(await first()).toMatchObject({ session, disconnected: 'passed-over' });
+    proxy.heal();
+    await passing.release();
+
+    expect((await waiting).fencingToken).toBe(passing.fencingToken + 1);
+    expect(kept.isHeld).toBe(true);
+  },
+);
