@@ -119,7 +119,7 @@ describe('the log says why nothing is committed', () => {
     cluster.time.advance(7_000);
 
     expect(log).toContain(
-      'b: nothing can be committed: this node knows no leader; a is not connected; c is not connected',
+      'b: nothing can be committed: this node knows no leader, and may itself be cut off; a is not connected; c is not connected',
     );
   });
 
