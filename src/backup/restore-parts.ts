@@ -30,7 +30,9 @@ export function restoreParts({ head, facts }: Backup, { restore, nowMs }: Restor
   for (const fact of facts) {
     const length = factText(fact).length;
     const group = groups.at(-1);
-    if (group === undefined || group.length >= partMax.facts || chars + length > partMax.chars) {
+    // A cluster that refuses the first part must not have raised its level for it.
+    const needsLevel = groups.length === 1 && 'limitMs' in fact;
+    if (group === undefined || needsLevel || group.length >= partMax.facts || chars + length > partMax.chars) {
       groups.push([fact]);
       chars = length;
     } else {

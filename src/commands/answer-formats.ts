@@ -73,7 +73,7 @@ const declarations: { readonly [Of in Answer as Of['kind']]: Declaration<Of> } =
   published: { number: 50, level: 5, fields: { keepMs: 'nonNegative' } },
   extended: { number: 60, level: 6, fields: answers.extended },
   unbounded: { number: 61, level: 6, fields: answers.unbounded },
-  leased: { number: 62, level: 6, fields: { token: 'positive' } },
+  leased: { number: 62, level: 6, fields: { token: 'positive', extensions: 'nonNegative' } },
   denied: { number: 0, level: 2, fields: { text: 'text' } },
 };
 

@@ -39,8 +39,8 @@ export type Answer =
   | { readonly kind: 'extended' }
   /** Not executed: the hold has no time limit that could be extended. */
   | { readonly kind: 'unbounded' }
-  /** The lease was taken or extended. Unlike a grant, it gives the session nothing. */
-  | { readonly kind: 'leased'; readonly token: number }
+  /** The id has the lease, which was extended so often. Unlike a grant, it gives the session nothing. */
+  | { readonly kind: 'leased'; readonly token: number; readonly extensions: number }
   /** The hold does not exist: it was released or lost. */
   | { readonly kind: 'not-held' }
   /** Not executed: the hold has this mode, or an upgrade of it is already waiting. */
@@ -137,7 +137,7 @@ export const fenced = (highest: number): Answer => ({ kind: 'fenced', highest })
 
 export const written = (version: number): Answer => ({ kind: 'written', version });
 
-export const leased = (token: number): Answer => ({ kind: 'leased', token });
+export const leased = (token: number, extensions: number): Answer => ({ kind: 'leased', token, extensions });
 export const published = (keepMs: number): Answer => ({ kind: 'published', keepMs });
 
 export const versionMismatch = (version: number): Answer => ({ kind: 'version-mismatch', version });

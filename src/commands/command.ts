@@ -221,10 +221,14 @@ export interface ExtendLease extends LeaseCommand {
   readonly ttlMs: number;
 }
 
-/** Ends a lease. With the token, a delayed release cannot end a later lease of the same id. */
+/**
+ * Ends a lease as the caller has seen it. So a delayed release ends neither a later lease of the same id, nor one that was
+ * extended since. The answer is `leased` in the second case.
+ */
 export interface ReleaseLease extends LeaseCommand {
   readonly kind: 'release-lease';
   readonly token: number;
+  readonly extensions: number;
 }
 
 export type LeaseRequest = TakeLease | ExtendLease | ReleaseLease;

@@ -118,9 +118,12 @@ export const ttlMsMax = 3_600_000;
 /** The part of a lease's margin that covers a suspend which is too short to be noticed. */
 export const unnoticedSuspendMs = 200;
 
-/** How long the cluster keeps a lease, so that it lasts for `ttlMs` by a clock that is a tenth slower. */
+/**
+ * How long the cluster keeps a lease. A clock that is a tenth slower needs a ninth more. An eighth also covers a suspend that
+ * passes for a slow correction of the wall clock.
+ */
 export const leaseLimitMs = (ttlMs: number): number =>
-  Math.min(Number.MAX_SAFE_INTEGER, ttlMs + Math.ceil(ttlMs / 9) + unnoticedSuspendMs);
+  Math.min(Number.MAX_SAFE_INTEGER, ttlMs + Math.ceil(ttlMs / 8) + unnoticedSuspendMs);
 
 /** Maximum duration of a lock delay. */
 export const delayMsMax = 3_600_000;

@@ -81,7 +81,7 @@ export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {
     case 'extend-lease':
       return [layout.extendLease, body.name, body.id, body.ttlMs];
     case 'release-lease':
-      return [layout.releaseLease, body.name, body.id, body.token];
+      return [layout.releaseLease, body.name, body.id, body.token, body.extensions];
     case 'cancel':
       return [layout.cancel, body.target];
     case 'release':
@@ -218,12 +218,18 @@ function parseHoldBody(cells: readonly unknown[]): PlainBody {
 }
 
 function parseLeaseBody(cells: readonly unknown[]): PlainBody {
-  const [number, name, id, last] = field.tupleOf(cells, 'a request about a lease', 4);
+  const width = cells[0] === layout.releaseLease ? 5 : 4;
+  const [number, name, id, value, extensions] = field.tupleOf(cells, 'a request about a lease', width);
   const lease = { name: field.lockName(name, 'its name'), id: field.owner(id, 'its id') };
-  if (number === layout.takeLease) return { kind: 'take-lease', ...lease, ttlMs: field.positive(last, 'its TTL') };
+  if (number === layout.takeLease) return { kind: 'take-lease', ...lease, ttlMs: field.positive(value, 'its TTL') };
   if (number === layout.extendLease)
-    return { kind: 'extend-lease', ...lease, ttlMs: field.nonNegative(last, 'its TTL') };
-  return { kind: 'release-lease', ...lease, token: field.positive(last, 'its token') };
+    return { kind: 'extend-lease', ...lease, ttlMs: field.nonNegative(value, 'its TTL') };
+  return {
+    kind: 'release-lease',
+    ...lease,
+    token: field.positive(value, 'its token'),
+    extensions: field.nonNegative(extensions, 'its extensions'),
+  };
 }
 
 function parseOperatorBody(cells: readonly unknown[]): PlainBody {

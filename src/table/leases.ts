@@ -4,6 +4,8 @@ import type { CommandContext } from './command-context.ts';
 import { type LockRecord, noSessionId } from './records.ts';
 import type { TableState } from './state.ts';
 
+const extensionsOf = ({ terms }: LockRecord): number => terms?.timeLimit?.extensions ?? 0;
+
 /** Executes the requests about leases. A lease has no secret, so it cannot be taken over, and no other hold has an id. */
 export class Leases {
   readonly #state: TableState;
@@ -20,9 +22,10 @@ export class Leases {
     if (hold === undefined || hold.terms?.leaseId !== request.id) return answers.notHeld;
     if (request.kind === 'extend-lease') {
       if (request.ttlMs > 0) this.#context.locks.extend(hold, leaseLimitMs(request.ttlMs));
-      return answers.leased(hold.token);
+      return answers.leased(hold.token, extensionsOf(hold));
     }
     if (hold.token !== request.token) return answers.notHeld;
+    if (extensionsOf(hold) !== request.extensions) return answers.leased(hold.token, extensionsOf(hold));
     this.end(hold, emit);
     return answers.released;
   }
@@ -40,7 +43,7 @@ export class Leases {
     const { locks, grants } = this.#context;
     const lease = locks.lease({ name, token: locks.nextToken(), id, limitMs: leaseLimitMs(ttlMs) });
     grants.emitGranted(lease, emit);
-    return answers.leased(lease.token);
+    return answers.leased(lease.token, 0);
   }
 
   #refusal(name: string): Answer | undefined {

@@ -44,7 +44,7 @@ export class LeaseOracle {
 
   rejected(call: LeaseCall, now: number, outcome: unknown): void {
     if (outcome === 'not-applied') call.outcome = 'failed';
-    // A release that is still under way has its token, so it cannot end a later lease.
+    // A release that is still under way cannot end a lease that is taken or extended later.
     if (outcome === 'not-applied' || call.kind === 'release') call.until = now;
   }
 
@@ -56,11 +56,11 @@ export class LeaseOracle {
 }
 
 function violationsOf(term: LeaseCall, calls: readonly LeaseCall[]): readonly string[] {
-  const takenFrom = calls.find(({ kind, token }) => kind === 'tryAcquire' && token === term.token)?.from ?? 0;
   const endings = calls.filter(
     ({ kind, id, outcome, until }) =>
       (kind === 'force' || (kind === 'release' && id === term.id)) &&
-      (outcome === 'done' ? until >= term.from : outcome === 'unknown' && until >= takenFrom),
+      (outcome === 'done' || outcome === 'unknown') &&
+      until >= term.from,
   );
   const sureUntil = Math.min(term.reliedUntil, ...endings.map(({ from }) => from));
   return calls.flatMap((other) => {

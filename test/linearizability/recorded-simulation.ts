@@ -197,7 +197,13 @@ export class RecordedSimulation {
     const kind = call === 'tryAcquire' ? 'take-lease' : 'extend-lease';
     seat.pool.run({ body: { kind, ...lease, ttlMs: call === 'release' ? 0 : ms }, undone }, (outcome) => {
       if (call !== 'release' || !outcome.ok || outcome.answer.kind !== 'leased') return;
-      seat.pool.run({ body: { kind: 'release-lease', ...lease, token: outcome.answer.token }, undone }, () => {});
+      seat.pool.run(
+        {
+          body: { kind: 'release-lease', ...lease, token: outcome.answer.token, extensions: outcome.answer.extensions },
+          undone,
+        },
+        () => {},
+      );
     });
   }
 

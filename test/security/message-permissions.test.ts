@@ -42,7 +42,7 @@ const requests: RowsOf<SessionRequest> = {
   extend: [{ kind: 'extend', ...session, ...hold, ms: 1_000 }, 'acquire'],
   'take-lease': [{ kind: 'take-lease', ...session, name, id: 'i', ttlMs: 100 }, 'acquire'],
   'extend-lease': [{ kind: 'extend-lease', ...session, name, id: 'i', ttlMs: 100 }, 'acquire'],
-  'release-lease': [{ kind: 'release-lease', ...session, ...hold, id: 'i' }, 'acquire'],
+  'release-lease': [{ kind: 'release-lease', ...session, ...hold, id: 'i', extensions: 0 }, 'acquire'],
   'take-over': [{ kind: 'take-over', ...session, name, secret: '0'.repeat(32), token: undefined }, 'acquire'],
   limit: [{ kind: 'limit', ...session, name, limit: 3 }, 'operate'],
   'force-release': [{ kind: 'force-release', ...session, name, token: undefined, ...by }, 'operate'],

@@ -195,7 +195,13 @@ export class CommandGenerator {
     const meant = kind === 'take-lease' ? undefined : pick(holds, what);
     const id = (how % 6 === 0 ? undefined : meant?.leaseId) ?? (what % 2 === 0 ? 'ann' : secretOf(how));
     const lease = { session, sequence, mark, name: meant?.name ?? nameOf(what), id };
-    if (kind === 'release-lease') return { kind, ...lease, token: (meant?.token ?? 1) + (how % 4 === 0 ? 1 : 0) };
+    if (kind === 'release-lease')
+      return {
+        kind,
+        ...lease,
+        token: (meant?.token ?? 1) + (how % 4 === 0 ? 1 : 0),
+        extensions: what % 3 === 0 ? 0 : (meant?.extensions?.length ?? 0),
+      };
     return { kind, ...lease, ttlMs: kind === 'extend-lease' && what % 5 === 0 ? 0 : 100 + 3 * how };
   }
 

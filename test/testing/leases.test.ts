@@ -106,6 +106,14 @@ it('a call that was sent and given up is unknown, and its lease is not released'
   expect((await cluster.settle(other.list())).locks.map(({ name }) => name)).toEqual(['aborted', 'late', 'x']);
 });
 
+it('a release that an extension overtakes asks again, and ends both terms', async () => {
+  const { cluster, lease, term } = await leased();
+
+  const [wasHeld, extended] = await cluster.settle(Promise.all([lease.release(), lease.extend({ ttl })]));
+
+  expect([wasHeld, term.remaining(), extended?.remaining()]).toEqual([true, 0, 0]);
+});
+
 it('a lease checks its arguments, and accepts the largest ttl', async () => {
   const { cluster, taker, lease, term } = await leased();
   expect(() => taker.createLease('x', '')).toThrow('the id of a lease is empty');
@@ -140,6 +148,7 @@ it('first calls raise the feature level together, unless it is held', async () =
   expect(await free.settle(Promise.all(calls.map(codeOf)))).toEqual(['none', 'none', 'none']);
 
   await held.settle(held.node('a').holdLevel());
+  expect(await held.settle(held.client().createLease('x', 'i').release())).toBe(false);
   const refused = held.settle(held.client().createLease('x', 'i').tryAcquire({ ttl }));
   await expect(refused).rejects.toMatchObject({ code: 'UPGRADE_PENDING', outcome: 'not-applied' });
 });

@@ -1,6 +1,6 @@
-import { type Answer, leasesLevel, type RequestBody, validateOwner } from '../../commands/index.ts';
-import { wrongType } from '../../errors.ts';
-import type { Clock } from '../../platform/index.ts';
+import { type Answer, type HolderView, leasesLevel, type RequestBody, validateOwner } from '../../commands/index.ts';
+import { LockError, wrongType } from '../../errors.ts';
+import { type Clock, whenAborted } from '../../platform/index.ts';
 import { Countdown, errorForAnswer, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
 import { checkTimeout } from './acquire-options.ts';
@@ -36,6 +36,7 @@ export interface LeaseDeps {
   readonly pool: SessionPool;
   readonly clock: Clock;
   readonly levels: Levels;
+  readonly inspect: (signal: AbortSignal) => Promise<{ readonly holders: readonly HolderView[] }>;
 }
 
 /** One call, which can consist of several requests. */
@@ -43,6 +44,13 @@ interface Call {
   readonly what: string;
   readonly signal: AbortSignal | undefined;
   readonly deadline: number;
+}
+
+/** What the terms of one token share. */
+interface Tenure {
+  readonly token: number;
+  /** A release may have ended the terms with up to so many extensions; -1 if none was sent. */
+  releasedUpTo: number;
 }
 
 const ttlMsMin = 100;
@@ -63,8 +71,9 @@ export class DistributedLease {
   readonly name: string;
   readonly #id: string;
   readonly #deps: LeaseDeps;
-  /** The highest token that this object has begun to release. */
-  #releasedToken = 0;
+  #tenure: Tenure | undefined;
+  /** Counts the requests to release, so that one that fails does not take back the mark of a later one. */
+  #releases = 0;
 
   /** Internal: use `createLease`, which checks the name. */
   constructor(name: string, id: string, deps: LeaseDeps) {
@@ -105,7 +114,7 @@ export class DistributedLease {
 
   /**
    * Ends the lease, and resolves to whether this id held it. It first learns the current token and ends only that hold, so
-   * a release that is delayed cannot end a lease that was taken after the call had settled.
+   * a release that is delayed cannot end a lease that was taken or extended after the call had settled.
    *
    * @example
    * ```ts
@@ -117,12 +126,46 @@ export class DistributedLease {
   async release(options: LeaseCallOptions = {}): Promise<boolean> {
     checkKeys(options, ['timeout', 'signal'], 'the release of a lease');
     const call = this.#callOf('release', options);
-    const lease = { name: this.name, id: this.#id };
-    const found = await this.#ask({ kind: 'extend-lease', ...lease, ttlMs: 0 }, call);
-    if (found.kind !== 'leased') return false;
-    this.#releasedToken = Math.max(this.#releasedToken, found.token);
-    const { kind } = await this.#ask({ kind: 'release-lease', ...lease, token: found.token }, call);
-    return kind === 'released';
+    if (!this.#deps.levels.has(leasesLevel) && (await this.#isUnleased(call))) return false;
+    let answer = await this.#ask({ kind: 'extend-lease', name: this.name, id: this.#id, ttlMs: 0 }, call);
+    // An extension can come in between. Only a call that still waits asks again.
+    while (answer.kind === 'leased') answer = await this.#end(answer, call);
+    return answer.kind === 'released';
+  }
+
+  async #end({ token, extensions }: Answer & { readonly kind: 'leased' }, call: Call): Promise<Answer> {
+    const tenure = this.#tenureOf(token);
+    const before = tenure.releasedUpTo;
+    tenure.releasedUpTo = Math.max(before, extensions);
+    const releases = ++this.#releases;
+    try {
+      return await this.#ask({ kind: 'release-lease', name: this.name, id: this.#id, token, extensions }, call);
+    } catch (error) {
+      const hadNoEffect = error instanceof LockError && error.outcome === 'not-applied';
+      if (hadNoEffect && releases === this.#releases) tenure.releasedUpTo = before;
+      throw error;
+    }
+  }
+
+  /**
+   * Spares a release the raise of the level. The level that this process knows can be out of date, so the cluster is asked.
+   * If that read fails, as without the permission for it, the usual requests follow and report their own errors.
+   */
+  async #isUnleased({ signal, deadline }: Call): Promise<boolean> {
+    if (signal?.aborted === true) return false;
+    const { clock, inspect } = this.#deps;
+    const read = new AbortController();
+    const timer = clock.after(deadline - clock.now(), () => read.abort());
+    const forget = signal && whenAborted(signal, () => read.abort());
+    const lock = await inspect(read.signal).catch(() => undefined);
+    timer.cancel();
+    forget?.();
+    return lock?.holders.every(({ lease }) => lease !== true) === true;
+  }
+
+  #tenureOf(token: number): Tenure {
+    if (this.#tenure?.token !== token) this.#tenure = { token, releasedUpTo: -1 };
+    return this.#tenure;
   }
 
   async #secure(kind: 'take-lease' | 'extend-lease', method: string, options: LeaseOptions): Promise<LeaseTerm | null> {
@@ -134,8 +177,13 @@ export class DistributedLease {
     const countdown = new Countdown(this.#deps.clock, ttlMs);
     const answer = await this.#ask({ kind, name, id: this.#id, ttlMs }, this.#callOf(method, options));
     if (answer.kind !== 'leased') return null;
-    const { token } = answer;
-    return { name, fencingToken: token, remaining: () => (token <= this.#releasedToken ? 0 : countdown.remainingMs) };
+    const { token, extensions } = answer;
+    const tenure = this.#tenureOf(token);
+    return {
+      name,
+      fencingToken: token,
+      remaining: () => (extensions <= tenure.releasedUpTo ? 0 : countdown.remainingMs),
+    };
   }
 
   #callOf(method: string, { timeout, signal }: LeaseCallOptions): Call {

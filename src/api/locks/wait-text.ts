@@ -1,3 +1,4 @@
+import type { HolderView } from '../../commands/index.ts';
 import type { LockHolder } from '../../errors.ts';
 import type { WaitReport } from '../../session/index.ts';
 import { decodeLocks } from '../queries/index.ts';
@@ -21,14 +22,15 @@ export const accountOf = (report: WaitReport | undefined): WaitAccount => {
   const waiting = Math.max(0, ...locks.map((lock) => lock.waiting));
   const position = report?.position;
   const parts = [
-    ...(holders.length === 0 ? [] : [`held by ${holdersText(holders)}`]),
+    ...(holders.length === 0 ? [] : [`held by ${holdersText(locks.flatMap((lock) => lock.holders))}`]),
     ...(position === undefined ? [] : [`position ${position} of ${Math.max(position, waiting)} in the queue`]),
   ];
   return { holders, position, text: parts.length === 0 ? '' : `; ${parts.join(', ')}` };
 };
 
-function holdersText(holders: readonly LockHolder[]): string {
-  const named = holders.slice(0, namedMax).map(({ label, owner, token }) => {
+function holdersText(holders: readonly HolderView[]): string {
+  const named = holders.slice(0, namedMax).map(({ label, owner, token, lease }) => {
+    if (lease === true) return `a lease (token ${token})`;
     const who = owner === null ? JSON.stringify(label) : `${JSON.stringify(label)} for ${JSON.stringify(owner)}`;
     return `${who} (token ${token})`;
   });

@@ -60,9 +60,11 @@ export class Restorer {
     const backup = await readBackup(this.#withPauses(lines));
     const until = this.#clock.now() + backup.head.sessionTtlMax;
     const moment = { restore: systemRandom.hex(16), nowMs: this.#clock.wall() };
-    // Nodes of earlier releases cannot read leases and extended holds.
-    if (backup.facts.some((fact) => 'limitMs' in fact)) await this.#administration.needLevel(leasesLevel);
-    for (const part of restoreParts(backup, moment)) await this.#administration.restorePart(part);
+    for (const part of restoreParts(backup, moment)) {
+      // Nodes of earlier releases cannot read leases and extended holds.
+      if (part.facts.some((fact) => 'limitMs' in fact)) await this.#administration.needLevel(leasesLevel);
+      await this.#administration.restorePart(part);
+    }
     if (wait) await this.#wait(until, onWait);
     await this.#administration.unseal(moment.restore);
   }

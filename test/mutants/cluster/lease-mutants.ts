@@ -7,6 +7,14 @@ const calls = { tests: ['test/testing/leases.test.ts', 'test/testing/extensions.
 /** Bugs in leases, and in extensions of time limits. */
 export const leaseMutants: readonly Mutant[] = [
   {
+    id: 'lease-released-after-an-extension',
+    guard: 'a delayed release does not end a lease that was extended since',
+    in: 'Leases',
+    find: 'extensionsOf(hold) !== request.extensions',
+    plant: 'false',
+    killer: model,
+  },
+  {
     id: 'lease-of-another-id',
     guard: 'only its id extends or releases a lease',
     in: 'Leases',

@@ -17,9 +17,11 @@ export function answerToLease(model: ModelClaims, limits: TableLimits, request: 
   const { token } = lease;
   if (request.kind === 'extend-lease') {
     if (request.ttlMs > 0) extend(lease, withMargin(request.ttlMs));
-    return { kind: 'leased', token };
+    return { kind: 'leased', token, extensions: lease.extensions?.length ?? 0 };
   }
   if (token !== request.token) return { kind: 'not-held' };
+  const extensions = lease.extensions?.length ?? 0;
+  if (extensions !== request.extensions) return { kind: 'leased', token, extensions };
   model.leave(lease, { kind: 'released', name, session: 0, token });
   return { kind: 'released' };
 }
@@ -53,7 +55,7 @@ function take(model: ModelClaims, { locksMax, leasesMax }: TableLimits, { name, 
   if (leases.length >= leasesMax) return { kind: 'limit-exceeded', limit: 'leases', max: leasesMax };
   model.claims.push(lease);
   model.grant([lease]);
-  return { kind: 'leased', token: model.tokens };
+  return { kind: 'leased', token: model.tokens, extensions: 0 };
 }
 
 function extend(hold: ModelClaim, ms: number): void {
@@ -61,4 +63,4 @@ function extend(hold: ModelClaim, ms: number): void {
   hold.extensions = [...(hold.extensions ?? []), { ms }];
 }
 
-const withMargin = (ttlMs: number): number => Math.ceil((ttlMs * 10) / 9) + 200;
+const withMargin = (ttlMs: number): number => Math.ceil((ttlMs * 9) / 8) + 200;
