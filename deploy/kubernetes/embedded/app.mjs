@@ -13,6 +13,8 @@ process.once('SIGTERM', async () => {
   // A node that is not open yet has nothing to hand over.
   if (node === undefined) process.exit();
   isStopping = true;
+  // The other pods no longer count on this one.
+  node.drain();
   // Kubernetes still sends requests for some seconds after it has decided to stop a pod.
   await sleep(Number(DRAIN_MS));
   // Waits for the requests that are under way. Browsers also keep connections without a request.
