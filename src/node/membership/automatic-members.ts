@@ -148,6 +148,10 @@ export class AutomaticMembers implements Duty {
     const needed = this.#needed;
     if (needed === undefined || now - needed.at >= levelNeededMs) return undefined;
     const silent = silentOthersIn(standbys, this.#deps, now).filter(({ id }) => !this.#isConnected(id));
+    // One that is only paused would lose its locks. The session of a dead one expires soon.
+    const sessions = silent.length === 0 ? [] : this.#deps.table().views.sessions();
+    if (sessions.some(({ node, holds }) => holds > 0 && silent.some(({ id }) => nodeIdOf(id) === node)))
+      return undefined;
     // All that are not connected are in the way, so equal numbers mean that no other member is.
     return this.#levelled.membersInWayOf(needed.level).length === silent.length ? silent[0] : undefined;
   }

@@ -257,6 +257,19 @@ describe('a call that needs a higher feature level', () => {
     expect([outcome, membersOf(cluster)]).toMatchObject([{ failure: { code: 'UPGRADE_PENDING' } }, '(f) a b c d e']);
   });
 
+  it('removes a silent standby only after its locks have expired', () => {
+    const cluster = fleetOf('d', 'e', 'f');
+    grantedTo(cluster, openOn(cluster, 'f', 1, { isHome: true, ttlMs: ttlMax }), 'x');
+    // The call waits for two more seconds.
+    killFor(cluster, 2, 'f');
+
+    ask(cluster, needLevel);
+    const whileHeld = membersOf(cluster);
+    cluster.time.advance(2 * ttlMax);
+
+    expect([whileHeld, ask(cluster, needLevel)]).toEqual(['(f) a b c d e', { ok: true }]);
+  });
+
   it('removes no standby that falls silent after the level has risen', () => {
     const cluster = fleetOf('d', 'e', 'f');
     const outcome = ask(cluster, needLevel);
