@@ -331,7 +331,9 @@ export class RemoteGateway implements Gateway {
         const session = this.#sessions.get(message.session);
         this.#sessions.delete(message.session);
         this.#repeats.settled(message.session);
-        return session?.listener.ended(message.end, message.by);
+        // If the answer to the close was lost with its connection, the next node does not know the session.
+        const end = message.end === 'unknown' && session?.isEndSent === true ? 'closed' : message.end;
+        return session?.listener.ended(end, message.by);
       }
       case 'failed':
         return this.#failed(message.id, message.failure);
@@ -421,9 +423,12 @@ export class RemoteGateway implements Gateway {
     if (this.#isKnown(levelToSend(request))) this.#connection.send({ kind: 'submit', request });
   }
 
-  #sendEnd({ id, closesWith: kind }: RemoteSession): void {
-    if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel)))
+  #sendEnd(session: RemoteSession): void {
+    const { id, closesWith: kind } = session;
+    if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel))) {
+      session.isEndSent ||= this.isConnected;
       this.#connection.send({ kind, session: id });
+    }
   }
 
   /** A node of an earlier version would end the stream. The message then waits until another node serves this client. */
@@ -456,6 +461,8 @@ class RemoteSession {
   unacknowledgedBeat: number | undefined = undefined;
   /** The kind of message that closes the session, once that was requested. */
   closesWith: 'end' | 'abandon' | undefined = undefined;
+  /** Whether that message may have reached a node. */
+  isEndSent: boolean = false;
 
   constructor(id: SessionId, opening: { readonly nonce: string; readonly listener: SessionListener }) {
     this.id = id;

@@ -340,7 +340,9 @@ export class Session implements AcquiringSession {
    */
   #mayBeOwnEnd(end: SessionEnd, by: OperatorAction | undefined): boolean {
     if (by !== undefined || end === 'superseded') return false;
-    if (this.#isEnding && end !== 'expired') return true;
+    // A host that stops reports all its sessions as unknown, which says nothing about the cluster.
+    const hasHostStopped = end === 'unknown' && this.deps.stoppedBy?.() !== undefined;
+    if (this.#isEnding && (end === 'closed' || hasHostStopped)) return true;
     const at = this.deps.gateway.inbox?.arrivedAt ?? this.deps.clock.now();
     return this.#lease.deadline <= at + this.#lease.measureSuspendMs();
   }

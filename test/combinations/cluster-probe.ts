@@ -1,4 +1,5 @@
-import type { Gateway, Query } from '../../src/gateway/index.ts';
+import type { SessionEnd } from '../../src/commands/index.ts';
+import type { Gateway, Query, SessionListener } from '../../src/gateway/index.ts';
 import type { Host } from '../../src/host/contract/index.ts';
 import type { Observer } from '../../src/node/observer.ts';
 import type { Table } from '../../src/table/index.ts';
@@ -13,6 +14,10 @@ export class ClusterProbe implements HostWrappers {
   onQuery: (host: string, query: Query) => void = () => undefined;
   /** The clock of each client's connection. */
   readonly clientClocks: Map<string, NodeClock> = new Map();
+  /** The tokens of the holds whose process was told that somebody has ended them or their session. */
+  readonly toldRevoked: Set<number> = new Set();
+  /** By token: how the session of a hold has ended, once the cluster has told its process. */
+  readonly toldEnds: Map<number, SessionEnd> = new Map();
   readonly #inner: HostWrappers;
   #newest: { readonly index: number; readonly table: Table } | undefined;
 
@@ -47,7 +52,7 @@ export class ClusterProbe implements HostWrappers {
 
   /** Only the provider gets the watched gateway, and the host goes on using its own. */
   #probed(name: string, host: Host): Host {
-    const gateway = this.#watched(name, host.gateway);
+    const gateway = this.#watched(name, host);
     return new Proxy(host, {
       get: (target, key) => {
         const value: unknown = key === 'gateway' ? gateway : Reflect.get(target, key);
@@ -56,14 +61,40 @@ export class ClusterProbe implements HostWrappers {
     });
   }
 
+  #recording(listener: SessionListener, host: Host): SessionListener {
+    const tokens: number[] = [];
+    return {
+      ...listener,
+      answered: (sequence, answer) => {
+        if (answer.kind === 'granted' || answer.kind === 'already-granted') tokens.push(answer.token);
+        listener.answered(sequence, answer);
+      },
+      holdRevoked: (revoked) => {
+        this.toldRevoked.add(revoked.token);
+        listener.holdRevoked(revoked);
+      },
+      ended: (end, by) => {
+        for (const token of tokens) {
+          if (by !== undefined) this.toldRevoked.add(token);
+          if (host.stoppedBy === undefined) this.toldEnds.set(token, end);
+        }
+        listener.ended(end, by);
+      },
+    };
+  }
+
   /** A proxy, because the gateway of a node also gets the queries of its clients. */
-  #watched(host: string, gateway: Gateway): Gateway {
+  #watched(name: string, host: Host): Gateway {
+    const { gateway } = host;
+    const open: Gateway['open'] = (request, listener, done) =>
+      gateway.open(request, this.#recording(listener, host), done);
     const query: Gateway['query'] = (...args) => {
-      this.onQuery(host, args[0]);
+      this.onQuery(name, args[0]);
       gateway.query(...args);
     };
     return new Proxy(gateway, {
       get: (target, key) => {
+        if (key === 'open') return open;
         const value: unknown = key === 'query' ? query : Reflect.get(target, key);
         return typeof value === 'function' ? value.bind(target) : value;
       },

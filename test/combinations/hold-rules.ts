@@ -119,8 +119,11 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
   // A tick writes its register before it releases.
   const isInTime = leftMs > 0 && holds[0]?.call.kind !== 'tick';
   // After a fault, the session can end before the answer: by a close, or after its deadline.
-  const mayLackAnswer = ({ process }: Hold): boolean =>
-    world.hadFaults && (process.closingSince !== undefined || cluster.now >= releasedAt + (leftMs || world.ttlMs / 2));
+  const mayLackAnswer = ({ process, token }: Hold): boolean => {
+    if (!world.hadFaults || world.probe.toldRevoked.has(token)) return false;
+    const isOwnClose = process.closingSince !== undefined && (world.probe.toldEnds.get(token) ?? 'closed') === 'closed';
+    return isOwnClose || cluster.now >= releasedAt + (leftMs || world.ttlMs / 2);
+  };
   const isBounded = world.calls.some(({ terms }) => terms.maxHold !== undefined);
   return (failure) => {
     const isUntouched = (hold: Hold): boolean =>

@@ -61,14 +61,16 @@ export class HostThread extends SimulatedThread {
   }
 }
 
+type ThreadTerms = Pick<Scenario, 'seed' | 'sessionTtl' | 'maxEventLoopBlock'>;
+
 /** Puts the nodes and connections of some hosts into threads, as the scenario says. */
 export class Threads implements HostWrappers {
   /** The thread of the newest process, by host. */
   readonly byHost: Map<string, HostThread> = new Map();
-  readonly #scenario: Scenario;
+  readonly #scenario: ThreadTerms;
   readonly #stream: RandomStream;
 
-  constructor(scenario: Scenario) {
+  constructor(scenario: ThreadTerms) {
     this.#scenario = scenario;
     this.#stream = new RandomStream(scenario.seed, 'hosts with threads');
   }

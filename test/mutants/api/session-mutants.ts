@@ -9,6 +9,14 @@ const pool = { tests: ['test/session/session-pool.test.ts'] };
 /** Bugs on the way of a session's requests and answers, from its process through a stream to the node that serves it. */
 export const sessionMutants: readonly Mutant[] = [
   {
+    id: 'close-hides-unknown-session',
+    guard: 'a close that was never sent does not explain why a session is gone',
+    in: 'Session',
+    find: "(end === 'closed' || hasHostStopped)",
+    plant: "(end !== 'expired' || hasHostStopped)",
+    killer: { tests: ['test/testing/unknown-session.test.ts'] },
+  },
+  {
     id: 'late-end-detaches',
     guard: 'the end of a former stream, noticed late, does not detach the one that took its place',
     in: 'PendingRequests',
