@@ -45,6 +45,15 @@ export type RequestedPart =
   | { readonly kind: 'reader-writer'; readonly name: string; readonly mode: 'read' | 'upgradeable' | 'write' }
   | { readonly kind: 'semaphore'; readonly name: string; readonly permits: number; readonly limit: number };
 
+/** `lock` is an ordinary acquire of the same name. */
+export interface LeaseQuestion {
+  readonly kind: 'lease';
+  readonly call: 'tryAcquire' | 'extend' | 'release' | 'lock';
+  readonly name: string;
+  readonly id: string;
+  readonly ttl: number;
+}
+
 /** A request of the harness. Each has one answer, unless the process ends. */
 export type Question =
   /** `seat` selects the connection of the process. The hold is identified by the number of the request. */
@@ -75,6 +84,7 @@ export type Question =
   /** Runs partitions and single flights, and is answered when they have ended after `end-shared-work`. */
   | { readonly kind: 'share-work'; readonly host: string; readonly logPath: string }
   | { readonly kind: 'end-shared-work' }
+  | LeaseQuestion
   | { readonly kind: 'clock' }
   | { readonly kind: 'raise-level' }
   | { readonly kind: 'remove-member' | 'add-member'; readonly nodeId: string }
@@ -99,6 +109,7 @@ export interface SeenSession {
 
 export type Answer =
   | { readonly kind: 'granted'; readonly token: number }
+  | { readonly kind: 'term'; readonly token: number; readonly remainingMs: number }
   | { readonly kind: 'busy' }
   | { readonly kind: 'released' }
   | { readonly kind: 'done' }

@@ -13,6 +13,7 @@ export type ProblemKind =
   | 'work was done twice'
   | 'work did not go on'
   | 'a result is wrong'
+  | 'a lease was broken'
   | 'the history is not linearizable'
   | 'the journals of nodes disagree';
 

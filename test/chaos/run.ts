@@ -12,6 +12,7 @@ import type { FaultKind } from './faults/fault.ts';
 import { foundAtLevel5, raiseLevel, raiseLevelLater } from './feature-level.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
+import { LeaseWork } from './lease-work.ts';
 import { LockKindNames } from './lock-kind-names.ts';
 import { LockKindsWorker } from './lock-kinds-worker.ts';
 import { LockNames } from './lock-names.ts';
@@ -74,6 +75,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   }
   const seconds = (performance.now() - startedAt) / 1_000;
   const checked = checkHistoryFile(history.path, problems);
+  phases.leases.check(problems);
   const counts = { journals: compareJournals(folder, problems), sharedWork: phases.sharedWork.check() };
   const isWrong = problems.list.length > 0 || checked.report !== undefined;
   const keeps = options.keep === 'always' || (options.keep === 'on-failure' && isWrong);
@@ -126,6 +128,7 @@ interface RunParts {
 class RunPhases {
   readonly tally: Tally = new Tally();
   readonly faults: FaultCounts = new FaultCounts();
+  readonly leases: LeaseWork = new LeaseWork(this.tally);
   readonly sharedWork: SharedWork;
   /** The duration of the faults. */
   minutes: number;
@@ -182,10 +185,14 @@ class RunPhases {
     if (plan === 'at the start' && !(await raiseLevel(cluster))) {
       problems.add('an operation never ended', 'no node raised the feature level');
     }
-    if (plan === 'during the run') void this.#raiseLevelLater();
+    const isRaised = plan === 'during the run' ? this.#raiseLevelLater() : Promise.resolve(plan === 'at the start');
     const { signal } = this.#stopping;
     setMaxListeners(this.#workers.length + 2, signal);
-    this.#work = Promise.all(this.#workers.map((worker) => worker.work(signal)));
+    // A lease would raise the level itself.
+    const leasing = cluster.hosts.map(async (host) => {
+      if (await isRaised) await this.leases.work(host, this.#options.seed, signal);
+    });
+    this.#work = Promise.all([...this.#workers.map((worker) => worker.work(signal)), ...leasing]);
     this.sharedWork.start();
     void countDisconnectedWaiters(cluster.hosts, this.#context, signal);
     await this.#injectFaults();
@@ -205,10 +212,12 @@ class RunPhases {
     await this.#work;
   }
 
-  async #raiseLevelLater(): Promise<void> {
+  async #raiseLevelLater(): Promise<boolean> {
     const { seed, minutes, say } = this.#options;
     const afterMs = new RandomStream(seed, 'time of the raise').between(0, (minutes * 60_000) / 2);
-    if (await raiseLevelLater(this.#parts.cluster, afterMs, this.#stopping.signal)) say('the feature level is raised');
+    const isRaised = await raiseLevelLater(this.#parts.cluster, afterMs, this.#stopping.signal);
+    if (isRaised) say('the feature level is raised');
+    return isRaised;
   }
 
   async #injectFaults(): Promise<void> {

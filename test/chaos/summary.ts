@@ -20,6 +20,9 @@ export interface Summary {
   readonly failed: number;
   readonly unknown: number;
   readonly losses: number;
+  readonly leases: number;
+  readonly extendedLeases: number;
+  readonly extendedHolds: number;
   readonly disconnectedWaiters: number;
   readonly passedOverWaiters: number;
   readonly returnedWaiters: number;
@@ -81,6 +84,10 @@ export function summaryText(summary: Summary): string {
     [
       'waiters',
       `${summary.disconnectedWaiters} seen disconnected, ${summary.passedOverWaiters} passed over, ${summary.returnedWaiters} back`,
+    ],
+    [
+      'leases',
+      `${summary.leases} taken, ${summary.extendedLeases} extensions; ${summary.extendedHolds} of other holds`,
     ],
     ...sharedWorkOf(summary.sharedWork),
     ...threadsOf(summary),

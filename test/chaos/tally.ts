@@ -19,6 +19,10 @@ export class Tally {
   survivors = 0;
   /** Holds that their holders reported as lost. */
   losses = 0;
+  /** Leases that were taken, and confirmed extensions. The other counts leave these calls out. */
+  leases = 0;
+  extendedLeases = 0;
+  extendedHolds = 0;
   /** Sessions that a sample of the queues showed as disconnected, as passed over, and as connected again. */
   disconnectedWaiters = 0;
   passedOverWaiters = 0;

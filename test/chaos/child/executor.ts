@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { DeadlockError, HoldfastClient, HoldfastNode, LockHandle, ReaderWriterHandle } from 'holdfast';
 import type { Answer, Question, Report } from '../messages.ts';
 import { acquireParts } from './acquire-parts.ts';
+import { callLease } from './lease-calls.ts';
 import { SharedWorkload } from './shared-workload.ts';
 
 type Provider = HoldfastNode | HoldfastClient;
@@ -39,10 +40,10 @@ export class Executor {
 
   async #answer(id: number, question: Question): Promise<Answer> {
     switch (question.kind) {
-      case 'acquire': {
-        const { name, timeout } = question;
-        return this.#keep(id, await this.#at(question.seat).acquireLock(name, { timeout }));
-      }
+      case 'acquire':
+        return this.#keep(id, await this.#at(question.seat).acquireLock(question.name, { timeout: question.timeout }));
+      case 'lease':
+        return await callLease(this.#at(0), question);
       case 'try':
         return this.#keep(id, await this.#at(question.seat).tryAcquireLock(question.name));
       case 'acquire-parts': {
