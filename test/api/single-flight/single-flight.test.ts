@@ -87,16 +87,16 @@ describe('singleFlight', () => {
     expect(await cluster.settle(cluster.node('b').singleFlight('k', () => 3))).toEqual({ ran: true, value: 3 });
   });
 
-  it('keeps a result through a restart of all nodes, after which the new leader counts again', async () => {
+  it('keeps a result through a restart of all nodes, after which the new leader goes on counting', async () => {
     const cluster = await start(quick);
-    await cluster.settle(cluster.node('a').singleFlight('k', () => 1, { keepFor: 5_000 }));
-    await cluster.advance(4_000);
+    await cluster.settle(cluster.node('a').singleFlight('k', () => 1, { keepFor: 20_000 }));
+    await cluster.advance(10_000);
     for (const id of cluster.nodeIds) cluster.kill(id);
     await Promise.all(cluster.nodeIds.map((id) => cluster.restart(id)));
-    await cluster.advance(4_000);
+    await cluster.advance(9_000);
 
     expect(await cluster.settle(cluster.node('b').singleFlight('k', () => 2))).toEqual({ ran: false, value: 1 });
-    await cluster.until(() => resultsIn(cluster) === 0, 1_300);
+    await cluster.until(() => resultsIn(cluster) === 0, 3_500);
   });
 
   it('lets one waiter run if the work throws, and only its own caller sees the error', async () => {
