@@ -79,7 +79,10 @@ export class WorkingVoters {
       votersIn(status.configuration),
       (id) => this.faultOf(id, status) ?? this.#holdUpBy(id, status),
     );
-    return [...(status.leader === undefined ? ['this node knows no leader, and may itself be cut off'] : []), ...found].join('; ');
+    return [
+      ...(status.leader === undefined ? ['this node knows no leader, and may itself be cut off'] : []),
+      ...found,
+    ].join('; ');
   }
 
   /** Why a member does not work. A node that does not lead knows that only of itself. */
