@@ -20,6 +20,8 @@ export const rules = [
   'answer-not-final',
   'lost-event',
   'lost-twice',
+  'work-broken-off',
+  'loss-after-release',
   'hidden-loss',
   'disguised-loss',
   'work-without-lock',

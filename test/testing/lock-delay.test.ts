@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { start } from './start.ts';
 
-it('a lock whose holder was cut off is granted after its lock-delay, which a new leader restarts in full', async () => {
+it('a lock whose holder was cut off is granted after its lock-delay, which a new leader goes on counting', async () => {
   const cluster = await start({ sessionTtl: 5_000 });
   const leader = cluster.leader ?? 'a';
   const [other = ''] = cluster.nodeIds.filter((id) => id !== leader);
@@ -16,20 +16,23 @@ it('a lock whose holder was cut off is granted after its lock-delay, which a new
       return handle;
     });
   cluster.isolate('holder');
-  await cluster.advance(6_000);
-  const seen = await cluster.settle(cluster.node(other).inspect('x'));
-  const expiredBefore = cluster.now;
+  let heldAt = cluster.now;
+  let seen = await cluster.settle(cluster.node(other).inspect('x'));
+  while (seen?.lockDelay === null) {
+    const askedAt = cluster.now;
+    seen = await cluster.settle(cluster.node(other).inspect('x'));
+    if (seen?.lockDelay === null) heldAt = askedAt;
+    await cluster.advance(100);
+  }
 
   await cluster.advance(20_000);
   cluster.kill(leader);
-  const killedAt = cluster.now;
   await cluster.settle(next);
 
   expect(held.signal.aborted).toBe(true);
   expect(seen).toMatchObject({ holders: [], waiting: 1, lockDelay: 30_000 });
-  expect(grantedAt).toBeGreaterThan(expiredBefore + 30_000);
-  expect(grantedAt - killedAt).toBeGreaterThan(30_000);
-  expect(grantedAt - killedAt).toBeLessThan(40_000);
+  expect(grantedAt - heldAt).toBeGreaterThan(30_000);
+  expect(grantedAt - heldAt).toBeLessThan(31_000);
 });
 
 it('a lock whose node was killed and restarted has a lock delay, but not one whose node was closed', async () => {

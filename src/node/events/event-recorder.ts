@@ -38,10 +38,14 @@ export class EventRecorder {
 
   /** Call it before each command is executed. It needs one or two lookups, or more for a command that ends sessions. */
   begins(index: number, whole: Command): void {
-    const { views } = this.#table;
     const command = withoutGuard(whole);
     this.#buffer.enter(index);
     this.#command = command;
+    this.#noteStateBefore(command);
+  }
+
+  #noteStateBefore(command: UnguardedCommand): void {
+    const { views } = this.#table;
     switch (command.kind) {
       case 'acquire':
       case 'acquire-all':

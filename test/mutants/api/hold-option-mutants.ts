@@ -195,7 +195,7 @@ const bounded: readonly Mutant[] = [
     id: 'bound-not-restored',
     guard: 'a restored table knows which holds had begun',
     in: 'TableRestorer',
-    find: '    startMaxHold(this.#state, record, this.#state.timeLimits.loggedFromField(loggedFrom));\n',
+    find: ' startMaxHold(this.#state, record, timeLimits.loggedFromField(last))',
     plant: '',
     killer: ofTable,
   },

@@ -16,8 +16,8 @@ export const tableMutants: readonly Mutant[] = [
     id: 'token-from-request',
     guard: 'tokens come from one counter that only grants raise',
     in: 'Locks',
-    find: 'record.token = counters.tokens;',
-    plant: 'record.token = record.sequence;',
+    find: "other holds');\n    record.token = token;",
+    plant: "other holds');\n    record.token = record.sequence;",
     killer: { ...table, seeds: 100 },
   },
   {

@@ -40,8 +40,8 @@ export const timeLimitMutants: readonly Mutant[] = [
     id: 'time-limit-counted-before-its-start',
     guard: 'the first checkpoint of a limit counts nothing for it',
     in: 'TimeLimits',
-    find: 'limit.loggedFromMs = this.#loggedMs;',
-    plant: 'limit.loggedFromMs = Math.max(1, fromMs);',
+    find: 'limit.loggedFromMs ?? this.#loggedMs',
+    plant: 'limit.loggedFromMs ?? Math.max(1, fromMs)',
     killer,
   },
   {

@@ -11,6 +11,7 @@ export const idleHandlers: ForwardHandlers = {
   administer: () => {},
   address: () => {},
   presence: () => {},
+  overdue: () => {},
   malformed: () => {},
   wake: () => {},
 };

@@ -464,10 +464,16 @@ describe('leases and extensions', { timeout: 600_000 }, () => {
     const fates = [
       ...['leased', 'busy', 'kind-mismatch', 'leases'].map((answer) => `take-lease ${answer}`),
       ...['extended', 'unbounded', 'not-held'].map((answer) => `extend ${answer}`),
-      ...['extend-lease leased', 'extend-lease not-held', 'release-lease released', 'release-lease not-held'],
-      ...['overdue released', 'overdue before an extension'],
+      'extend-lease leased',
+      'extend-lease not-held',
+      'release-lease released',
+      'release-lease not-held',
+      'overdue released',
+      'overdue before an extension',
     ];
-    expect(missing(fates, 5, fc.sample(leaseSteps, 300), [{ leasesMax: 1 }], fatesOfLeases)).toEqual([]);
+    expect(
+      missing(fates, 5, fc.sample(leaseSteps, { numRuns: 300, seed: 1 }), [{ leasesMax: 1 }], fatesOfLeases),
+    ).toEqual([]);
   });
 });
 

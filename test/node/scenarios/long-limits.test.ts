@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { openOn, three } from '../client.ts';
-import { type LimitKind, limitCommands } from './limit-commands.ts';
+import { type LimitKind, limitCommands } from '../time-limits/limit-commands.ts';
 
 const hour = 3_600_000;
 
 /** Rare heartbeats make a day cheap to simulate. */
-const timings = { heartbeatIntervalMs: 2_000, electionTimeoutMs: 10_000, diskStallTimeoutMs: 10_000 };
+const timings = { heartbeatIntervalMs: 5_000, electionTimeoutMs: 25_000, diskStallTimeoutMs: 25_000 };
 
 /** A cluster with running limits. `endedAfterMs` gets the time at which the first node sees each of them end. */
 function withLimits(nodeIds: readonly string[], kinds: readonly LimitKind[], ms: number) {
@@ -29,7 +29,7 @@ function withLimits(nodeIds: readonly string[], kinds: readonly LimitKind[], ms:
     },
   });
   cluster.startAll();
-  cluster.time.advance(60_000);
+  cluster.time.advance(180_000);
   const leader = cluster.untilReady();
   cluster.runtime(leader).administer({ kind: 'level' }, () => undefined);
   cluster.time.advance(hour);
@@ -47,12 +47,12 @@ it.each([
   const { cluster, seen } = withLimits(nodeIds, ['maxHold', 'keepFor'], 24 * hour);
 
   for (let hours = 0; hours < 26; hours += 1) {
-    cluster.time.advance(hour - nodeIds.length * 30_000);
+    cluster.time.advance(hour - nodeIds.length * 60_000);
     for (const nodeId of nodeIds) {
       cluster.kill(nodeId);
       cluster.time.advance(2_000);
       cluster.start(nodeId);
-      cluster.time.advance(28_000);
+      cluster.time.advance(58_000);
     }
   }
 
