@@ -74,18 +74,25 @@ it('has no spare beside one hanging disk, and finds an error with two', () => {
 
 it('tells from two surveys whether a node can stop, before any node reports a fault', () => {
   const { cluster, leader, followers } = readyCluster();
-  const obstacleFor = (nodeId: string): string | undefined => stopObstacle(nodeId, survey(cluster), survey(cluster));
+  const client = openOn(cluster, leader, 1);
+  const obstacleFor = (nodeId: string): string | undefined => {
+    const former = survey(cluster);
+    client.acquire(`lock-${cluster.time.now}`);
+    cluster.time.advance(200);
+    return stopObstacle(nodeId, former, survey(cluster));
+  };
+  const withoutWrite = (nodeId: string): string | undefined => stopObstacle(nodeId, survey(cluster), survey(cluster));
   cluster.time.advance(1_000);
+  expect(withoutWrite(leader)).toContain('has stored no new entry');
   expect(three.map(obstacleFor)).toEqual([undefined, undefined, undefined]);
   expect(obstacleFor('stranger')).toContain('not of one cluster');
 
   cluster.diskMs.set(followers[0], 60_000);
-  openOn(cluster, leader, 1);
-  expect(obstacleFor(leader)).toContain(`${followers[0]} lacks committed entries`);
+  expect(obstacleFor(leader)).toContain(`${followers[0]} has stored no new entry`);
   expect(obstacleFor(followers[0])).toBeUndefined();
 
   cluster.kill(leader);
-  expect(obstacleFor(followers[0])).toContain(`${leader} does not answer`);
+  expect(withoutWrite(followers[0])).toContain(`${leader} does not answer`);
 });
 
 it('finds nothing in an idle cluster whose long election timeout makes heartbeats rare', () => {

@@ -1,7 +1,9 @@
+import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { variableIn } from '../../config/index.ts';
 import { reasonOf, stateOf, stopObstacle } from '../../diagnosis/index.ts';
 import { type Address, formatAddress, messageOf, parseAddress } from '../../platform/index.ts';
+import { connectWith } from '../common/connect.ts';
 import { survey } from '../inspect/survey.ts';
 import { askHealth, type HealthReply, healthUrl, reachableAt } from './health-request.ts';
 
@@ -10,7 +12,8 @@ const connectTimeout = 3_000;
 
 /**
  * Completes an answer of `/can-stop`. A node of an earlier release has no such route, and a leader of one cannot be asked. In
- * both cases, this asks all members for their status instead, with the credentials in the environment.
+ * both cases, this asks all members for their status instead, before and after a write, with the credentials in the
+ * environment.
  */
 export async function withEarlierReleases(
   reply: HealthReply,
@@ -36,7 +39,18 @@ async function obstacleFor(nodeId: string, endpoints: string): Promise<string | 
   if (former.replies.length === 0) {
     throw new Error(former.silences.map((silence) => `${silence.endpoint}: ${reasonOf(silence)}`).join('; '));
   }
-  return stopObstacle(nodeId, former, stateOf(await survey({ endpoints, connectTimeout })));
+  // A failed attempt can be enough: a client without permission for the lock has still opened a session.
+  const failure = await writeToLog(endpoints).then(() => undefined, messageOf);
+  const obstacle = stopObstacle(nodeId, former, stateOf(await survey({ endpoints, connectTimeout })));
+  return obstacle === undefined || failure === undefined
+    ? obstacle
+    : `${obstacle} (taking a test lock failed: ${failure})`;
+}
+
+/** In an idle cluster, a hanging disk looks healthy. */
+async function writeToLog(endpoints: string): Promise<void> {
+  await using client = await connectWith({ endpoints, connectTimeout });
+  await using _lock = await client.acquireLock(`holdfast/can-stop/${randomUUID()}`, { timeout: connectTimeout });
 }
 
 function endpointsBeside({ host, port }: Address, environment: NodeJS.ProcessEnv): string {
