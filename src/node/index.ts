@@ -9,3 +9,4 @@ export { defaultNodeLimits, type NodeLimits, type Timings } from './options.ts';
 export { Runtime } from './runtime.ts';
 export { ApplyTrace, type TraceSink } from './state/apply-trace.ts';
 export { readStoredBackup, type StoredBackup } from './state/stored-backup.ts';
+export { workingWriteMsMax } from './voters/working-voters.ts';

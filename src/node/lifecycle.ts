@@ -120,6 +120,11 @@ export class NodeLifecycle {
     return this.#hasBegun && this.#phase === 'member' && this.#replica?.fitness.canServe === true;
   }
 
+  /** Like `isReady`, but whatever its disk does. */
+  get isConnected(): boolean {
+    return this.#hasBegun && this.#phase === 'member' && this.#replica?.fitness.reachesLeader === true;
+  }
+
   start(done: Done): void {
     this.#phase = 'opening';
     const table = new TableLoader(this.#options.limits.table);

@@ -101,6 +101,11 @@ export class Runtime implements Gateway {
     return this.#lifecycle.isReady;
   }
 
+  /** Like `isReady`, but also true while a write exceeds `diskStallTimeout`. */
+  get isConnected(): boolean {
+    return this.#lifecycle.isConnected;
+  }
+
   /** Whether this node lacks entries that the majority has had for too long. */
   get isBehind(): boolean {
     return this.#replica?.voters.isBehind === true;

@@ -63,7 +63,7 @@ export class SimulatedCluster {
   membersFor: (nodeId: string) => Readonly<Record<string, string>> = () => this.members;
   readonly random: Random;
   readonly #limits: NodeLimits;
-  readonly #timings: Timings;
+  readonly timings: Timings;
   readonly #logger: Logger | undefined;
   readonly #peers: PeerNetwork;
   #cuts = new Set<string>();
@@ -131,7 +131,7 @@ export class SimulatedCluster {
     this.members = Object.fromEntries(nodeIds.map((id) => [id, `${id}:7400`]));
     this.addresses = new Map(Object.entries(this.members));
     this.#limits = { ...defaultNodeLimits, ...limits };
-    this.#timings = timings ?? simulatedTimings;
+    this.timings = timings ?? simulatedTimings;
     this.random = seededRandom(new RandomStream(seed, 'cluster'));
     this.#peers = new PeerNetwork({
       time: this.time,
@@ -178,7 +178,7 @@ export class SimulatedCluster {
       onlyFoundersVote: this.withOnlyFoundersVote.has(nodeId),
       foundsAfterMs: this.foundsAfterMs,
       address,
-      timings: this.#timings,
+      timings: this.timings,
       limits: { ...this.#limits, ...this.limitsOf.get(nodeId) },
       levels: this.levelsOf.get(nodeId),
       logger,

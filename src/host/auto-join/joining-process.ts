@@ -157,7 +157,7 @@ export class JoiningProcess {
     const reason = (outage ?? this.outage)?.text;
     return {
       status: () => ({ nodeId, role: 'client', leader, term: 0, appliedIndex: 0, reason }),
-      isReady: outage === undefined,
+      isConnected: outage === undefined,
       hasPlace: !isFounder && !this.#isListed,
       isBehind: false,
       canStop: (done) => {

@@ -6,7 +6,10 @@ import type { CheckedNode } from '../embedded/index.ts';
 /** A node in this process, from its start on. */
 export interface LocalNode extends HostedNode {
   readonly service: LockService;
-  readonly runtime: Pick<Runtime, keyof CheckedNode | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders' | 'retire'>;
+  readonly runtime: Pick<
+    Runtime,
+    keyof CheckedNode | 'isReady' | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders' | 'retire'
+  >;
   /** Hands leadership over and closes everything. Calls `done` shortly after `leftMs` at the latest. */
   stop(leftMs: number, done: () => void): void;
 }

@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AdminOutcome, NodeStatus } from '../../gateway/index.ts';
 import { contentTypes, formatFor, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
+import { workingWriteMsMax } from '../../node/index.ts';
 import { type Address, type Clock, limitConnections, systemClock } from '../../platform/index.ts';
 import type { Application, NodeSettings } from '../../settings.ts';
 import type { HostListener } from '../contract/index.ts';
@@ -17,7 +18,7 @@ export function healthOf(
     node,
     metrics: async (format) => (await listener.metrics(format, measured.type)) ?? metricsText(measured, format),
     application,
-    diskStallTimeoutMs: timings.diskStallTimeoutMs,
+    readyWriteMsMax: workingWriteMsMax(timings),
     certificateExpiresAt: () => tls?.certificates.current.expiresAt,
   });
 }
@@ -35,8 +36,8 @@ type MetricsPage = (format: MetricsFormat) => string | Promise<string>;
 /** What the checks look at: a node, or a process that uses the nodes of others. */
 export interface CheckedNode {
   status(): HealthStatus;
-  /** Whether it can serve: it has caught up, and reaches a leader. */
-  readonly isReady: boolean;
+  /** Whether it has caught up once, and reaches a leader. */
+  readonly isConnected: boolean;
   /** Whether it lacks entries that the majority has had for too long. */
   readonly isBehind: boolean;
   /** Succeeds if the other working voters are a majority without it. */
@@ -54,7 +55,7 @@ interface HealthOptions {
   readonly clock: Clock;
   readonly node: () => CheckedNode;
   /** If a write takes longer than this, in milliseconds, a leader steps down, and requests should go to other nodes. */
-  readonly diskStallTimeoutMs: number;
+  readonly readyWriteMsMax: number;
   /** When the certificate of the node expires, in milliseconds since 1970. Undefined without TLS. */
   readonly certificateExpiresAt: () => number | undefined;
   /** The text for `/metrics`. Absent: there is no such page. */
@@ -202,12 +203,12 @@ export class Health {
       check('unsealed', status.isSealed !== true, 'sealed until "holdfast restore" or "holdfast unseal"'),
       check(
         'caught-up',
-        node.isReady,
+        node.isConnected,
         ['has not caught up with the cluster', status.sickness ?? []].flat().join(', and '),
       ),
       check('entries', !node.isBehind, 'lacks entries that the majority has stored seconds ago'),
       check('place', node.hasPlace, status.reason ?? 'has not taken its place among the members yet'),
-      writing(node, this.#options.diskStallTimeoutMs),
+      writing(node, this.#options.readyWriteMsMax),
       check('disk', !node.isDiskLow, 'too little room for new locks'),
       check('certificate', !this.#isExpired, 'the TLS certificate has expired: replace its files'),
     ];

@@ -119,7 +119,7 @@ export class Fitness {
 
   /** Says that the disk hangs; undefined if it does not. */
   get stall(): string | undefined {
-    return this.#writeAbove(this.#deps.options.timings.diskStallTimeoutMs);
+    return this.writeAbove(this.#deps.options.timings.diskStallTimeoutMs);
   }
 
   /** What is wrong with this node, as a phrase that follows its name; undefined if it is healthy. */
@@ -216,7 +216,7 @@ export class Fitness {
     if (this.#isStopping) return 'is stopping';
     if (!this.#reachesMajorityWithout(without)) return 'is not connected to a majority of the voters';
     if (without !== undefined) return undefined;
-    const disk = this.#lackOfSpace ?? this.#writeAbove(options.timings.diskStallTimeoutMs / 2);
+    const disk = this.#lackOfSpace ?? this.writeAbove(options.timings.diskStallTimeoutMs / 2);
     if (disk !== undefined) return disk;
     return hasJustReturned(now) ? 'has just started, and would open no session for some seconds' : undefined;
   }
@@ -261,7 +261,8 @@ export class Fitness {
     return `has too little disk space (${Math.floor((options.store.bytesFree() ?? 0) / 2 ** 20)} MiB free)`;
   }
 
-  #writeAbove(limitMs: number): string | undefined {
+  /** Says that the current write has taken longer than this; undefined if it has not. */
+  writeAbove(limitMs: number): string | undefined {
     const { writeMs } = this.#deps.driver;
     return writeMs > limitMs ? `waits for its disk (a write began ${Math.round(writeMs)} ms ago)` : undefined;
   }

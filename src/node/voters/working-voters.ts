@@ -13,11 +13,19 @@ export interface WorkingVotersDeps {
   readonly options: RuntimeOptions;
   readonly status: () => CoreStatus;
   readonly members: Introductions;
-  readonly fitness: Pick<Fitness, 'stall'>;
+  readonly fitness: Pick<Fitness, 'writeAbove'>;
   readonly reads: Pick<ReadBarriers, 'ask'>;
   /** Tells a member that it should have the entries up to `index` by now. */
   readonly sendOverdue: (to: MemberId, index: LogIndex) => void;
 }
+
+/**
+ * The longest write of a working voter. A leader steps down after that time. If all disks are faster, the cluster commits,
+ * even if they exceed `diskStallTimeout`.
+ */
+export const workingWriteMsMax = (
+  timings: Pick<RuntimeOptions['timings'], 'diskStallTimeoutMs' | 'electionTimeoutMs'>,
+): number => timings.diskStallTimeoutMs + timings.electionTimeoutMs;
 
 const noticeLevel = levelOfMessage('forwardedMessages', 'overdue');
 
@@ -88,7 +96,11 @@ export class WorkingVoters {
   /** Why a member does not work. A node that does not lead knows that only of itself. */
   faultOf(member: MemberId, status: CoreStatus): string | undefined {
     const { fitness, members, options } = this.#deps;
-    if (member === status.self) return fitness.stall ?? (this.#isBehind(status) ? faults.late : undefined);
+    if (member === status.self) {
+      return (
+        fitness.writeAbove(workingWriteMsMax(options.timings)) ?? (this.#isBehind(status) ? faults.late : undefined)
+      );
+    }
     const peer = status.progress.find(({ id }) => id === member);
     if (peer === undefined) return undefined;
     if (members.introductionOf(member) === undefined) return faults.disconnected;

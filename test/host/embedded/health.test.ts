@@ -47,7 +47,7 @@ const alone = async (): Promise<{ readonly node: HoldfastNode; readonly port: nu
 };
 
 const serving = {
-  isReady: true,
+  isConnected: true,
   isBehind: false,
   canStop: () => undefined,
   hasPlace: true,
@@ -143,7 +143,7 @@ describe('health', () => {
       clock: new VirtualClock(),
       node: () => ({ ...serving, status: () => status, writeMs }),
       certificateExpiresAt: () => undefined,
-      diskStallTimeoutMs: 1_000,
+      readyWriteMsMax: 1_000,
     });
     const port = await health.listen();
     closing.push(() => health.close());
@@ -160,7 +160,7 @@ describe('health', () => {
       listen: { host: '127.0.0.1', port: 0 },
       clock,
       node: () => ({ ...serving, status: () => node.status() }),
-      diskStallTimeoutMs: 1_000,
+      readyWriteMsMax: 1_000,
       certificateExpiresAt: () => expiresAt,
     });
     const other = await health.listen();
@@ -182,7 +182,7 @@ describe('health', () => {
       listen: { host: '127.0.0.1', port: 0 },
       clock: new VirtualClock(),
       node: () => ({ ...serving, status: () => node.status(), hasPlace: false }),
-      diskStallTimeoutMs: 1_000,
+      readyWriteMsMax: 1_000,
       certificateExpiresAt: () => undefined,
     });
     const port = await health.listen();

@@ -98,6 +98,31 @@ it.each([
   expect(canStop(cluster, 'b')).toBe('yes');
 });
 
+it('all nodes stay ready while disks that all exceed diskStallTimeout still commit', () => {
+  const { cluster, client } = start();
+  const nodes = three.map((id) => cluster.runtime(id));
+  const { commitIndex } = cluster.runtime('a').status();
+  for (const id of three) cluster.diskMs.set(id, 1_500);
+
+  for (let step = 0; step < 700; step += 1) {
+    client.acquire(`lock-${step}`);
+    cluster.time.advance(50);
+    expect(nodes.map((node) => node.isConnected && !node.isBehind)).toEqual([true, true, true]);
+    expect(three.flatMap((id) => faultsAt(cluster, id))).toEqual([]);
+  }
+
+  expect(cluster.runtime('a').status().commitIndex).toBeGreaterThan(commitIndex + 10);
+});
+
+it('a voter does not work once a write has taken an election timeout more than diskStallTimeout', () => {
+  const { cluster, client } = start();
+  cluster.diskMs.set('b', hourMs);
+  grantedTo(cluster, client, 'x');
+  cluster.time.advance(2_100);
+
+  expect(faultsAt(cluster, 'b')).toEqual([expect.stringContaining('b waits for its disk')]);
+});
+
 describe('the log says why nothing is committed', () => {
   it('if the disks of the followers hang, and says when that is over', () => {
     const { cluster, client, log } = start();

@@ -9,6 +9,7 @@ import {
   StatusProbes,
 } from '../../../src/host/auto-join/index.ts';
 import { leaderlessness } from '../../../src/host/embedded/index.ts';
+import { workingWriteMsMax } from '../../../src/node/index.ts';
 import { type Logger, silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';
@@ -120,8 +121,9 @@ export class FleetProcess implements LockUser {
   get unreadiness(): string | undefined {
     if (!this.isAlive || this.isStopping || this.clock.isStopped) return 'it does not run';
     const { checked } = this.#joining;
-    if (checked.isReady && checked.hasPlace) return undefined;
-    return checked.status().reason ?? (checked.isReady ? 'its node has no place' : 'no node serves it');
+    if (checked.writeMs > workingWriteMsMax(this.#cluster.timings)) return 'its disk hangs';
+    if (checked.isConnected && checked.hasPlace) return undefined;
+    return checked.status().reason ?? (checked.isConnected ? 'its node has no place' : 'no node serves it');
   }
 
   /** Whether its data belong to a former cluster, so that somebody has to empty its disk. */
