@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
-import { blocksOf, type Document, document } from '../../docs/markdown.ts';
+import { blocksOf, type Document, document, sectionOf } from '../../docs/markdown.ts';
 import { commandsOf } from '../../docs/procedures.ts';
 import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/waiting.ts';
@@ -36,7 +36,7 @@ class Rehearsal implements AsyncDisposable {
     mkdirSync(modules);
     symlinkSync(root, join(modules, 'holdfast'));
     symlinkSync(join(root, 'node_modules', 'fastify'), join(modules, 'fastify'));
-    const service = blocksOf(this.#page(recovery)).find(({ language }) => language === 'js');
+    const service = blocksOf(sectionOf(this.#page(recovery), '## Rehearsing')).find(({ language }) => language === 'js');
     writeFileSync(join(this.#shell.folder, 'service.mjs'), service?.code ?? '');
   }
 
