@@ -36,7 +36,8 @@ class Rehearsal implements AsyncDisposable {
     mkdirSync(modules);
     symlinkSync(root, join(modules, 'holdfast'));
     symlinkSync(join(root, 'node_modules', 'fastify'), join(modules, 'fastify'));
-    const service = blocksOf(sectionOf(this.#page(recovery), '## Rehearsing')).find(({ language }) => language === 'js');
+    const blocks = blocksOf(sectionOf(this.#page(recovery), '## Rehearsing'));
+    const service = blocks.find(({ language }) => language === 'js');
     writeFileSync(join(this.#shell.folder, 'service.mjs'), service?.code ?? '');
   }
 
