@@ -1,5 +1,5 @@
 import type { Hold } from './hold.ts';
-import { poll } from './hold-rules.ts';
+import { extendedUntil, poll } from './hold-rules.ts';
 import { sweepMs } from './thread-steps.ts';
 import type { World } from './world.ts';
 
@@ -21,17 +21,18 @@ export async function checkBlocked(world: World): Promise<void> {
 
 /** The rule by which the cluster must have ended this hold of a blocked application by now, if there is one. */
 function overdueOf(
-  { cluster, holds, ttlMs }: World,
+  world: World,
   hold: Hold,
 ): { readonly hold: Hold; readonly rule: 'hung-holder' | 'unreported-start' } | undefined {
+  const { cluster, holds, ttlMs } = world;
   const { process, call, grantedAtMs } = hold;
   const { maxHold = Number.POSITIVE_INFINITY, reentrant, localHandOff } = call.terms;
   // A reentry shares the terms of the hold that it has entered.
   const entries = holds.filter(({ lock, token }) => lock === hold.lock && token === hold.token);
   if ([hold, ...entries].some((entry) => entry.call.terms.transfer !== undefined)) return undefined;
-  const isOwn =
-    reentrant === undefined && localHandOff === undefined && entries.every(({ extensions }) => extensions.length === 0);
-  if (isOwn && cluster.now >= grantedAtMs + maxHold + sweepMs) return { hold, rule: 'unreported-start' };
+  const isOwn = reentrant === undefined && localHandOff === undefined;
+  const endsAtMs = Math.max(grantedAtMs + maxHold, extendedUntil(world, hold));
+  if (isOwn && cluster.now >= endsAtMs + sweepMs) return { hold, rule: 'unreported-start' };
   const limitMs = Math.max(process.thread?.blockMsMax ?? 0, sweepMs);
   return process.blockedMs >= limitMs + ttlMs - 1e-3 ? { hold, rule: 'hung-holder' } : undefined;
 }

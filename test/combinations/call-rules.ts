@@ -69,14 +69,18 @@ export function expectRefusal(world: World, call: Call): void {
   call.dueIn(call.kind === 'tick' ? 2 * world.ttlMs : graceOf(world, call), 'late-close');
 }
 
-function mayOwnerHold({ holds, calls }: World, call: Call): boolean {
+function mayOwnerHold({ holds, calls, probe }: World, call: Call): boolean {
   const { process, terms } = call;
   if (terms.owner === undefined) return false;
   // A ticket brings its owner along.
   const isOwn = (other: Call): boolean =>
     other !== call && other.process === process && (other.terms.owner === terms.owner || other.kind === 'attach');
   // A grant can be on its way to the caller, and a tick has its lock before its work begins.
-  if (calls.some((other) => isOwn(other) && other.isPending && !other.hasWorked)) return true;
+  const isGranted = (name: string): boolean =>
+    probe.views?.inspect(name)?.holders.some(({ owner, label }) => owner === terms.owner && label === process.host) ===
+    true;
+  if (calls.some((other) => isOwn(other) && other.isPending && !other.hasWorked && other.names.some(isGranted)))
+    return true;
   return holds.some((hold) => isOwn(hold.call) && !hold.isReleased && !hold.signal.aborted);
 }
 
@@ -105,7 +109,8 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
   journal.count(`error: ${code}`);
   if (code === 'CANCELLED' || code === 'TIMEOUT') journal.count(`given up: ${outcome}`);
   const isShared = (runner: Call): boolean => mayShareErrorOf(call, runner) && hasReason(world, runner, code, false);
-  const isSessionOver = call.process.closingSince !== undefined || world.mayLoseSession(call.process);
+  const isSessionOver =
+    (call.process.closingSince !== undefined && world.wasDisturbed) || world.mayLoseSession(call.process);
   const isUnconfirmed = isSessionOver && failure.message.includes('was not confirmed before its session ended');
   if (isUnconfirmed) journal.count('release that its session leaves unconfirmed');
   if (!hasReason(world, call, code, isTimeUp || isUnconfirmed) && !world.calls.some(isShared)) {
@@ -128,6 +133,7 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
 }
 
 function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): boolean {
+  // leases.ts compares these with the state of the hold.
   if (call.kind === 'extend' && ['INVALID_ARGUMENT', 'NOT_HELD', 'LOCK_LOST'].includes(code)) return true;
   if (call.kind === 'extend' && code === 'TIMEOUT') return world.wasDisturbed;
   const converts = call.converted !== undefined;

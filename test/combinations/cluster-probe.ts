@@ -14,7 +14,7 @@ export class ClusterProbe implements HostWrappers {
   onQuery: (host: string, query: Query) => void = () => undefined;
   /** The clock of each client's connection. */
   readonly clientClocks: Map<string, NodeClock> = new Map();
-  /** The tokens of the holds whose process was told that somebody has ended them or their session. */
+  /** The tokens of the holds whose process was told that somebody has ended them, their session or their cluster. */
   readonly toldRevoked: Set<number> = new Set();
   /** By token: how the session of a hold has ended, once the cluster has told its process. */
   readonly toldEnds: Map<number, SessionEnd> = new Map();
@@ -75,7 +75,7 @@ export class ClusterProbe implements HostWrappers {
       },
       ended: (end, by) => {
         for (const token of tokens) {
-          if (by !== undefined) this.toldRevoked.add(token);
+          if (by !== undefined || host.stoppedBy?.code === 'WRONG_CLUSTER') this.toldRevoked.add(token);
           if (host.stoppedBy === undefined) this.toldEnds.set(token, end);
         }
         listener.ended(end, by);

@@ -63,11 +63,16 @@ export function poll(world: World, hold: Hold): boolean {
     ...possibleOrigins(world, hold).map(({ terms }) => terms.maxHold ?? Number.POSITIVE_INFINITY),
   );
   const [first = hold] = world.holds.filter(({ token }) => token === hold.token);
-  const extensions = world.holds.flatMap((each) => (each.token === hold.token ? each.extensions : []));
-  if (cluster.now > Math.max(first.grantedAtMs + maxHold, ...extensions.map(({ ms, settledAtMs }) => settledAtMs + ms)))
+  if (cluster.now > Math.max(first.grantedAtMs + maxHold, extendedUntil(world, hold)))
     journal.violate('max-hold', `${hold.name} is held beyond its maxHold`);
   hold.heldAtMs = cluster.now;
   return true;
+}
+
+/** The latest end of any extension of this hold, through whichever of its entries. */
+export function extendedUntil({ holds }: World, { token }: Hold): number {
+  const extensions = holds.flatMap((each) => (each.token === token ? [...each.extensions] : []));
+  return Math.max(...extensions.map(({ ms, settledAtMs }) => settledAtMs + ms));
 }
 
 /** Since when another process knows that the cluster has ended this hold. */

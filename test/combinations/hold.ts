@@ -44,8 +44,8 @@ export class Hold {
   /** For each listener for `lost`, how often it was called. */
   readonly lostEvents: number[] = [];
   readonly upgrades: Call[] = [];
-  /** The calls of `extend`. None is first sent after it has settled. */
-  readonly extensions: { readonly ms: number; readonly settledAtMs: number }[] = [];
+  /** The calls of `extend`, without the refused ones. None is first sent after it has settled. */
+  readonly extensions: Set<{ readonly ms: number; readonly settledAtMs: number }> = new Set();
   readonly #given: LockHandle | WebLock;
 
   constructor(

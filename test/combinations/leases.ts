@@ -35,7 +35,7 @@ export function extend(world: World, hold: Hold, ms: number): void {
   const { handle, process } = hold;
   if (handle === undefined) return;
   const extension = { ms, settledAtMs: Number.POSITIVE_INFINITY };
-  hold.extensions.push(extension);
+  hold.extensions.add(extension);
   const call = makeCall(world, process, {
     kind: 'extend',
     names: [],
@@ -45,8 +45,11 @@ export function extend(world: World, hold: Hold, ms: number): void {
       extension.settledAtMs = world.cluster.now;
       world.journal.count('extension');
     },
-    rejected: ({ code }) => {
+    rejected: ({ code, outcome }) => {
       extension.settledAtMs = world.cluster.now;
+      if (outcome === 'not-applied' || code === 'INVALID_ARGUMENT') hold.extensions.delete(extension);
+      if ((code === 'LOCK_LOST' && !hold.signal.aborted) || (code === 'NOT_HELD' && !hold.isEnding))
+        world.journal.violate('wrong-error', `the extension of ${hold.name} has no reason to fail with ${code}`);
       world.journal.count(`extension fails: ${code}`);
       const { maxHold, reentrant, localHandOff } = hold.call.terms;
       if (code === 'INVALID_ARGUMENT' && maxHold !== undefined && !reentrant && !localHandOff)
