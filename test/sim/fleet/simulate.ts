@@ -8,6 +8,7 @@ import type { SeedResult } from '../seed-result.ts';
 import { assertRule, Violation } from '../violation.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
 import { ClusterWatch } from './cluster-watch.ts';
+import { disconnectFirstWaiter } from './disconnected-waiter.ts';
 import { Disruptions } from './disruptions.ts';
 import { excuseMixedFounders } from './exceptions.ts';
 import { applyDelays, conditionsOf, type FleetConditions } from './fleet-conditions.ts';
@@ -86,6 +87,7 @@ function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: F
   faults.end();
   if (conditions.faults.includes('bare-majority')) serveWithBareMajority(fleet);
   recover(fleet, clients);
+  if (conditions.hasDisconnects) disconnectFirstWaiter(fleet, proxy);
 }
 
 function startAll(fleet: FleetSimulation): void {
