@@ -10,7 +10,11 @@ export interface DisconnectPeriod {
 const aftermathNs = 3_000_000_000n;
 
 /** Faults whose end has a name of its own. */
-const remedies: Readonly<Record<string, string>> = { cut: 'heal', isolate: 'heal', pause: 'resume' };
+const remedies: Readonly<Record<string, readonly string[]>> = {
+  cut: ['heal'],
+  isolate: ['heal'],
+  pause: ['resume', 'restart'],
+};
 
 /** Each period begins with a fault, and ends shortly after the cluster has decided a request that was made after its end. */
 export function disconnectPeriodsOf({ meta, nemeses, operations }: History): readonly DisconnectPeriod[] {
@@ -23,11 +27,11 @@ export function disconnectPeriodsOf({ meta, nemeses, operations }: History): rea
   });
 }
 
-/** A process that stays dead disconnects nobody else. Its restart begins another period. */
+/** A process that stays dead disconnects nobody else, and neither does a disk that stays slow. A restart begins another period. */
 function endOf(fault: Nemesis, all: readonly Nemesis[]): bigint | undefined {
-  if (fault.phase === 'stop' || fault.f === 'kill') return fault.at;
+  if (fault.phase === 'stop' || fault.f === 'kill' || fault.f === 'slow-disk') return fault.at;
   const ends = ({ f, node }: Nemesis): boolean =>
-    (f === fault.f || f === remedies[fault.f]) && (f === 'heal' || node === fault.node);
+    (f === fault.f || remedies[fault.f]?.includes(f) === true) && (f === 'heal' || node === fault.node);
   return all.find((later) => later.at >= fault.at && later.phase === 'stop' && ends(later))?.at;
 }
 

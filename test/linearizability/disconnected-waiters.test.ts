@@ -114,6 +114,16 @@ describe('the refusal of a free lock', () => {
       endlessHolds,
       [longWaiter, fault, faultAt(3, 'heal', 'stop'), refusal, lateRefusal],
     ],
+    [
+      'the cluster has worked for seconds with a slow disk',
+      endlessHolds,
+      [longWaiter, faultAt(2, 'slow-disk'), refusal, lateRefusal],
+    ],
+    [
+      'a restart ended the pause seconds ago',
+      endlessHolds,
+      [longWaiter, faultAt(2, 'pause'), faultAt(3, 'restart', 'stop'), refusal, lateRefusal],
+    ],
     ['the waiter has given up', endlessHolds, [acquireRefused('A', [0, 3], 'timeout'), fault, refusal]],
     ['the session of the waiter has ended', {}, [waiter, fault, expired('A', 3), refusal]],
     ['the waiter wants to write', rw, [waiter, fault, refusal]],
