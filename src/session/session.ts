@@ -340,8 +340,10 @@ export class Session implements AcquiringSession {
    */
   #mayBeOwnEnd(end: SessionEnd, by: OperatorAction | undefined): boolean {
     if (by !== undefined || end === 'superseded') return false;
-    // A host that stops reports all its sessions as unknown, which says nothing about the cluster.
-    const hasHostStopped = end === 'unknown' && this.deps.stoppedBy?.() !== undefined;
+    // A host that stops reports all its sessions as unknown, which says nothing about the cluster, unless it stops
+    // because another cluster has taken the place of its own.
+    const stop = end === 'unknown' ? this.deps.stoppedBy?.() : undefined;
+    const hasHostStopped = stop !== undefined && stop.code !== 'WRONG_CLUSTER';
     if (this.#isEnding && (end === 'closed' || hasHostStopped)) return true;
     const at = this.deps.gateway.inbox?.arrivedAt ?? this.deps.clock.now();
     return this.#lease.deadline <= at + this.#lease.measureSuspendMs();

@@ -7,7 +7,7 @@ import type { Refused } from '../../src/transport/index.ts';
 import { type BalancerConditions, balancerAddress, SimulatedBalancer } from '../sim/balancer.ts';
 import { distant, tlsSteps } from '../sim/distance.ts';
 import { three } from './client.ts';
-import { FleetClient, ttlMax } from './fleet-clients.ts';
+import { FleetClient, startBlank, ttlMax } from './fleet-clients.ts';
 
 const checking: BalancerConditions = { choice: 'at random', checkMs: 500, otherAddresses: 'silent' };
 const blind: BalancerConditions = { choice: 'in turn', checkMs: undefined, otherAddresses: 'silent' };
@@ -158,6 +158,22 @@ describe('a client behind a balancer', () => {
       cluster.time.advance(100);
       expect(client.remote.gateway.dismissal).toBeUndefined();
     }
+  });
+
+  it('reports a loss if it finds another cluster before it could send its release and its close', () => {
+    const { cluster, route } = balanced(checking);
+    const client = clientOf(cluster, route);
+    const hold = client.acquire('job');
+    const outcomes: string[] = [];
+    cluster.hasTimedTokens = true;
+    startBlank(cluster);
+    cluster.time.advance(100);
+
+    hold.release(({ kind }) => outcomes.push(kind));
+    client.pool.close(() => undefined);
+    cluster.time.until(() => outcomes.length > 0, ttlMax, 'the release ends');
+
+    expect([client.remote.gateway.dismissal?.code, outcomes]).toEqual(['WRONG_CLUSTER', ['lost']]);
   });
 
   it('does not take its own cluster for another one, if other nodes answer its inquiries than those that refuse it', () => {
