@@ -175,3 +175,29 @@ it('a backup keeps leases and extensions, and its restore raises the level', asy
   expect(again?.fencingToken).toBe(term.fencingToken);
   await restored.settle(client.acquireAll([{ lock: 'x' }, { lock: 's' }]), 6_000);
 });
+
+it.each([0, 5_000])(
+  'a close with a grace period of %i ms lets a release that is under way finish',
+  async (gracePeriod) => {
+    const cluster = await start();
+    const client = cluster.client('app');
+    const lease = client.createLease('cart', 'order');
+    await cluster.settle(lease.tryAcquire({ ttl: 60_000 }));
+
+    const [wasHeld] = await cluster.settle(Promise.all([lease.release(), client.close({ gracePeriod })]));
+
+    expect(wasHeld).toBe(true);
+    expect((await cluster.settle(cluster.node('a').inspect('cart'))).holders).toEqual([]);
+  },
+);
+
+it('the first call of a client waits through an outage for as long as its timeout allows', async () => {
+  const cluster = await start();
+  for (const id of cluster.nodeIds) cluster.kill(id);
+  const taken = cluster.client('app').createLease('cart', 'order').tryAcquire({ ttl: 60_000, timeout: 40_000 });
+  await cluster.advance(20_000);
+
+  await Promise.all(cluster.nodeIds.map((id) => cluster.restart(id)));
+
+  expect(await cluster.settle(taken)).toMatchObject({ name: 'cart' });
+});

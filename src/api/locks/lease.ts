@@ -1,6 +1,6 @@
 import { type Answer, type HolderView, leasesLevel, type RequestBody, validateOwner } from '../../commands/index.ts';
 import { LockError, wrongType } from '../../errors.ts';
-import { type Clock, whenAborted } from '../../platform/index.ts';
+import { type Clock, waitAtMost, whenAborted } from '../../platform/index.ts';
 import { Countdown, errorForAnswer, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
 import { checkTimeout } from './acquire-options.ts';
@@ -36,6 +36,8 @@ export interface LeaseDeps {
   readonly pool: SessionPool;
   readonly clock: Clock;
   readonly levels: Levels;
+  /** Lets `close` wait for a release that is under way. */
+  readonly delayClose: (release: Promise<boolean>) => Promise<boolean>;
   readonly inspect: (signal: AbortSignal) => Promise<{ readonly holders: readonly HolderView[] }>;
 }
 
@@ -54,6 +56,9 @@ interface Tenure {
 }
 
 const ttlMsMin = 100;
+
+/** The pause before the feature level is asked for again. */
+const againMs = 100;
 
 /**
  * An exclusive hold that belongs to an id, and to no process. Any process with the same name and id can extend or release it,
@@ -125,7 +130,10 @@ export class DistributedLease {
    */
   async release(options: LeaseCallOptions = {}): Promise<boolean> {
     checkKeys(options, ['timeout', 'signal'], 'the release of a lease');
-    const call = this.#callOf('release', options);
+    return await this.#deps.delayClose(this.#release(this.#callOf('release', options)));
+  }
+
+  async #release(call: Call): Promise<boolean> {
     if (!this.#deps.levels.has(leasesLevel) && (await this.#isUnleased(call))) return false;
     let answer = await this.#ask({ kind: 'extend-lease', name: this.name, id: this.#id, ttlMs: 0 }, call);
     // An extension can come in between. Only a call that still waits asks again.
@@ -192,15 +200,30 @@ export class DistributedLease {
     return { what: `${method} of lease ${JSON.stringify(this.name)}`, signal: checkSignal(signal), deadline };
   }
 
-  async #ask(body: RequestBody, { what, signal, deadline }: Call): Promise<Answer> {
-    const { pool, clock, levels } = this.#deps;
-    const leftMs = (): number => Math.max(0, Math.ceil(deadline - clock.now()));
-    if (!levels.has(leasesLevel)) await levels.reach(leasesLevel, { what, signal, limitMs: leftMs() });
-    const answer = await answerTo(
-      pool,
-      { body, undone: `${what} was not confirmed`, limitMs: leftMs() },
-      { signal, what },
-    );
+  #leftMs({ deadline }: Call): number {
+    return Math.max(0, Math.ceil(deadline - this.#deps.clock.now()));
+  }
+
+  /** A client that has never reached a node does not know the level. It waits for one, as any other request does. */
+  async #reachLevel(call: Call): Promise<void> {
+    const { clock, levels } = this.#deps;
+    while (!levels.has(leasesLevel)) {
+      try {
+        return await levels.reach(leasesLevel, { ...call, limitMs: this.#leftMs(call) });
+      } catch (error) {
+        const isOutage = error instanceof LockError && (error.code === 'CONNECTION' || error.code === 'NOT_READY');
+        if (!isOutage || this.#leftMs(call) <= againMs) throw error;
+        await waitAtMost(clock, againMs, () => undefined);
+      }
+    }
+  }
+
+  async #ask(body: RequestBody, call: Call): Promise<Answer> {
+    const { pool, levels } = this.#deps;
+    const { what, signal } = call;
+    if (!levels.has(leasesLevel)) await this.#reachLevel(call);
+    const request = { body, undone: `${what} was not confirmed`, limitMs: this.#leftMs(call) };
+    const answer = await answerTo(pool, request, { signal, what });
     const { kind } = answer;
     if (kind === 'leased' || kind === 'released' || kind === 'busy' || kind === 'not-held') return answer;
     throw errorForAnswer({ name: this.name, shown: `lease ${JSON.stringify(this.name)}` }, answer);

@@ -262,6 +262,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       pool: this.#pool,
       clock: this.#host.clock,
       levels: this.#context.levels,
+      delayClose: (release) => this.#shutdown.outlast(release),
       inspect: (signal) => this.inspect(name, { signal }),
     });
   }

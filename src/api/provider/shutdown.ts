@@ -25,6 +25,7 @@ const idleCloseMs = 250;
 /** The steps of `close`: a grace period if one is wanted, the end of the sessions, and the end of the node or connection. */
 export class Shutdown {
   readonly #deps: ShutdownDeps;
+  readonly #leaseReleases = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
   #retiring: Promise<void> | undefined;
   #endGrace: () => void = () => undefined;
@@ -36,6 +37,16 @@ export class Shutdown {
   /** True from the end of the grace period on. */
   get isClosed(): boolean {
     return this.#closing !== undefined;
+  }
+
+  /** The release of a lease takes two requests, so the sessions must stay open until it has settled. */
+  async outlast<T>(leaseRelease: Promise<T>): Promise<T> {
+    this.#leaseReleases.add(leaseRelease);
+    try {
+      return await leaseRelease;
+    } finally {
+      this.#leaseReleases.delete(leaseRelease);
+    }
   }
 
   /** Whether `close` with these options waits for the holders. Throws a TypeError or RangeError for a wrong option. */
@@ -77,7 +88,15 @@ export class Shutdown {
     const { pool, clock, closeTimeoutMs, shutDown } = this.#deps;
     const until = clock.now() + closeTimeoutMs;
     // The rest of `closeTimeout` is reserved for handing over leadership and for closing files.
-    const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, closeTimeoutMs) : closeTimeoutMs * releaseTimeShare;
+    let releaseMs = closeTimeoutMs * releaseTimeShare;
+    if (this.#leaseReleases.size > 0) {
+      const releasesUntil = clock.now() + releaseMs;
+      const settled = Promise.allSettled(this.#leaseReleases);
+      pool.retire(() => undefined);
+      await waitAtMost(clock, releaseMs, (resolve) => void settled.then(() => resolve()));
+      releaseMs = Math.max(0, releasesUntil - clock.now());
+    }
+    const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, Math.max(0, until - clock.now())) : releaseMs;
     await waitAtMost(clock, sessionCloseMs, (resolve) => pool.close(resolve));
     pool.endReleases();
     await shutDown(Math.max(0, until - clock.now()));
