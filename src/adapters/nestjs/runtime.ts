@@ -77,6 +77,8 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
     while (this.#calls.size > 0) await Promise.allSettled(this.#calls);
     // A stream or an Observable may never end.
     await finishWork(this.#lazyResults);
+    // Further calls may have begun meanwhile.
+    while (this.#calls.size > 0) await Promise.allSettled(this.#calls);
     await this.provider.close();
   }
 
