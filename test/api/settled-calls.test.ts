@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HoldfastProvider } from '../../src/index.ts';
-import type { TestCluster } from '../../src/testing/public.ts';
+import { TestCluster } from '../../src/testing/test-cluster.ts';
+import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { start } from '../testing/start.ts';
 import { outcomeOf } from './pair.ts';
 
@@ -160,7 +161,7 @@ describe('the outcome is unknown, and not not-applied,', () => {
   });
 
   it('if raiseLevel is refused after it has lifted the hold on the level', async () => {
-    const cluster = await start();
+    await using cluster = await TestCluster.start({ ...checkTestClusterOptions({}), level: 5 });
     const leader = cluster.node(cluster.leader ?? '');
     await cluster.settle(leader.holdLevel());
     cluster.kill(cluster.nodeIds.find((id) => id !== cluster.leader) ?? '');

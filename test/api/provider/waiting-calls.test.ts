@@ -201,7 +201,7 @@ describe.each(['node', 'client'])('every call of a %s that waits', (kind) => {
     await cluster.settle(held.provider.close());
     await cluster.advance(1);
     expect(codes).toMatchObject(each({ ...reads, ...iterators }, 'SHUTTING_DOWN'));
-    expect(codes).toEqual(each(all, oneOf('SHUTTING_DOWN', 'LOCK_LOST')));
+    expect(codes).toEqual({ ...each(all, oneOf('SHUTTING_DOWN', 'LOCK_LOST')), ...each(releases, 'TIMEOUT') });
     await cluster.close();
   });
 });

@@ -112,6 +112,7 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
     open('b', newDataDir(), false),
     open('c', newDataDir(), false),
   ]);
+  await vi.waitFor(() => first.raiseLevel(), patience);
   await first.close();
   await open('a', dataDir, true);
   await closedAtEnd(Holdfast.open({ shared: true, listen, dataDir: newDataDir() }));

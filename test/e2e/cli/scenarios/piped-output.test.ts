@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { temporaryDirectory } from '../../../support/directory.ts';
 import { Serving } from '../../../support/serving.ts';
 import { runToEnd } from '../../../support/subprocess.ts';
 
@@ -97,14 +97,14 @@ describe('output to a pipe', () => {
   });
 
   it('whose reader exits stops the demo, and leaves no processes or files', async () => {
-    const demoFolders = (): readonly string[] =>
-      readdirSync(tmpdir()).filter((name) => name.startsWith('holdfast-demo-'));
-    const before = demoFolders();
+    using folder = temporaryDirectory();
 
-    const { out, stderr } = await bash(`holdfast demo --seconds 600 | head -n 2; ${codeOfFirst}`);
+    const { out, stderr } = await bash(
+      `TMPDIR='${folder.path}' holdfast demo --seconds 600 | head -n 2; ${codeOfFirst}`,
+    );
 
     expect(stderr).toBe('');
     expect(out.split('\n').at(-1)).toBe('0');
-    expect(demoFolders()).toEqual(before);
+    expect(readdirSync(folder.path)).toEqual([]);
   });
 });
