@@ -39,7 +39,7 @@ export class Shutdown {
     return this.#closing !== undefined;
   }
 
-  /** The release of a lease takes two requests, so the sessions must stay open until it has settled. */
+  /** The release of a lease takes two requests, so the pool must accept requests until it has settled. */
   async outlast<T>(leaseRelease: Promise<T>): Promise<T> {
     this.#leaseReleases.add(leaseRelease);
     try {
@@ -93,7 +93,7 @@ export class Shutdown {
       const releasesUntil = clock.now() + releaseMs;
       const settled = Promise.allSettled(this.#leaseReleases);
       pool.retire(() => undefined);
-      await waitAtMost(clock, releaseMs, (resolve) => void settled.then(() => resolve()));
+      await waitAtMost(clock, releaseMs / 2, (resolve) => void settled.then(() => resolve()));
       releaseMs = Math.max(0, releasesUntil - clock.now());
     }
     const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, Math.max(0, until - clock.now())) : releaseMs;
