@@ -20,10 +20,12 @@ const grantMsMax = 30_000;
 export function disconnectFirstWaiter(fleet: FleetSimulation, proxy: ResettingProxy): void {
   const [absent, rival] = [new RemoteClient(fleet, 'w1', ttlMs), new RemoteClient(fleet, 'w2', ttlMs)];
   let waiting = 0;
+  let failure = 'none has failed';
   const release = (hold: Hold): void => hold.release(() => undefined);
   const ask = (client: RemoteClient, use: (hold: Hold) => void): void => {
     waiting += 1;
     client.pool.acquire(acquireParams({ name: 'queue', waits: true, limitMs: undefined }), (outcome) => {
+      if (outcome.kind === 'failed') failure = outcome.error.message;
       if (outcome.kind !== 'granted') return;
       waiting -= 1;
       fleet.oracle.granted(client, outcome.hold, fleet.cluster.time.now);
@@ -32,7 +34,7 @@ export function disconnectFirstWaiter(fleet: FleetSimulation, proxy: ResettingPr
   };
   const awaitGrants = (): void => {
     const areGranted = fleet.run(grantMsMax, () => waiting === 0);
-    assertRule(areGranted, 'L11', () => `${waiting} requests of w1 and w2 are not granted`);
+    assertRule(areGranted, 'L11', () => `${waiting} requests of w1 and w2 are not granted: ${failure}`);
   };
   // This opens its session, so that its later requests are not overtaken.
   ask(absent, release);
