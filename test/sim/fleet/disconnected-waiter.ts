@@ -5,12 +5,6 @@ import { assertRule } from '../violation.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
 import { RemoteClient } from './remote-clients.ts';
 
-/** Within a waiter's second of grace, and beyond it. */
-const awayTimesMs = [400, 2_500];
-
-/** The sessions outlast each absence. */
-const ttlMs = 10_000;
-
 const grantMsMax = 30_000;
 
 /**
@@ -18,6 +12,9 @@ const grantMsMax = 30_000;
  * it in the end. The queues of the other clients are too short for random resets to reach this often.
  */
 export function disconnectFirstWaiter(fleet: FleetSimulation, proxy: ResettingProxy): void {
+  const { ttlMs } = fleet.options;
+  // Within a waiter's second of grace, and beyond it. The session outlasts both.
+  const awayTimesMs = [400, ttlMs / 4];
   const [absent, rival] = [new RemoteClient(fleet, 'w1', ttlMs), new RemoteClient(fleet, 'w2', ttlMs)];
   let waiting = 0;
   let failure = 'none has failed';
