@@ -50,8 +50,8 @@ export const visibleMutants: readonly VisibleMutant[] = [
     guard: 'a session is not ended before its TTL has passed in silence',
     reason: 'sessions end between two heartbeats, while their holders know by their own clock that they hold',
     in: 'SessionDeadlines',
-    find: 'if (known !== undefined) this.#set(session, now + known.ttlMs);',
-    plant: 'if (known !== undefined) this.#set(session, now + known.ttlMs / 10);',
+    find: 'if (known !== undefined) this.#set(session, this.#runningTime(now) + known.ttlMs);',
+    plant: 'if (known !== undefined) this.#set(session, this.#runningTime(now) + known.ttlMs / 10);',
   },
   {
     id: 'commit-without-quorum',
