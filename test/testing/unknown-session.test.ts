@@ -10,7 +10,7 @@ const sessionTtl = 60_000;
 
 describe.each([false, true])('a release and a close in a session that is gone (thread: %s)', (hasThread) => {
   const holding = async (kind: string) => {
-    const threads = new Threads({ seed: 1, sessionTtl, maxEventLoopBlock: hasThread ? sessionTtl : undefined });
+    const threads = new Threads({ seed: 1, sessionTtl, ...(hasThread && { maxEventLoopBlock: sessionTtl }) });
     const probe = new ClusterProbe(threads);
     let proxy: ResettingProxy | undefined;
     const cluster = await TestCluster.start({

@@ -315,7 +315,15 @@ export class Model extends ModelOperators {
     if (hold === undefined) return { kind: 'not-held' };
     const isUnderWay = this.claims.some(({ upgrades }) => upgrades === token);
     if (hold.mode !== 'U' || isUnderWay) return { kind: 'wrong-mode', mode: hold.mode };
-    const waiter = { ...hold, sequence, mode: 'W' as const, token: undefined, upgrades: token, hasBegun: false };
+    const waiter = {
+      ...hold,
+      sequence,
+      mode: 'W' as const,
+      token: undefined,
+      upgrades: token,
+      hasBegun: false,
+      extensions: [],
+    };
     if (this.isOpen(waiter)) return this.convert(hold, sequence);
     if (!waits) return { kind: 'busy' };
     const max = this.#limits.waitersPerSessionMax;
