@@ -83,7 +83,7 @@ const env = { NODE_EXTRA_CA_CERTS: '' };
  */
 const projects = [
   { name: 'long-deterministic', order: 3, include: longDeterministic, maxWorkers: processors, env },
-  { name: 'long-alone', order: 6, include: fleets, maxWorkers: 1, env },
+  { name: 'long-fleets', order: 6, include: fleets, maxWorkers: 2, env },
   { name: 'long-real-time', order: 5, include: longRealTime, maxWorkers: 3, env },
   { name: 'tools', order: 5, include: tools, maxWorkers: 3, env },
   { name: 'repository', order: 1, include: repository, maxWorkers: processors },

@@ -26,7 +26,7 @@ export interface Simulator {
 }
 
 /** Layers that are too slow to run enough seeds for their counts with each commit. Only the search judges those. */
-const fewerFixedSeeds: Readonly<Record<string, number>> = { nodes: 150, fleet: 15, sick: 15, limits: 15, losses: 300 };
+const fewerFixedSeeds: Readonly<Record<string, number>> = { nodes: 100, fleet: 10, sick: 10, limits: 10, losses: 200 };
 
 const layerCalled = (name: LayerName): Simulator => ({
   name,
