@@ -60,11 +60,14 @@ const longRealTime = tests(
 /** Scenarios with so many processes that they starve beside other tests, and then lose sessions. */
 const fleets = tests('e2e/scenarios/{platform,joining,upgrade}');
 
+/** Short runs of the benchmarks, which take all the processor time that they can get. */
+const benchmarks = tests('bench/**/*');
+
 /** Tests of the sources and the package. */
 const repository = tests('{repo,package,api-surface,mutants}/**/*');
 
 /** Tests of our tools, and of the recorded output of commands. They start processes. */
-const tools = tests('{bench,chaos,search,support}/**/*', 'e2e/json-output');
+const tools = tests('{chaos,search,support}/**/*', 'e2e/json-output');
 
 /** The packed package on other runtimes and under Jest, which these tests download. */
 const runtimes = tests('runtimes/*');
@@ -84,6 +87,7 @@ const env = { NODE_EXTRA_CA_CERTS: '' };
 const projects = [
   { name: 'long-deterministic', order: 3, include: longDeterministic, maxWorkers: processors, env },
   { name: 'long-fleets', order: 6, include: fleets, maxWorkers: 2, env },
+  { name: 'benchmarks', order: 8, include: benchmarks, maxWorkers: 2, env },
   { name: 'long-real-time', order: 5, include: longRealTime, maxWorkers: 3, env },
   { name: 'tools', order: 5, include: tools, maxWorkers: 3, env },
   { name: 'repository', order: 1, include: repository, maxWorkers: processors },

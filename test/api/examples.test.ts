@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
+import { withoutSlowStarts } from '../slow-starts.ts';
 import { type Ending, runToEnd } from '../support/subprocess.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -19,7 +20,7 @@ const examples = readdirSync(`${root}/examples`).filter((file) => file.endsWith(
 
 async function run(file: string): Promise<{ readonly code: Ending; readonly errors: string }> {
   const { code, stderr } = await runToEnd([`examples/${file}`], { cwd: root });
-  return { code, errors: withoutShownLosses(stderr) };
+  return { code, errors: withoutSlowStarts(withoutShownLosses(stderr)) };
 }
 
 /** They use the package as its users do: built, and by its name. */
@@ -29,6 +30,7 @@ describe('the examples', () => {
   });
 
   it.each(examples)('%s does what it says and ends by itself', async (file) => {
-    expect(await run(file)).toEqual({ code: 0, errors: '' });
+    const result = await run(file);
+    expect(result, result.errors).toEqual({ code: 0, errors: '' });
   });
 });

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
+import { withoutSlowStarts } from '../slow-starts.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freeAddress } from '../support/ports.ts';
 import { type Ending, runToEnd, Subprocess } from '../support/subprocess.ts';
@@ -127,7 +128,7 @@ describe('code in documents', () => {
 
       const { code, stderr, silent } = await runInTurn(path.replace(/\W/g, '-'), codes);
 
-      expect({ code, stderr: withoutShownLosses(stderr) }).toEqual({ code: 0, stderr: '' });
+      expect({ code, stderr: withoutSlowStarts(withoutShownLosses(stderr)) }).toEqual({ code: 0, stderr: '' });
       expect(silent.map((at) => `line ${blocks[at]?.line}`)).toEqual([]);
     },
     blockMsMax,
@@ -145,7 +146,10 @@ describe('code in documents', () => {
 
       const ended = await (address === undefined ? perform() : servedAt(address, perform));
 
-      expect({ ...ended, stderr: withoutShownLosses(ended.stderr) }).toMatchObject({ code: 0, stderr: '' });
+      expect({ ...ended, stderr: withoutSlowStarts(withoutShownLosses(ended.stderr)) }).toMatchObject({
+        code: 0,
+        stderr: '',
+      });
       expect(ended.out).not.toBe('');
     },
     blockMsMax,

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { withoutSlowStarts } from '../slow-starts.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
@@ -48,6 +49,9 @@ it.for([newestLts, bun, deno])(
     expect(await restarted[0]?.ask('isFree kept')).toBe(true);
 
     expect(tokens).toEqual([...new Set(tokens.map(Number))].sort((one, other) => one - other));
-    for (const user of [client, ...restarted]) expect(await user.close()).toEqual({ code: 0, stderr: '' });
+    for (const user of [client, ...restarted]) {
+      const { code, stderr } = await user.close();
+      expect({ code, stderr: withoutSlowStarts(stderr) }).toEqual({ code: 0, stderr: '' });
+    }
   },
 );

@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { withoutSlowStarts } from '../../slow-starts.ts';
 import { Fleet, type FleetOptions } from '../fleet.ts';
 
 /** See test/README.md. */
@@ -73,5 +74,5 @@ it('the example examples/joining.mjs works as described and exits by itself', as
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['examples/joining.mjs'], { cwd: root });
 
   expect(stdout).toContain('the last one has the lock: true');
-  expect(stderr).toBe('');
+  expect(withoutSlowStarts(stderr)).toBe('');
 });

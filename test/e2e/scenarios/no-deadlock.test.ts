@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { testSeed } from '../../seed.ts';
+import { withoutSlowStarts } from '../../slow-starts.ts';
 import { type Ending, runToEnd } from '../../support/subprocess.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -13,7 +14,7 @@ async function storm(
 ): Promise<{ readonly code: Ending; readonly out: string; readonly errors: string }> {
   const args = ['examples/no-deadlock.mjs', String(testSeed), String(count), ...more];
   const { code, stdout, stderr } = await runToEnd(args, { cwd: fileURLToPath(root) });
-  return { code, out: stdout, errors: stderr };
+  return { code, out: stdout, errors: withoutSlowStarts(stderr) };
 }
 
 describe('hundreds of random acquireAll calls over twenty names from three processes', () => {

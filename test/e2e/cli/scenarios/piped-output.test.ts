@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { withoutSlowStarts } from '../../../slow-starts.ts';
 import { temporaryDirectory } from '../../../support/directory.ts';
 import { Serving } from '../../../support/serving.ts';
 import { runToEnd } from '../../../support/subprocess.ts';
@@ -103,7 +104,7 @@ describe('output to a pipe', () => {
       `TMPDIR='${folder.path}' holdfast demo --seconds 600 | head -n 2; ${codeOfFirst}`,
     );
 
-    expect(stderr).toBe('');
+    expect(withoutSlowStarts(stderr)).toBe('');
     expect(out.split('\n').at(-1)).toBe('0');
     expect(readdirSync(folder.path)).toEqual([]);
   });
