@@ -3,7 +3,7 @@ import type { RaftState } from './raft-state.ts';
 import type { MemberId } from './types.ts';
 
 /** In election timeouts. It is long because the silent voters may be dead, and then nobody can be elected. */
-const patience = 10;
+const blockedTimeoutsMax = 10;
 
 /**
  * Finds a leader that commits nothing, and may keep a majority from electing another one. With five voters:
@@ -34,7 +34,7 @@ export class CommitWatch {
     // Rises with each commit, and while a member catches up.
     const stored = peers.all.reduce((sum, { match }) => sum + Math.min(match, commit), commit);
     if (this.#blocked?.stored !== stored) this.#blocked = { since: now, stored };
-    return now - this.#blocked.since >= patience * options.electionTimeout;
+    return now - this.#blocked.since >= blockedTimeoutsMax * options.electionTimeout;
   }
 }
 

@@ -251,7 +251,7 @@ export class Core {
     if (message.kind === 'pre-vote') return ignore(this.#preVote(message, role));
     if (message.kind === 'vote') return this.#vote(message, role);
     const leads = message.kind === 'append' || message.kind === 'heartbeat';
-    // A leader may be missing here because this configuration is old, or because it hands over while it leaves the
+    // A leader may be missing here because this configuration is old, or because it transfers leadership while it leaves the
     // cluster. Any other unknown sender has been removed.
     const mayBeUnknown = leads || message.kind === 'timeout-now';
     if (!mayBeUnknown && !state.membership.knows(message.from)) return undefined;

@@ -45,7 +45,7 @@ const busyPauseTimeouts = 0.4;
 /** How many election timeouts later than the others a leader campaigns that has stepped down because of its links. */
 const headStartTimeouts = 2;
 
-/** A peer that has answered within so many election timeouts is probably alive, even if bad links hide it now. */
+/** A peer that has answered within this many election timeouts is probably alive, even if bad links hide it now. */
 const aliveTimeouts = 5;
 
 /** Leads one term (paper, 5.3 and 5.4). */

@@ -41,7 +41,7 @@ export type MemberChange =
   /**
    * Exactly these members vote: present voters and learners. One joint configuration leads from the old set to the new
    * one, however many members differ. Voters that are not listed leave the cluster, but those in `demoted` stay as
-   * learners. The log does not record that wish, so it is lost if another leader completes the change.
+   * learners. The log does not record that intent, so it is lost if another leader completes the change.
    */
   | { readonly kind: 'set-voters'; readonly voters: readonly MemberId[]; readonly demoted?: readonly MemberId[] };
 

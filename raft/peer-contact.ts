@@ -51,12 +51,12 @@ export class PeerContact {
     if (!this.#isStuck) this.#at = now;
   }
 
-  /** A connection to the peer broke. After `patienceMs` of such failures, heartbeats do not count any more. */
-  broke(now: number, patienceMs: number): void {
+  /** A connection to the peer broke. After `timeoutMs` of such failures, heartbeats do not count any more. */
+  broke(now: number, timeoutMs: number): void {
     // If heartbeats are not answered either, the whole peer is out of reach. Its return is a new beginning.
-    if (now - this.#heardAt >= patienceMs) this.#failingSince = now;
+    if (now - this.#heardAt >= timeoutMs) this.#failingSince = now;
     this.#failingSince ??= now;
-    if (now - this.#failingSince < patienceMs) return;
+    if (now - this.#failingSince < timeoutMs) return;
     this.#isStuck = true;
     this.#at = Math.min(this.#at, this.#failingSince);
   }

@@ -196,9 +196,9 @@ export class Progress {
     return this.#inflight.length < limits.inflightMessagesMax && this.#inflightBytes < limits.inflightBytesMax;
   }
 
-  /** Whether a reply has been due for `patienceMs`, which means that a message was probably lost. */
-  isOverdue(now: number, patienceMs: number): boolean {
-    return !this.#reverted && this.#waitsSince !== undefined && now - this.#waitsSince >= patienceMs;
+  /** Whether a reply has been due for `timeoutMs`, which means that a message was probably lost. */
+  isOverdue(now: number, timeoutMs: number): boolean {
+    return !this.#reverted && this.#waitsSince !== undefined && now - this.#waitsSince >= timeoutMs;
   }
 
   /** An append with `entries` was sent from `next`. */
@@ -255,9 +255,9 @@ export class Progress {
     this.#probe(Math.max(this.#match, agreed) + 1, asOf);
   }
 
-  /** A connection to the peer broke. `patienceMs`: see `PeerContact`. */
-  disconnected(now: number, patienceMs: number): void {
-    this.#contact.broke(now, patienceMs);
+  /** A connection to the peer broke. `timeoutMs`: see `PeerContact`. */
+  disconnected(now: number, timeoutMs: number): void {
+    this.#contact.broke(now, timeoutMs);
     // The peer may return with another version.
     this.#knowsDurableNotices = true;
   }

@@ -33,7 +33,7 @@ export interface HoldfastClientSettings {
   readonly root: string;
   readonly endpoints: readonly string[];
   readonly sessionTtlMs: number;
-  /** So many sessions, used in turn: one session may hold 10,000 locks. */
+  /** This many sessions, used in turn: one session may hold 10,000 locks. */
   readonly sessions: number;
   /** Further options of `Holdfast.connect`. */
   readonly options?: Pick<ConnectOptions, 'tls' | 'token' | ThreadOption> | undefined;

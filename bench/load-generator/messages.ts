@@ -28,11 +28,11 @@ export interface Commands {
     /** Workers of one process hand the lock to each other, if the service can do that. */
     readonly isLocal?: boolean | undefined;
   };
-  /** Acquires and releases so many pairs, which let V8 and the service's runtime compile the code. */
+  /** Acquires and releases this many pairs, which let V8 and the service's runtime compile the code. */
   readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
   readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off'; readonly slotMs: number };
-  /** Acquires so many locks below `name` and keeps them. */
+  /** Acquires this many locks below `name` and keeps them. */
   readonly hold: { readonly name: string; readonly count: number };
   /** Acquires one lock and keeps it. */
   readonly take: { readonly name: string };

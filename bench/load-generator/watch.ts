@@ -40,7 +40,7 @@ export class Watch {
       try {
         const held = await this.#acquired(`${name}/${turn}`);
         this.#remember(askedAt);
-        await withinPatience(held.release());
+        await withinTimeout(held.release());
       } catch (error) {
         this.#failures.add(error);
         // Nobody knows what became of a request that a kill interrupted; its lock may be held by nobody alive.
@@ -54,7 +54,7 @@ export class Watch {
   async #acquired(name: string): Promise<Held> {
     const acquiring = this.#client.acquire(name, timeoutMs);
     try {
-      return await withinPatience(acquiring);
+      return await withinTimeout(acquiring);
     } catch (error) {
       acquiring.then((held) => held.release()).catch(() => undefined);
       throw error;
@@ -69,7 +69,7 @@ export class Watch {
 }
 
 /** Not every service has a limit of its own for a call. */
-async function withinPatience<T>(work: Promise<T>): Promise<T> {
+async function withinTimeout<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController();
   const late = pause(2 * timeoutMs, undefined, { signal: over.signal }).then(() => {
     throw new Error(`no answer within ${2 * timeoutMs} ms`);

@@ -12,7 +12,7 @@ const nodeIds = ['a', 'b', 'c'] as const;
 const lagMax = 1_000;
 
 /** A snapshot of a million locks takes its time. */
-export const catchUpPatienceMs = 180_000;
+export const catchUpTimeoutMs = 180_000;
 
 /** What differs from the defaults. */
 export interface HoldfastChoice {
@@ -111,7 +111,7 @@ export class HoldfastDeployment implements Deployment {
     return this.clients(1);
   }
 
-  /** A further process with so many remote clients, which take its calls in turn. */
+  /** A further process with this many remote clients, which take its calls in turn. */
   async clients(count: number): Promise<LoadProcess> {
     const clients = this.#client('clients', { ttlMs: 10_000, sessions: count });
     this.#holders.push(clients);
@@ -163,7 +163,7 @@ export class HoldfastDeployment implements Deployment {
       const leader = await (await this.leader()).ask('status', {});
       return appliedIndex + lagMax > (leader.commitIndex ?? Number.POSITIVE_INFINITY);
     };
-    await until(`${id} to catch up`, hasCaughtUp, catchUpPatienceMs);
+    await until(`${id} to catch up`, hasCaughtUp, catchUpTimeoutMs);
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,5 @@
 import { nowMs, until } from '../clock.ts';
-import { catchUpPatienceMs, type HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
+import { catchUpTimeoutMs, type HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
 import { choiceForHolding, committed, holdLocks, leaveBehind, tablesAfterSnapshot } from '../workloads/full-table.ts';
@@ -57,7 +57,7 @@ async function install(deployment: HoldfastDeployment, thread: boolean): Promise
   const startedAt = nowMs();
   // A grant shows that the node has caught up. To ask for the status meanwhile would itself block the loop.
   const name = `bench/installed/${node.pid}`;
-  const { grantedAtMs } = await node.ask('take', { name }, catchUpPatienceMs);
+  const { grantedAtMs } = await node.ask('take', { name }, catchUpTimeoutMs);
   const delay = await node.ask('unwatchLoop', {});
   await until('the status to show the snapshot that the grant has implied', hasCaughtUp, statusMs);
   await node.ask('drop', { name });

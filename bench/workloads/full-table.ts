@@ -19,13 +19,13 @@ export interface LeftBehind {
   readonly tables: readonly string[];
 }
 
-/** A cluster with a short log, whose remote client can hold so many locks. */
+/** A cluster with a short log, whose remote client can hold this many locks. */
 export const choiceForHolding = (locks: number): HoldfastChoice => ({
   limits,
   remoteSessions: Math.ceil(locks / holdsPerSession),
 });
 
-/** Lets the remote client acquire and keep so many locks. Returns the seconds that the acquires took. */
+/** Lets the remote client acquire and keep this many locks. Returns the seconds that the acquires took. */
 export async function holdLocks(deployment: HoldfastDeployment, locks: number): Promise<number> {
   const remote = await deployment.at('remote');
   let seconds = 0;

@@ -40,7 +40,7 @@ export interface ConnectionEvents {
    */
   connected(isOtherCluster: boolean, attaching: ReadonlySet<SessionId> | undefined): void;
   received(message: ServerMessage): void;
-  /** See `Succession.dismissal`. The search for a node goes on. */
+  /** See `ClusterReplacement.dismissal`. The search for a node goes on. */
   dismissed(failure: Failure): void;
   /** False while a change of the node would fail a call. The client then moves only if it has to. */
   mayMove(): boolean;

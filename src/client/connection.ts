@@ -2,6 +2,7 @@ import { firstLevel, type LevelRange } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { report, type Timer } from '../platform/index.ts';
 import type { ClientMessage, ClusterView, ServerMessage } from '../protocol/index.ts';
+import { ClusterReplacement } from './cluster-replacement.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
 import type { Confirmation, Link, LinkEvents, LinkFailure, LinkOptions } from './link.ts';
@@ -9,7 +10,6 @@ import { Move, type MoveReason } from './move.ts';
 import { NodeSearch, noLeader } from './node-search.ts';
 import { Placement } from './placement.ts';
 import { SpareLink } from './spare-link.ts';
-import { Succession } from './succession.ts';
 
 /** `link` is the link in use. Only its messages count. */
 type State =
@@ -37,7 +37,7 @@ const outageIntervals = 10;
 const attachWaitMs = 2_000;
 
 /** A client of a node with many clients waits up to this many intervals of its pings longer. */
-const patienceIntervals = 2;
+const crowdWaitIntervals = 2;
 
 /** How often a new client passes over a node with too little disk space. After that, it assumes that there is no other. */
 const lowDisksMax = 3;
@@ -52,7 +52,7 @@ const lowDisk: LinkFailure = { text: 'it has too little disk space', code: 'NOT_
  * state machine changes the link.
  */
 export class Connection {
-  readonly succession: Succession;
+  readonly replacement: ClusterReplacement;
   readonly #options: ConnectionOptions;
   readonly #events: ConnectionEvents;
   readonly #placement: Placement;
@@ -69,7 +69,7 @@ export class Connection {
    * How much longer this client waits before it dials again, because its cluster has many clients. They all meet the same delay,
    * and further connections would only lengthen it.
    */
-  #patienceMs = 0;
+  #crowdWaitMs = 0;
   #hasBeenServed = false;
   /** The node id of each candidate that had too little disk space, before the first node served. */
   readonly #lowDisks: string[] = [];
@@ -87,9 +87,9 @@ export class Connection {
       events: this.#linkEvents(),
       rankOf: this.#placement.rankOf,
       isSick: (nodeId) => this.#placement.sick.has(nodeId),
-      clusterAt: (endpoint) => this.succession.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
+      clusterAt: (endpoint) => this.replacement.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
       links: () => [this.#link, this.#spare.link],
-      patienceMs: () => this.#patienceMs,
+      crowdWaitMs: () => this.#crowdWaitMs,
       searching: () => this.#confirmSpare(),
     });
     this.#spare = new SpareLink({
@@ -103,7 +103,7 @@ export class Connection {
       balancers: () => this.#search.endpoints.balancers,
       dial: (endpoint, isUrgent) => this.#search.dialSpare(endpoint, isUrgent),
     });
-    this.succession = new Succession({
+    this.replacement = new ClusterReplacement({
       clock,
       endpoints: options.endpoints,
       isPinned: options.clusterId !== undefined,
@@ -200,13 +200,13 @@ export class Connection {
     if (!this.#mayChoose || view.members.length < 2) return true;
     const target = this.#move?.target ?? this.#spare.link;
     const mayLeave = target?.view?.isDiskLow === false && this.#events.mayMove() && !this.#placement.isRefused;
-    const graceMs = lowDiskWaitMs + (mayLeave ? attachWaitMs + (view.spreadMs ?? 0) : this.#patienceMs);
+    const graceMs = lowDiskWaitMs + (mayLeave ? attachWaitMs + (view.spreadMs ?? 0) : this.#crowdWaitMs);
     return this.#options.clock.now() - (this.#diskLowSince ?? 0) >= graceMs;
   }
 
   /** Why no node serves this client, with the reason for each endpoint. */
   get failure(): Failure {
-    return this.succession.dismissal ?? this.#search.failure;
+    return this.replacement.dismissal ?? this.#search.failure;
   }
 
   /** Returns false if no node serves this client at the moment. The message is then dropped. */
@@ -221,7 +221,7 @@ export class Connection {
   close(): void {
     const links = [this.#link, this.#move?.target];
     this.#enter({ kind: 'closed' });
-    this.succession.reset();
+    this.replacement.reset();
     this.#search.close();
     this.#spare.close();
     for (const link of links) link?.close();
@@ -255,7 +255,7 @@ export class Connection {
     return {
       accepted: (link) => this.#onAccepted(link),
       viewed: (link, view) => this.#onClusterView(link, view),
-      described: () => this.succession.learn(this.#link?.facts),
+      described: () => this.replacement.learn(this.#link?.facts),
       received: (link, message) => this.#onMessage(link, message),
       answered: (link, roundTripMs) => this.#onPong(link, roundTripMs),
       // The answer of the link in use may be waiting as well, if this process was slow.
@@ -356,7 +356,7 @@ export class Connection {
     }
     if (this.#isIn('searching')) this.#fallBackOnSpare();
     if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
-      this.succession.failed(link.endpoint, failure, link.clusterId !== undefined);
+      this.replacement.failed(link.endpoint, failure, link.clusterId !== undefined);
     }
     if (this.#needsNode) this.#search.run();
   }
@@ -377,7 +377,7 @@ export class Connection {
       this.#enter({ kind: 'served', link });
       this.#search.finish();
       this.#search.endpoints.succeeded(link.endpoint);
-      this.succession.reset();
+      this.replacement.reset();
       this.#spare.consider();
     } else if (link !== this.#link || !this.#isIn('leaderless', 'failing')) {
       this.#awaitLeader(link);
@@ -391,7 +391,7 @@ export class Connection {
     this.#search.finish();
     this.#timer = clock.after(leaderWaitMs, () => {
       this.#spare.compare();
-      const waitMs = Math.max(this.#patienceMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
+      const waitMs = Math.max(this.#crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
       this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
     });
   }
@@ -425,7 +425,7 @@ export class Connection {
     const move = new Move(target, reason, this.#events.sessions());
     this.#enter({ kind: 'moving', link, move });
     this.#search.finish();
-    this.#timer = this.#options.clock.after(attachWaitMs + this.#patienceMs, () => this.#finishMove(link, move));
+    this.#timer = this.#options.clock.after(attachWaitMs + this.#crowdWaitMs, () => this.#finishMove(link, move));
     this.#continueMove(link, move);
   }
 
@@ -475,7 +475,7 @@ export class Connection {
   #confirmSpare(): void {
     const spare = this.#spare.link;
     if (spare === undefined) return;
-    if (!this.#canServe(spare)) this.succession.failed(spare.endpoint, noLeader, true);
+    if (!this.#canServe(spare)) this.replacement.failed(spare.endpoint, noLeader, true);
     spare.confirm();
   }
 
@@ -492,7 +492,7 @@ export class Connection {
     this.#options.logger.debug({ endpoint: link.endpoint, node }, 'a node serves this client');
     this.#hasBeenServed = true;
     this.#placement.arrived();
-    this.succession.learn(link.facts);
+    this.replacement.learn(link.facts);
     const isOtherCluster = this.#followCluster(link);
     if (isOtherCluster || this.#spare.link?.view?.nodeId === node) this.#spare.drop();
     this.#spare.restart();
@@ -511,7 +511,7 @@ export class Connection {
   #learnFrom(link: Link, view: ClusterView): void {
     const { clock, pingIntervalMs } = this.#options;
     this.#search.endpoints.learn(view, link.endpoint);
-    this.#patienceMs = Math.min(view.spreadMs ?? 0, patienceIntervals * pingIntervalMs);
+    this.#crowdWaitMs = Math.min(view.spreadMs ?? 0, crowdWaitIntervals * pingIntervalMs);
     if (this.#canServe(link)) this.#level = Math.max(this.#level, view.level ?? firstLevel);
     if (view.isDiskLow) this.#diskLowSince ??= clock.now();
     else this.#diskLowSince = undefined;

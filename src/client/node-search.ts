@@ -18,7 +18,7 @@ interface NodeSearchDeps {
   /** The links that the client has, other than candidates. */
   readonly links: () => readonly (Link | undefined)[];
   /** How much longer to wait before dialling again, because the cluster has many clients. */
-  readonly patienceMs: () => number;
+  readonly crowdWaitMs: () => number;
   /** Called before each step of a search. */
   readonly searching: () => void;
 }
@@ -26,7 +26,7 @@ interface NodeSearchDeps {
 export const noLeader: LinkFailure = { text: 'it knows no leader', code: 'NOT_READY' };
 const noResponse: LinkFailure = { text: 'it does not respond', code: 'NOT_READY' };
 
-/** Each step of a connection may take this many times `patienceMs`. */
+/** Each step of a connection may take this many times `crowdWaitMs`. */
 const crowdStepFactor = 3;
 
 /**
@@ -156,7 +156,7 @@ export class NodeSearch {
   }
 
   #runLater(): void {
-    this.#startWait('head-start', Math.max(headStartMs, this.#deps.patienceMs()), () => this.run());
+    this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => this.run());
   }
 
   #startWait(kind: 'pause' | 'head-start', ms: number, next: () => void): void {
@@ -184,11 +184,11 @@ export class NodeSearch {
   }
 
   #dial(endpoint: string): void {
-    const { options, events, clusterAt, patienceMs } = this.#deps;
+    const { options, events, clusterAt, crowdWaitMs } = this.#deps;
     this.#attempts.keepOnly((each) => this.#endpoints.includes(each));
     this.#attempts.begin(
       endpoint,
-      crowdStepFactor * patienceMs(),
+      crowdStepFactor * crowdWaitMs(),
       (terms) => new Link(this.#linkOptions(endpoint, clusterAt(endpoint), options.requireLeader, terms), events),
     );
   }

@@ -13,7 +13,7 @@ import { SickNodes } from './sick-nodes.ts';
 type Member = ClusterView['members'][number];
 
 /**
- * A client that makes so many requests within `withinMs` gains from the leader, and stays there for `stayMs`. A slow cluster
+ * A client that makes this many requests within `withinMs` gains from the leader, and stays there for `stayMs`. A slow cluster
  * lowers its rate, so `stillWithinMs` is enough to stay longer.
  */
 const busy = { requests: 20, withinMs: 5_000, stillWithinMs: 10_000, stayMs: 60_000 };
@@ -134,7 +134,7 @@ export class Placement {
 
   /**
    * Nodes of earlier releases do not gather heartbeats, so their clients are best off at the leader. So are those of a node
-   * with too little disk space, which refuses acquires, and hands leadership on.
+   * with too little disk space, which refuses acquires, and transfers leadership.
    */
   wantsLeader(view: ClusterView): boolean {
     return view.spreadMs === undefined || view.isDiskLow || this.#clock.now() < this.#busyUntil;

@@ -152,12 +152,12 @@ export class RemoteGateway implements Gateway {
   }
 
   get fleetTtlMs(): number | undefined {
-    return this.#connection.succession.fleet?.ttlMsMax;
+    return this.#connection.replacement.fleet?.ttlMsMax;
   }
 
   /** Why all calls fail for the present, because this client is refused. Its sessions are then reported as unknown. */
   get dismissal(): Failure | undefined {
-    return this.#connection.succession.dismissal;
+    return this.#connection.replacement.dismissal;
   }
 
   /** The node that serves this client. */
@@ -385,7 +385,7 @@ export class RemoteGateway implements Gateway {
     const known = this.#sessions.get(session);
     if (known?.open.has(sequence) !== true) return;
     if (answer.kind !== 'queued') known.open.delete(sequence);
-    if (answer.kind === 'granted') this.#connection.succession.granted(answer.token);
+    if (answer.kind === 'granted') this.#connection.replacement.granted(answer.token);
     known.listener.answered(sequence, answer);
   }
 

@@ -3,7 +3,7 @@ import type { Failure } from '../gateway/index.ts';
 import { type Clock, type Logger, LogLimit } from '../platform/index.ts';
 import { clientTuple } from '../protocol/index.ts';
 
-/** So many connections to one node must end within `memoryMs`. Failovers end those to different nodes, and restarts take longer. */
+/** This many connections to one node must end within `memoryMs`. Failovers end those to different nodes, and restarts take longer. */
 const cutsMin = 3;
 
 /** Below this size of the open requests, the limit of a proxy is no likely cause. That of nginx is 1 MiB. */

@@ -26,7 +26,7 @@ export interface SpareLinkDeps {
 /** A result is late after this part of an interval of pings. The least time is twice that for which nodes gather heartbeats. */
 const late = { share: 0.2, msMin: 100 };
 
-/** At a node with many clients, it is late after this part of `spreadMs`, up to so many intervals. They would all ask at once. */
+/** At a node with many clients, it is late after this part of `spreadMs`, up to this many intervals. They would all ask at once. */
 const lateInCrowd = { share: 0.1, intervalsMax: 1.5 };
 
 /** A node that has owed a result for this many intervals is left even if that fails a call or ends a session. */
@@ -38,11 +38,11 @@ const lastResortIntervals = 6;
 /** A spare link is replaced if its node has not been ready for this many milliseconds. */
 const unreadyMsMax = 3_000;
 
-/** How often late results cause a dial in one slow spell. A balancer may lead to the same node each time. */
+/** How often late results cause a dial in one slow period. A balancer may lead to the same node each time. */
 const urgentDialsMax = 4;
 
-/** A slow spell ends after this many milliseconds without a late result. */
-const spellEndMs = 60_000;
+/** A slow period ends after this many milliseconds without a late result. */
+const slowPeriodEndMs = 60_000;
 
 /** For how many reviews in a row a slow node with many clients keeps a client from opening its spare link. */
 const slowReviewsMax = 2;
@@ -118,7 +118,7 @@ export class SpareLink {
 
   /** Makes this link the spare one, in place of a former one, or closes it if it is unfit. */
   keep(link: Link): void {
-    if (!this.#isFit(link)) {
+    if (!this.#isUsableAsSpare(link)) {
       this.#deps.placement.failed(link.endpoint);
       return link.close();
     }
@@ -145,7 +145,7 @@ export class SpareLink {
     if (!confirmation.isCurrent || link !== this.#link || serving === undefined) return undefined;
     const leadMs = this.#comparison.judge(serving, link);
     if (leadMs === undefined) return this.#judgeTrial(serving, link, confirmation);
-    const mayLeave = this.isServingStalled || (this.#mayMove && this.#isFit(link));
+    const mayLeave = this.isServingStalled || (this.#mayMove && this.#isUsableAsSpare(link));
     return mayLeave ? sicknessOf(serving, this.results.late, leadMs, confirmation) : undefined;
   }
 
@@ -220,7 +220,7 @@ export class SpareLink {
   get #isPreferred(): boolean {
     const view = this.#deps.serving()?.view;
     const link = this.#link;
-    if (view?.isReady !== true || link === undefined || !this.#isFit(link)) return false;
+    if (view?.isReady !== true || link === undefined || !this.#isUsableAsSpare(link)) return false;
     // The leader may be out of reach, and any node with disk space is better than one without.
     return (view.isDiskLow && this.#mayMove) || this.#destination(view)?.id === link.view?.nodeId;
   }
@@ -268,7 +268,7 @@ export class SpareLink {
     const serving = this.#deps.serving();
     if (serving?.view === undefined || serving.view.isSealed === true) return;
     const now = this.#deps.clock.now();
-    if (now - this.#lateAt > spellEndMs) this.#urgentDials = 0;
+    if (now - this.#lateAt > slowPeriodEndMs) this.#urgentDials = 0;
     this.#lateAt = now;
     this.#deps.placement.waited();
     this.compare();
@@ -301,7 +301,7 @@ export class SpareLink {
 
   #rejectIfUnfit(): void {
     const link = this.#link;
-    if (link === undefined || this.#isFit(link)) return;
+    if (link === undefined || this.#isUsableAsSpare(link)) return;
     // Nodes with slow disks are not ready for moments.
     const mayRecover = link.view?.isReady === false && (link.viewAgeMs < unreadyMsMax || this.#isServingSlow);
     if (!mayRecover) this.#reject();
@@ -367,7 +367,7 @@ export class SpareLink {
   }
 
   /** Whether the link leads to another node than the one in use, that node grants locks, and it is the expected one. */
-  #isFit({ view, endpoint }: Link): boolean {
+  #isUsableAsSpare({ view, endpoint }: Link): boolean {
     const serving = this.#deps.serving()?.view;
     if (view === undefined || !view.isReady || view.isDiskLow || view.nodeId === serving?.nodeId) return false;
     const expected = serving?.members.filter(({ address }) => address === endpoint) ?? [];

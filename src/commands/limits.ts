@@ -237,5 +237,5 @@ const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase()
 
 export const listMax = 10_000;
 
-/** The most sessions in one page. So many fit into one message, also with the longest labels. */
+/** The most sessions in one page. This many fit into one message, also with the longest labels. */
 export const sessionPageMax = 5_000;

@@ -7,7 +7,7 @@ import type { WatchedProvider } from './watched-provider.ts';
 const idleMsMax = 60_000;
 
 /**
- * After so many events the feed pauses, so that a busy cluster costs this process little: at most about 6,000 events a
+ * After this many events the feed pauses, so that a busy cluster costs this process little: at most about 6,000 events a
  * second are read, and further ones are missed. Stored events are read faster at first.
  */
 const burst = 256;

@@ -63,7 +63,7 @@ interface StopQuestion {
   readonly nodeId: string;
 }
 
-/** A leader asks a voter whether it can take over. */
+/** A leader asks a voter whether it can become leader. */
 export interface LeadQuestion {
   readonly kind: 'can-lead';
   /** Also if it has the option `avoidLeadership`. */
@@ -168,7 +168,7 @@ export const adminCells = (request: GeneralAdminRequest): readonly Cell[] => {
     case 'transfer':
       return [request.kind, request.term, request.to ?? null, ...cutOffCells(request)];
     case 'can-lead':
-      return [request.kind, request.mayAvoid, ...demandCells(request)];
+      return [request.kind, request.mayAvoid, ...criteriaCells(request)];
     default:
       return request satisfies never;
   }
@@ -214,7 +214,7 @@ export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest |
       if (!isWhole(first, Number.MAX_SAFE_INTEGER) || (second !== null && !isNodeId(second))) return undefined;
       return { kind, term: first, to: second ?? undefined, ...cutOffIn(third, fourth) };
     case 'can-lead':
-      return typeof first === 'boolean' ? { kind, mayAvoid: first, ...demandIn(second, third) } : undefined;
+      return typeof first === 'boolean' ? { kind, mayAvoid: first, ...criteriaIn(second, third) } : undefined;
     default:
       return undefined;
   }
@@ -226,14 +226,14 @@ const cutOffCells = ({ cutOff }: TransferRequest): readonly Cell[] =>
 const cutOffIn = (nodeId: unknown, ms: unknown): Pick<TransferRequest, 'cutOff'> =>
   isNodeId(nodeId) && isWhole(ms, Number.MAX_SAFE_INTEGER) ? { cutOff: { nodeId, ms } } : {};
 
-function demandCells({ delayMax, without }: LeadQuestion): readonly Cell[] {
+function criteriaCells({ delayMax, without }: LeadQuestion): readonly Cell[] {
   if (without !== undefined) return ['without', without];
   if (delayMax === undefined) return [];
   return typeof delayMax === 'string' ? [delayMax] : [delayMax.cause, delayMax.ms];
 }
 
 /** A cause that only a later version knows is ignored. */
-function demandIn(name: unknown, value: unknown): Pick<LeadQuestion, 'delayMax' | 'without'> {
+function criteriaIn(name: unknown, value: unknown): Pick<LeadQuestion, 'delayMax' | 'without'> {
   if (name === 'without' && isNodeId(value)) return { without: value };
   if (name === 'healthy' || name === 'steady') return { delayMax: name };
   const cause = delayCauses.find((each) => each === name);

@@ -33,14 +33,14 @@ export interface RequestTrackers {
   readonly watches: ContentionWatches;
 }
 
-/** Members of a cluster that has lost its majority give up their data after so many times the longest session. */
+/** Members of a cluster that has lost its majority give up their data after this many times the longest session. */
 const lostClusterTtls = 12;
 
-/** How often a leader that stops checks whether another member has taken over, in milliseconds. */
-const handOverPollMs = 10;
+/** How often a leader that stops checks whether another member has become leader, in milliseconds. */
+const transferPollMs = 10;
 
-/** The part of its deadline that a leader may take to hand over. The rest is for closing the store. */
-const handOverShare = 0.8;
+/** The part of its deadline that a leader may take to transfer leadership. The rest is for closing the store. */
+const transferShare = 0.8;
 
 /** The part of its time in which a leader that stops waits for a fit voter to agree. */
 const askingShare = 0.25;
@@ -158,14 +158,14 @@ export class NodeLifecycle {
     const askMs = Math.min(deadlineMs, timings.electionTimeoutMs) * askingShare;
     replica.resign(askMs);
     // After an election timeout, the other members elect a leader by themselves.
-    const handOverUntil = clock.now() + Math.min(deadlineMs * handOverShare, timings.electionTimeoutMs);
+    const transferUntil = clock.now() + Math.min(deadlineMs * transferShare, timings.electionTimeoutMs);
     const check = (): void => {
       // Not as soon as this node has stepped down: if a third one is sick, the successor needs the vote of this one.
       const { role, leader } = replica.status;
       const isReplaced = role !== 'leader' && (leader !== undefined || !replica.fitness.reachesMajority);
-      const isOver = isReplaced || clock.now() >= handOverUntil || this.#phase !== 'member';
+      const isOver = isReplaced || clock.now() >= transferUntil || this.#phase !== 'member';
       if (isOver) this.#halt(giveUpAt, done);
-      else clock.after(handOverPollMs, check);
+      else clock.after(transferPollMs, check);
     };
     check();
   }

@@ -98,7 +98,7 @@ export interface RuntimeOptions {
   readonly hasTimedTokens?: boolean | undefined;
   /** A new cluster is sealed: it grants nothing until it is restored or unsealed. */
   readonly isSealed?: boolean | undefined;
-  /** The node hands leadership on whenever another voter can take it. */
+  /** The node transfers leadership whenever another voter can take it. */
   readonly avoidsLeadership?: boolean | undefined;
   /** The address where peers and clients reach this node. */
   readonly address: string;

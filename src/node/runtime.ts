@@ -179,13 +179,13 @@ export class Runtime implements Gateway {
     return this.#replica?.driver.writeMs ?? 0;
   }
 
-  /** This node is about to stop, so it does not take leadership over any more. */
+  /** This node is about to stop, so it does not accept a transfer of leadership any more. */
   retire(): void {
     this.#replica?.fitness.retire();
   }
 
   /**
-   * Hands leadership over, stops, and closes the store. `done` is called after `deadlineMs` at the latest. End all
+   * Transfers leadership, stops, and closes the store. `done` is called after `deadlineMs` at the latest. End all
    * sessions before.
    */
   stop({ deadlineMs }: { readonly deadlineMs: number }, done: () => void): void {

@@ -35,7 +35,7 @@ const smallReserve = 64;
  */
 export const waitingConnectionsMin: number = 4;
 
-/** Counting can take a microsecond for each descriptor, so a measurement is used for a millisecond per so many. */
+/** Counting can take a microsecond for each descriptor, so a measurement is used for a millisecond per this many. */
 const descriptorsPerMs = 50;
 
 /**

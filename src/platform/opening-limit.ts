@@ -15,7 +15,7 @@ export interface Opening {
   readonly warnAfterMs?: number;
   /** Node id or client label. */
   readonly label: string;
-  /** Why it is not ready after so many milliseconds. */
+  /** Why it is not ready after this many milliseconds. */
   readonly reason: (ms: number) => Error;
 }
 

@@ -21,7 +21,7 @@ const retryAfterMs = 500;
 
 const clientsMin = 4;
 
-/** So many new connections at a time are exempt from the patience of a crowd, each for so many milliseconds. */
+/** This many new connections at a time are exempt from the longer waits of a crowd, each for this many milliseconds. */
 const exemptions = { max: 16, ms: 5_000 };
 
 /** Until this time, a connection is told a shorter `spreadMs`. */
@@ -64,12 +64,12 @@ export class ClientLoad {
     return this.#shedsUntil === undefined ? undefined : retryAfterMs;
   }
 
-  /** The time that so many clients need for connections that can wait, in milliseconds. Unlike `spreadMs`, it is not rounded. */
+  /** The time that this many clients need for connections that can wait, in milliseconds. Unlike `spreadMs`, it is not rounded. */
   msFor(clients: number): number {
     return clients * this.#spreadMsPerClient * this.#costFactor;
   }
 
-  /** The node has so many clients now. */
+  /** The node has this many clients now. */
   count(clients: number): void {
     while (clients > this.#clientsMax) this.#clientsMax *= 2;
     while (this.#clientsMax > clientsMin && clients < this.#clientsMax / 4) this.#clientsMax /= 2;

@@ -46,7 +46,7 @@ interface Extension {
   isInForce: boolean;
 }
 
-/** The share of the time for a stop in which a crowded node sends its clients away. The rest is for handing over. */
+/** The share of the time for a stop in which a crowded node sends its clients away. The rest is for the transfer of leadership. */
 const dismissalShare = 0.7;
 
 /**
@@ -161,7 +161,7 @@ export class LockService implements ClientAcceptor {
 
   /**
    * Like `dismissCrowd`, but only if the clients need more than `stopMs` for new connections. They get up to `longestMs` while
-   * this node follows a leader. A node that cannot hand leadership over, or finds no leader, may have no other node for them.
+   * this node follows a leader. A node that cannot transfer leadership, or finds no leader, may have no other node for them.
    */
   dismissLargeCrowd({ stopMs, longestMs }: StopLimits, done: () => void): void {
     const wantedMs = Math.min(this.#wantedMs(), longestMs);
@@ -200,7 +200,7 @@ export class LockService implements ClientAcceptor {
     const now = this.#options.clock.now();
     this.#options.node()?.retire();
     const wantedMs = this.#wantedMs();
-    if (this.#closesAt === undefined && wantedMs > 0 && stopMs > 0) this.#handOver();
+    if (this.#closesAt === undefined && wantedMs > 0 && stopMs > 0) this.#transferLeadership();
     return Math.min(this.#closesAt ?? now + wantedMs, now + stopMs * dismissalShare);
   }
 
@@ -264,7 +264,7 @@ export class LockService implements ClientAcceptor {
    * Clients that want the leader, such as all those of earlier releases, would dial this node again and again, and then have
    * to move a second time. If this attempt fails, the node makes another one when it stops.
    */
-  #handOver(): void {
+  #transferLeadership(): void {
     const node = this.#options.node();
     const status = node?.status();
     if (status?.role === 'leader')

@@ -44,7 +44,7 @@ function raise<K>(counts: Map<K, FaultCount>, key: K, acted: boolean): void {
 /** The options of a run. */
 export interface RunOptions {
   readonly minutes: number;
-  /** The faults end as soon as so many have had an effect. */
+  /** The faults end as soon as this many have had an effect. */
   readonly count: number | undefined;
   readonly kinds: readonly FaultKind[];
   readonly nodes: number;

@@ -198,12 +198,12 @@ describe('a cluster of three', () => {
   /** Without what a busy machine causes. */
   const findingsAt = async (endpoints: readonly string[]): Promise<readonly string[]> =>
     (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
-  const patience = { timeout: 4 * quick.readyTimeout, interval: 200 };
+  const polling = { timeout: 4 * quick.readyTimeout, interval: 200 };
 
   it('that was started without join could form a second one, which any one endpoint shows of all members', async () => {
     const expected = ['a', 'b', 'c'].map((id) => `warning second-cluster ${id}`);
 
-    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints.slice(0, 1))).toEqual(expected), patience);
+    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints.slice(0, 1))).toEqual(expected), polling);
   });
 
   it('tells a client of a follower how far the members are behind', async () => {
@@ -218,11 +218,11 @@ describe('a cluster of three', () => {
         behind: expect.any(Number),
         silentMs: expect.any(Number),
       });
-    }, patience);
+    }, polling);
   });
 
   it('with a member down is a warning, and status keeps its exit code and points to doctor', async () => {
-    const id = await cluster.close(await vi.waitFor(() => cluster.follower, patience));
+    const id = await cluster.close(await vi.waitFor(() => cluster.follower, polling));
 
     await vi.waitFor(async () => {
       const short = expect.arrayContaining([`warning member ${id}`, 'warning spare']);
@@ -231,22 +231,19 @@ describe('a cluster of three', () => {
         code: 0,
         errors: expect.stringMatching(/start . again.*one more voter fails.*"holdfast doctor"/s),
       });
-    }, patience);
+    }, polling);
   });
 
   it('with rules at one member is warned of that, and counts it as running if it refuses the client', async () => {
     const running = cluster.nodes.map((node) => node.status().nodeId);
     const id = Object.keys(cluster.members).find((each) => !running.includes(each)) ?? '';
     await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] } });
-    await vi.waitFor(
-      async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'),
-      patience,
-    );
+    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'), polling);
 
     vi.stubEnv('HOLDFAST_TOKEN', 'unknown');
     onTestFinished(() => void vi.unstubAllEnvs());
 
     const expected = [`unknown member ${id}`, ...running.toSorted().map((each) => `warning second-cluster ${each}`)];
-    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toEqual(expected), patience);
+    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toEqual(expected), polling);
   });
 });

@@ -351,7 +351,7 @@ it('late results behind a balancer that always chooses the same node cause only 
   expect(client.dials.filter(({ endpoint }) => endpoint === 'balancer:7400').length).toBeLessThan(12);
 });
 
-it('a client that has used up its dials in one slow spell dials at once in the next', () => {
+it('a client that has used up its dials in one slow period dials at once in the next', () => {
   const { cluster, followers } = readyCluster();
   const client = clientAt(
     cluster,
@@ -505,7 +505,7 @@ describe('at a crowded node', () => {
     expect(pairMs(cluster, client)).toBeLessThan(1_000);
   });
 
-  it('only 16 clients of a burst are exempt from the patience of the crowd, and not for long', () => {
+  it('only 16 clients of a burst are exempt from the longer waits of the crowd, and not for long', () => {
     const { cluster, route } = crowdedFollower();
     const burst = Array.from({ length: 40 }, (_, at) => clientAt(cluster, `new-${at}`, route));
     const exempt = () => burst.filter(({ gateway }) => !gateway.isCrowded).length;

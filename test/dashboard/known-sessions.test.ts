@@ -6,7 +6,7 @@ import { closeAll, closeAtEnd, startCluster } from './site.ts';
 
 afterAll(closeAll);
 
-const patience = { timeout: 15_000, interval: 20 };
+const polling = { timeout: 15_000, interval: 20 };
 
 let cluster: TestCluster;
 
@@ -46,7 +46,7 @@ it('the TTL of a holder is known whose session is younger than the list of thous
   await cluster.client('young').acquireLock('young');
 
   await vi.waitFor(async () => expect((await dashboard.lock('young')).holders).toMatchObject([{ ttlMs: 10_000 }]), {
-    ...patience,
+    ...polling,
     timeout: 2_000,
   });
 });

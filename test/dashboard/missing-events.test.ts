@@ -8,7 +8,7 @@ import { closeAll, closeAtEnd } from './site.ts';
 
 afterAll(closeAll);
 
-const patience = { timeout: 15_000, interval: 20 };
+const polling = { timeout: 15_000, interval: 20 };
 
 /** A thousand times faster than the clock of the node, apart from the time of day. */
 const fast: Clock = {
@@ -34,7 +34,7 @@ it('a wait that is older than the stored events is found, and the timeline says 
   const node = await openNode();
   await node.acquireLock('ledger');
   node.acquireLock('ledger').catch(() => undefined);
-  await vi.waitFor(async () => expect((await node.inspect('ledger')).waiting).toBe(1), patience);
+  await vi.waitFor(async () => expect((await node.inspect('ledger')).waiting).toBe(1), polling);
   await flood(node);
   const events = vi.spyOn(node, 'events');
   const record = new ClusterRecord(node, fast);
@@ -44,12 +44,12 @@ it('a wait that is older than the stored events is found, and the timeline says 
     expect(record.history.since).toBeDefined();
     expect(record.waits.oldest(1)).toMatchObject([{ name: 'ledger' }]);
     expect(record.waitsRemark).toBe('');
-  }, patience);
+  }, polling);
   // That the past is unknown at the begin is no incident.
   expect(record.incidents.newest(9)).toEqual([]);
 
   // No page polls for a minute.
-  await vi.waitFor(() => expect(events.mock.lastCall?.[0]?.signal?.aborted).toBe(true), patience);
+  await vi.waitFor(() => expect(events.mock.lastCall?.[0]?.signal?.aborted).toBe(true), polling);
   await flood(node);
 
   await vi.waitFor(() => {
@@ -58,5 +58,5 @@ it('a wait that is older than the stored events is found, and the timeline says 
     const [incident] = record.incidents.newest(9);
     expect(incident?.text.at(-1)).toBe(' are missing here: the nodes no longer store them.');
     expect(record.waits.oldest(1)).toMatchObject([{ name: 'ledger' }]);
-  }, patience);
+  }, polling);
 });

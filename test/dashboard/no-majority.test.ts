@@ -5,7 +5,7 @@ import { ask, closeAll, serve, startCluster } from './site.ts';
 
 afterAll(closeAll);
 
-const patience = { timeout: 15_000, interval: 50 };
+const polling = { timeout: 15_000, interval: 50 };
 
 it('a cluster without a quorum is shown in its last known state, with the time if known, until it recovers', async () => {
   const cluster = await startCluster();
@@ -24,7 +24,7 @@ it('a cluster without a quorum is shown in its last known state, with the time i
       sentence: 'a and c do not answer: nothing is granted until one of them is back.',
     });
     return overview;
-  }, patience);
+  }, polling);
   expect(asOf.staleSince).toBeGreaterThan(before - 6_000);
   expect(asOf.staleSince).toBeLessThan(asOf.now);
   const startedLate = await serve(uiHandler(cluster.node('b')));
@@ -43,5 +43,5 @@ it('a cluster without a quorum is shown in its last known state, with the time i
     const { health, incidents } = await ask<Overview>(base, 'overview');
     expect(health.level).toBe('good');
     expect(incidents.flatMap(({ text }) => text)).toContainEqual(expect.stringMatching(/^ leads (again|in place of)/));
-  }, patience);
+  }, polling);
 });

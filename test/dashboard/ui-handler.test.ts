@@ -23,7 +23,7 @@ const names = [
   'trailing ',
 ];
 
-const patience = { timeout: 15_000, interval: 50 };
+const polling = { timeout: 15_000, interval: 50 };
 
 let cluster: TestCluster;
 let base: string;
@@ -74,7 +74,7 @@ describe('a lock with any name', () => {
     await vi.waitFor(async () => {
       const { locks } = await ask<LockPage>(base, 'locks');
       expect(new Set(locks.map(({ name }) => name))).toEqual(new Set(names));
-    }, patience);
+    }, polling);
     for (const name of names) {
       const lock = await ask<LockDetails>(base, 'lock', { name });
       expect(lock).toMatchObject({ name, kind: 'exclusive', holders: [{ label: 'b', metadata: `of ${name}` }] });
@@ -141,7 +141,7 @@ it('a long wait is shown with its cause and the chain of owners', async () => {
     const found = waits.find(({ name }) => name === 'ledger');
     expect(found).toBeDefined();
     return found;
-  }, patience);
+  }, polling);
 
   expect(ledger).toMatchObject({
     waiting: 1,
@@ -161,14 +161,14 @@ it('a wait for a free lock is explained by the other locks that its first waiter
     const { waits } = await ask<Overview>(base, 'overview');
     const free = waits.find(({ name }) => name === 'account/2');
     expect(free).toMatchObject({ holding: 0, waiter: { label: 'transfer' }, together: ['account/1'] });
-  }, patience);
+  }, polling);
 });
 
 it('contended locks are counted, and a forced release is an incident', async () => {
   const node = cluster.node('b');
   const handle = await node.acquireLock('contended');
   const next = [node.acquireLock('contended'), cluster.node('c').acquireLock('contended')];
-  await vi.waitFor(async () => expect((await node.inspect('contended')).waiting).toBe(2), patience);
+  await vi.waitFor(async () => expect((await node.inspect('contended')).waiting).toBe(2), polling);
   await node.forceRelease('contended', { actor: '<b>ops</b>', reason: 'it hangs' });
   await (await Promise.any(next)).release();
   await Promise.all(next);
@@ -186,7 +186,7 @@ it('contended locks are counted, and a forced release is an incident', async () 
       ': ',
       { name: 'it hangs' },
     ]);
-  }, patience);
+  }, polling);
   expect(handle.isHeld).toBe(false);
   const { events } = await ask<LockDetails>(base, 'lock', { name: 'contended' });
   expect(events.length).toBeGreaterThan(5);
@@ -199,7 +199,7 @@ it('sessions are found by label', async () => {
   await vi.waitFor(async () => {
     const { matching, sessions } = await ask<SessionPage>(base, 'sessions', { search: 'MAILER' });
     expect([matching, sessions]).toMatchObject([1, [{ label: 'mailer-1', node: null, holds: 1, waiters: 0 }]]);
-  }, patience);
+  }, polling);
 });
 
 it('wrong arguments are refused at once', () => {
@@ -236,7 +236,7 @@ describe('partitions', () => {
     await vi.waitFor(async () => {
       const lock = await ask<LockDetails>(base, 'lock', { name: 'shards' });
       expect(lock).toMatchObject({ partitions: '2 partitions', holders: [{ mode: 'worker', metadata: null }] });
-    }, patience);
+    }, polling);
     await expect(cluster.node('b').acquireSemaphore('shards', 2)).rejects.toThrow(
       '"shards" is in use for 2 partitions',
     );

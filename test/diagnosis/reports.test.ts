@@ -75,7 +75,7 @@ it('a node with both tls and insecure is told to remove insecure, if it listens 
   expect(findingsAt(undefined)).toEqual([]);
 });
 
-/** The finding on 10,000 losses, if the nodes remember so many minutes. */
+/** The finding on 10,000 losses, if the nodes remember this many minutes. */
 function lossFinding(minutes: number, change: Partial<Reply['status']> = {}): Finding | undefined {
   const time = 100 * 60_000;
   const losses = { losses: [], count: 10_000, countsByCause: { expired: 10_000 }, since: time - minutes * 60_000 };

@@ -15,7 +15,7 @@ const clients = 3;
 const ttlMs = 4_000;
 /** From a fault to the next grant: an election and, when the holder was hit, the rest of its TTL, and starting a process. */
 const gapMsMax = 15_000;
-const patienceMs = 90_000;
+const timeoutMs = 90_000;
 
 /** One visit to the critical section. Containers of one host share its monotonic clock. */
 const visit = `
@@ -171,11 +171,11 @@ async function check(what, holds) {
 }
 
 async function until(what, probe) {
-  const giveUpAt = performance.now() + patienceMs;
+  const giveUpAt = performance.now() + timeoutMs;
   for (;;) {
     const found = await probe();
     if (found !== undefined && found !== false) return found;
-    if (performance.now() > giveUpAt) throw new Error(`timed out after ${patienceMs} ms waiting for ${what}`);
+    if (performance.now() > giveUpAt) throw new Error(`timed out after ${timeoutMs} ms waiting for ${what}`);
     await pause(50);
   }
 }

@@ -26,7 +26,7 @@ export interface FleetOptions {
   readonly work: Work;
   readonly sessionTtl?: number;
   /** The limit of each wait, in milliseconds. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** The body of `/readyz`. */
@@ -117,14 +117,14 @@ export class Fleet implements AsyncDisposable {
     return this.names.filter((name) => this.record.roles.get(name) === role);
   }
 
-  /** Waits until so many running processes are voters, and returns how long that took, in milliseconds. */
+  /** Waits until this many running processes are voters, and returns how long that took, in milliseconds. */
   async untilVoters(count: number): Promise<number> {
     const from = performance.now();
     await this.until(`${count} voters`, () => this.with('voter').length >= count);
     return Math.round(performance.now() - from);
   }
 
-  /** Waits for so many further grants. */
+  /** Waits for this many further grants. */
   async untilGranted(count: number): Promise<void> {
     const wanted = this.record.holds.length + count;
     await this.until(`${count} grants`, () => this.record.holds.length >= wanted);
@@ -133,7 +133,7 @@ export class Fleet implements AsyncDisposable {
   /** A failure includes the logs of all processes. */
   async until(what: string, check: () => boolean | Promise<boolean>): Promise<void> {
     try {
-      await until(what, check, this.#options.patienceMs);
+      await until(what, check, this.#options.timeoutMs);
     } catch (error) {
       throw new Error(`${error instanceof Error ? error.message : error}${this.record.log}`);
     }

@@ -63,7 +63,7 @@ export class Guarded {
     await until('the end of all processes', () => this.#outputOver);
   }
 
-  /** The processes of the command, as soon as there are so many. */
+  /** The processes of the command, as soon as there are this many. */
   async pids(count = 1): Promise<readonly number[]> {
     return await until(`${count} processes of the command`, () => {
       const pids = [...new Set(this.ticks.map(({ pid }) => pid))];

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { grantsIn } from './history.mjs';
 
 /** Covers the start of a pod, and DNS caches of 30 s. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const replicas = 3;
 const deploymentReplicasMin = 2;
 
@@ -64,13 +64,13 @@ export class Cluster {
 
   /** Resolves with the first result of `probe` that is truthy. */
   async until(what, probe, intervalMs = 1_000) {
-    const giveUpAt = performance.now() + patienceMs;
+    const giveUpAt = performance.now() + timeoutMs;
     for (;;) {
       this.#signal.throwIfAborted();
       this.clients.assertRunning();
       const found = await probe();
       if (found) return found;
-      if (performance.now() > giveUpAt) throw new Error(`waited ${patienceMs / 1_000} s in vain for ${what}`);
+      if (performance.now() > giveUpAt) throw new Error(`waited ${timeoutMs / 1_000} s in vain for ${what}`);
       await pause(intervalMs);
     }
   }

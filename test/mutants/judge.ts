@@ -95,7 +95,7 @@ export class Judge {
     return violation;
   }
 
-  /** The first of so many seeds of the node simulator that violates a rule, as `seed 3: rule`. */
+  /** The first of this many seeds of the node simulator that violates a rule, as `seed 3: rule`. */
   async #firstViolation(seeds: number): Promise<string | undefined> {
     // The numbers of seeds in the lists of mutants apply to runs without these faults.
     const env = {

@@ -3,7 +3,7 @@ import type { ClusterEvent, ClusterEvents } from '../../src/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { codeOf, start } from './start.ts';
 
-/** The next so many events, however much time that takes. */
+/** The next this many events, however much time that takes. */
 const take = async (cluster: TestCluster, events: ClusterEvents, count: number): Promise<readonly ClusterEvent[]> => {
   const taken: ClusterEvent[] = [];
   while (taken.length < count) {

@@ -4,7 +4,7 @@ import type { Answers, Commands } from './messages.ts';
 /** Opens a session, and resolves when the cluster has confirmed its end. */
 export type OpenAndClose = () => Promise<void>;
 
-/** So many sessions may be opened at once on a connection to a Holdfast node. */
+/** This many sessions may be opened at once on a connection to a Holdfast node. */
 export const openingsPerConnection = 16;
 
 /** Opens and closes sessions. */

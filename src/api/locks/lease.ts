@@ -51,7 +51,7 @@ interface Call {
 /** What the terms of one token share. */
 interface Tenure {
   readonly token: number;
-  /** A release may have ended the terms with up to so many extensions; -1 if none was sent. */
+  /** A release may have ended the terms with up to this many extensions; -1 if none was sent. */
   releasedUpTo: number;
 }
 

@@ -5,10 +5,10 @@ export const retryDelayMs = 1_000;
 
 const backoff = { minMs: retryDelayMs, maxMs: 30_000 };
 
-/** After so many milliseconds of work, the pause is short, and just leaves a stand-in the time to take the partition. */
+/** After this many milliseconds of work, the pause is short, and just leaves a stand-in the time to take the partition. */
 const [longWorkMs, pauseAfterLongWorkMsMax] = [10_000, 2_000];
 
-/** An error after so many milliseconds of work counts as a first one. An attempt to connect times out sooner. */
+/** An error after this many milliseconds of work counts as a first one. An attempt to connect times out sooner. */
 const soundMs = 180_000;
 
 /** How long a worker keeps away from a partition on which it has failed, unless it is its own and has no owner. */

@@ -1,7 +1,7 @@
 import { partitionPrefixOf } from '../../commands/index.ts';
 import type { LockInspection } from '../queries/index.ts';
+import type { Assignment } from './assignment.ts';
 import type { Claims } from './claims.ts';
-import type { Outlook } from './outlook.ts';
 import { Slot, type SlotDeps } from './slot.ts';
 
 /** The components that a share uses. `idle` is called after the share has taken note. */
@@ -77,17 +77,18 @@ export class Share {
   }
 
   /** Does what is due now. Returns when more is due if nothing changes, or infinity. */
-  follow(outlook: Outlook): number {
+  follow(assignment: Assignment): number {
     const now = this.#deps.context.clock.now();
     let dueAt = never;
     // A listener of `stop` can end the run.
     for (let index = 0; index < this.#deps.task.count && !this.#isGivenUp; index += 1) {
-      const isInShare = outlook.isInShare(index);
-      if (!isInShare) this.#offer(index, outlook);
-      const isVacant = !isInShare && !outlook.isLegacy && !outlook.isOwnedByAnother(index) && !this.#slots.has(index);
-      if (isVacant) dueAt = Math.min(dueAt, this.#watchVacancy(index, outlook, now));
+      const isInShare = assignment.isInShare(index);
+      if (!isInShare) this.#offer(index, assignment);
+      const isVacant =
+        !isInShare && !assignment.isLegacy && !assignment.isOwnedByAnother(index) && !this.#slots.has(index);
+      if (isVacant) dueAt = Math.min(dueAt, this.#watchVacancy(index, assignment, now));
       else this.#vacancies.delete(index);
-      if (isInShare) dueAt = Math.min(dueAt, this.#pursue(index, outlook, now));
+      if (isInShare) dueAt = Math.min(dueAt, this.#pursue(index, assignment, now));
     }
     return dueAt;
   }
@@ -97,29 +98,29 @@ export class Share {
     for (const slot of [...this.#slots.values()]) this.#drop(slot, { reason });
   }
 
-  #pursue(index: number, outlook: Outlook, now: number): number {
+  #pursue(index: number, assignment: Assignment, now: number): number {
     const slot = this.#slots.get(index) ?? this.#add(index);
-    const hasOwner = outlook.isOwnedByAnother(index);
+    const hasOwner = assignment.isOwnedByAnother(index);
     slot.isStandIn = false;
     slot.whenContended(undefined);
     if (hasOwner) slot.isKept = false;
-    if (!slot.isIdle || !outlook.isClaimed(index)) return never;
+    if (!slot.isIdle || !assignment.isClaimed(index)) return never;
     const { retries } = this.#deps.task;
-    const dueAt = hasOwner && !outlook.isLegacy ? retries.takeOverAt(index) : retries.retryAt(index);
+    const dueAt = hasOwner && !assignment.isLegacy ? retries.takeOverAt(index) : retries.retryAt(index);
     if (now < dueAt) return dueAt;
     this.#ask(slot);
     return never;
   }
 
   /** For a partition of another share. */
-  #offer(index: number, outlook: Outlook): void {
+  #offer(index: number, assignment: Assignment): void {
     const slot = this.#slots.get(index);
     if (slot === undefined) return;
-    if (slot.isOwner) slot.whenContended(outlook.isWanted(index) ? () => this.#drop(slot) : undefined);
+    if (slot.isOwner) slot.whenContended(assignment.isWanted(index) ? () => this.#drop(slot) : undefined);
     else if (slot.isIdle || !slot.isStandIn) this.#drop(slot);
   }
 
-  #watchVacancy(index: number, outlook: Outlook, now: number): number {
+  #watchVacancy(index: number, assignment: Assignment, now: number): number {
     const vacancy = this.#vacancies.get(index) ?? { since: now, rounds: 0 };
     this.#vacancies.set(index, vacancy);
     const nextRoundAt = (): number => vacancy.since + (vacancy.rounds + 1) * roundMs;
@@ -129,7 +130,7 @@ export class Share {
     const roundsSoFar = this.#roundsSoFar.get(index) ?? 0;
     this.#roundsSoFar.set(index, roundsSoFar + 1);
     // Short pauses of a failing worker have only a first round. The second count gives later workers a turn in them too.
-    const hasTurn = outlook.hasTurn(index, vacancy.rounds - 1) || outlook.hasTurn(index, roundsSoFar);
+    const hasTurn = assignment.hasTurn(index, vacancy.rounds - 1) || assignment.hasTurn(index, roundsSoFar);
     if (isWilling && hasTurn) void this.#takeTurn(index);
     return nextRoundAt();
   }

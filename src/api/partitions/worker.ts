@@ -3,9 +3,9 @@ import { sleep, type Timer } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
 import { mayPass } from '../election/index.ts';
 import type { ClusterEvents, EventOptions, LockInspection, QueryOptions } from '../queries/index.ts';
+import { Assignment } from './assignment.ts';
 import { calling, claimsText, leaving, noClaims } from './claims.ts';
 import { type Member, membersIn } from './members.ts';
-import { Outlook } from './outlook.ts';
 import type { OwnershipContext } from './ownership.ts';
 import { RollCall } from './roll-call.ts';
 import { Share } from './share.ts';
@@ -22,7 +22,7 @@ type Failure = { readonly error: unknown } | undefined;
 /** How long to rest after a read has failed, in milliseconds. */
 const restMs = 250;
 
-/** A roll call lasts so many TTLs at most. The session of a dead worker ends sooner, even across a change of the leader. */
+/** A roll call lasts this many TTLs at most. The session of a dead worker ends sooner, even across a change of the leader. */
 const rollCallTtls = 2;
 
 /**
@@ -40,7 +40,7 @@ export class Worker {
   #standing: 'joined' | RollCall | 'admitted' = 'joined';
   /** As of the latest view. */
   #members: readonly Member[] = [];
-  #outlook: Outlook | undefined;
+  #assignment: Assignment | undefined;
   #published = '';
   #isAnswerDue = false;
   #isStepDue = false;
@@ -131,7 +131,7 @@ export class Worker {
       this.#standing = new RollCall(others, view.appliedIndex, clock.now() + rollCallTtls * pool.ttlMs);
     this.#rollCall?.onMembers(members);
     this.#members = members;
-    this.#outlook = undefined;
+    this.#assignment = undefined;
     this.#step();
   }
 
@@ -172,7 +172,7 @@ export class Worker {
     const isNeedless = rollCall.isNeedless || this.#members.some(({ isLegacy }) => isLegacy);
     if (!isOver && !isNeedless) return;
     this.#standing = 'admitted';
-    this.#outlook = undefined;
+    this.#assignment = undefined;
   }
 
   /** Returns when the next step is due. */
@@ -181,8 +181,8 @@ export class Worker {
     // Newer claims of this worker are on their way, and will cause another step.
     if (self?.metadata !== this.#published) return Number.POSITIVE_INFINITY;
     const hasShare = (member: Member): boolean => (member === self ? this.#standing === 'admitted' : member.isAdmitted);
-    this.#outlook ??= new Outlook(this.#members.filter(hasShare), self, this.#count);
-    return this.#share.follow(this.#outlook);
+    this.#assignment ??= new Assignment(this.#members.filter(hasShare), self, this.#count);
+    return this.#share.follow(this.#assignment);
   }
 
   #proclaim(value: string): void {

@@ -87,7 +87,7 @@ export class Shutdown {
   async #close(): Promise<void> {
     const { pool, clock, closeTimeoutMs, shutDown } = this.#deps;
     const until = clock.now() + closeTimeoutMs;
-    // The rest of `closeTimeout` is reserved for handing over leadership and for closing files.
+    // The rest of `closeTimeout` is reserved for transferring leadership and for closing files.
     let releaseMs = closeTimeoutMs * releaseTimeShare;
     if (this.#leaseReleases.size > 0) {
       const releasesUntil = clock.now() + releaseMs;

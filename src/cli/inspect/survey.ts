@@ -79,7 +79,7 @@ async function ask(endpoint: string, flags: SurveyFlags): Promise<Answer> {
 
 const nobodyListens = 'nobody listens there';
 
-/** A node that has accepted the connection late still gets so many milliseconds for its answer. */
+/** A node that has accepted the connection late still gets this many milliseconds for its answer. */
 const answerMsMin = 1_000;
 
 async function answerOf(endpoint: string, flags: SurveyFlags): Promise<Answer> {

@@ -138,7 +138,7 @@ async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<n
     refused(error, settings, outputs),
   );
   if (typeof node === 'number') return node;
-  // The node has not joined the cluster yet, so there is no leadership to hand over. Its disk is in the same state as
+  // The node has not joined the cluster yet, so there is no leadership to transfer. Its disk is in the same state as
   // after a crash.
   if (node === undefined) return 0;
   running = node;

@@ -14,7 +14,7 @@ interface ClusterFollowerDeps {
 /** The pause between two searches for the cluster. It doubles with each one in vain. */
 const searchPause = { minMs: 300, maxMs: 5_000 } as const;
 
-/** After so many searches without a result, the former cluster counts as lost. */
+/** After this many searches without a result, the former cluster counts as lost. */
 const searchesMax = 3;
 
 /** Finds the cluster of the fleet, and connects the process to the nodes of others. */

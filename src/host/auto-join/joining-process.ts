@@ -170,7 +170,7 @@ export class JoiningProcess {
     };
   }
 
-  /** This process is about to stop. Its node goes on serving, but tells the leader so, and does not take leadership over. */
+  /** This process is about to stop. Its node goes on serving, but tells the leader so, and does not accept a transfer of leadership. */
   drain(): void {
     this.#isDrained = true;
     this.node?.runtime.retire();

@@ -10,7 +10,7 @@ export interface LocalNode extends HostedNode {
     Runtime,
     keyof CheckedNode | 'isReady' | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders' | 'retire'
   >;
-  /** Hands leadership over and closes everything. Calls `done` shortly after `leftMs` at the latest. */
+  /** Transfers leadership and closes everything. Calls `done` shortly after `leftMs` at the latest. */
   stop(leftMs: number, done: () => void): void;
 }
 

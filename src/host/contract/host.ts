@@ -30,7 +30,7 @@ export interface Host {
   retire(stopMs: number): void;
   /** Reads the files of certificates and permissions again. Never rejects. */
   reload(): Promise<void>;
-  /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
+  /** Transfers leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
   shutDown(leftMs: number): Promise<void>;
   /**
    * Drains, and if the node has too many clients for its `closeTimeout`, sends them away within `longestMs`. Only the hosts

@@ -24,7 +24,7 @@ interface HostCheckupDeps {
 /** For how many milliseconds a block of the event loop is reported. */
 const blockAgeMsMax = 900_000;
 
-/** Every client asks for the status when it connects, so a measurement of the process is used for so many milliseconds. */
+/** Every client asks for the status when it connects, so a measurement of the process is used for this many milliseconds. */
 const measurementMs = 1_000;
 
 let isDedicated = false;

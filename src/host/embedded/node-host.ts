@@ -237,7 +237,7 @@ export class NodeHost implements Host {
     return new Promise((resolve) => this.#service.dismissLargeCrowd(limits, resolve));
   }
 
-  /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
+  /** Transfers leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
   async shutDown(leftMs: number): Promise<void> {
     this.drain();
     for (const watch of this.#fileWatches) watch?.cancel();

@@ -78,7 +78,7 @@ export class HostTerm implements HostedNode {
     this.host.runtime.whenReady((outcome) => done(outcome.ok ? undefined : outcome.failure));
   }
 
-  /** Sends the other processes away, hands over leadership, and unlocks the directory at the end. Never rejects. */
+  /** Sends the other processes away, transfers leadership, and unlocks the directory at the end. Never rejects. */
   close(leftMs: number): Promise<void> {
     this.service.close();
     return this.host.shutDown(leftMs);

@@ -16,7 +16,7 @@ export interface NodeViewsDeps {
 /** How long the application waits for an answer, in milliseconds. The thread usually takes much less than one. */
 const waitMsMax = 250;
 
-/** Each metric asks for the figures, so one answer serves for so many milliseconds within a synchronous run. */
+/** Each metric asks for the figures, so one answer serves for this many milliseconds within a synchronous run. */
 const freshMs = 20;
 
 /**

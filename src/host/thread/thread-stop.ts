@@ -3,7 +3,7 @@ import { systemClock } from '../../platform/index.ts';
 import type { StopLink } from './link/contract.ts';
 
 /** How long a thread may take to end itself, before Node.js ends it wherever it is. Milliseconds. */
-const patienceMs = { atTerminate: 500, atExit: 5_000 };
+const stopTimeoutMs = { atTerminate: 500, atExit: 5_000 };
 
 /** One listener serves all of these, because Node.js warns of more than ten. */
 const running = new Set<ThreadStop>();
@@ -40,7 +40,7 @@ export class ThreadStop {
     worker.terminate = () => {
       if (!running.has(this)) return force();
       this.#port.postMessage('stop');
-      const timer = systemClock.after(patienceMs.atTerminate, () => void force());
+      const timer = systemClock.after(stopTimeoutMs.atTerminate, () => void force());
       return exited.finally(() => timer.cancel());
     };
   }
@@ -52,7 +52,7 @@ export class ThreadStop {
   }
 
   static #stopAll(): void {
-    const until = systemClock.now() + patienceMs.atExit;
+    const until = systemClock.now() + stopTimeoutMs.atExit;
     for (const stop of running) stop.#port.postMessage('stop');
     for (const { link } of running) Atomics.wait(link.mayRead, 0, 1, until - systemClock.now());
   }

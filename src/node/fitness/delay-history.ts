@@ -4,7 +4,7 @@ export const samplesMax = 32;
 /** A delay is lasting if a quarter of a full history reaches it. */
 const lastingSamples = samplesMax / 4;
 
-/** A lasting delay has ended when so many samples in a row are shorter. */
+/** A lasting delay has ended when this many samples in a row are shorter. */
 const presentSamples = 4;
 
 const estimateSamples = 3;

@@ -10,21 +10,21 @@ export interface FitnessDeps extends Omit<OwnDelaysDeps, 'timings'> {
   readonly hasJustReturned: (now: number) => boolean;
 }
 
-/** What a voter must be like to take over. */
-export type Demand = Omit<LeadQuestion, 'kind'>;
+/** What a voter must be like to become leader. */
+export type SuccessorCriteria = Omit<LeadQuestion, 'kind'>;
 
 /** Why a leader wants a successor, and what it asks of one. */
-export interface HandoverWish {
+export interface TransferPlan {
   readonly kind: 'stopping' | 'sick' | 'avoiding' | 'requested';
   /** A phrase that follows "this node", with the measured figure. */
   readonly reason: string;
-  /** The strictest first. The next one applies if no voter meets it. */
-  readonly demands: readonly Demand[];
+  /** The strictest first. The next apply if no voter meets them. */
+  readonly criteria: readonly SuccessorCriteria[];
   /** The sickness can make the transfer itself fail. The leader then steps down, which needs no message. */
   readonly isFinal?: boolean;
 }
 
-/** The longest recent delay of a successor must be so many times shorter than the lasting one of a slow leader. */
+/** The longest recent delay of a successor must be this many times shorter than the lasting one of a slow leader. */
 const fasterBy = 3;
 
 /** In election timeouts: `calm` without slowness, or `max` in all, end the belief that leading itself makes a node slow. */
@@ -37,13 +37,13 @@ const loadPerSecondMin = 400;
 const certainPauseMs = 200;
 
 /**
- * A node that was a slow leader may look healthy only because it has less to do now. For so many election timeouts, it does not
- * take over from a leader that is `equallySlow`, or from one that is healthy and merely `avoiding` leadership.
+ * A node that was a slow leader may look healthy only because it has less to do now. For this many election timeouts, it does not
+ * replace a leader that is `equallySlow`, or one that is healthy and merely `avoiding` leadership.
  */
 const probationTimeouts = { equallySlow: 60, avoiding: 300 } as const;
 
 /** A healthy voter, or else a healthy one that avoids leadership, or else a slow one. */
-const bestAvailable: readonly Demand[] = [
+const bestAvailable: readonly SuccessorCriteria[] = [
   { mayAvoid: false, delayMax: 'healthy' },
   { mayAvoid: true, delayMax: 'healthy' },
   { mayAvoid: true },
@@ -54,7 +54,7 @@ const bestAvailable: readonly Demand[] = [
  * reaches no majority, or has a full or hanging disk. A leader wants a successor that ranks higher, and each voter judges for
  * itself whether it does. So leadership stays where it is if all are equally unfit.
  *
- * Elections ignore all of this. If an unfit node wins one, it leads until a fitter one can take over.
+ * Elections ignore all of this. If an unfit node wins one, it leads until a fitter one can become leader.
  */
 export class Fitness {
   readonly delays: OwnDelays;
@@ -81,7 +81,7 @@ export class Fitness {
     return this.#isStopping;
   }
 
-  /** This node has handled so many commands, or heartbeats of sessions. */
+  /** This node has handled this many commands, or heartbeats of sessions. */
   worked(count: number): void {
     if (this.#relieved !== undefined) this.#relieved.work += count;
   }
@@ -137,9 +137,9 @@ export class Fitness {
   }
 
   /** Undefined if this node, as a leader, has no reason of its own to look for a successor. */
-  get wish(): HandoverWish | undefined {
+  get plan(): TransferPlan | undefined {
     const lackOfSpace = this.#lackOfSpace;
-    if (lackOfSpace !== undefined) return { kind: 'sick', reason: lackOfSpace, demands: bestAvailable };
+    if (lackOfSpace !== undefined) return { kind: 'sick', reason: lackOfSpace, criteria: bestAvailable };
     const avoids = this.#deps.options.avoidsLeadership === true;
     const slowness = this.delays.presentSlowness;
     if (slowness !== undefined && (avoids || !this.#isSlowFromLeading(slowness))) {
@@ -147,32 +147,32 @@ export class Fitness {
       const faster = { cause, ms: Math.ceil(ms / fasterBy) };
       // A voter that does not avoid leadership ranks higher even if it is about as slow.
       const first = avoids ? { cause, ms: 2 * ms } : faster;
-      const demands = [
+      const criteria = [
         { mayAvoid: false, delayMax: first },
         { mayAvoid: true, delayMax: faster },
       ];
-      return { kind: 'sick', reason: describe(slowness), demands, isFinal: cause !== 'disk' };
+      return { kind: 'sick', reason: describe(slowness), criteria, isFinal: cause !== 'disk' };
     }
     if (!avoids) return undefined;
-    return { kind: 'avoiding', reason: 'avoids leadership', demands: [{ mayAvoid: false, delayMax: 'steady' }] };
+    return { kind: 'avoiding', reason: 'avoids leadership', criteria: [{ mayAvoid: false, delayMax: 'steady' }] };
   }
 
-  /** For a leader that is told to hand on, by an administrator or because it stops. The successor must not rank lower. */
-  get wishOnRequest(): HandoverWish {
-    if (this.#isStopping) return { kind: 'stopping', reason: 'is stopping', demands: bestAvailable };
+  /** For a leader that is told to transfer leadership, by an administrator or because it stops. The successor must not rank lower. */
+  get planOnRequest(): TransferPlan {
+    if (this.#isStopping) return { kind: 'stopping', reason: 'is stopping', criteria: bestAvailable };
     const mayAvoid = this.#deps.options.avoidsLeadership === true;
-    const slowToo: readonly Demand[] = this.sickness === undefined ? [] : [{ mayAvoid }];
-    return { kind: 'requested', reason: 'was asked to', demands: [{ mayAvoid, delayMax: 'healthy' }, ...slowToo] };
+    const slowToo: readonly SuccessorCriteria[] = this.sickness === undefined ? [] : [{ mayAvoid }];
+    return { kind: 'requested', reason: 'was asked to', criteria: [{ mayAvoid, delayMax: 'healthy' }, ...slowToo] };
   }
 
   /** For a leader that a member cannot reach. That member loses its locks, so even a slow successor is better. */
-  wishFor({ nodeId, ms }: CutOffMember): HandoverWish {
+  planFor({ nodeId, ms }: CutOffMember): TransferPlan {
     const reason = `has a broken link to ${nodeId} (which has had no leader for ${ms} ms)`;
-    return { kind: 'sick', reason, demands: bestAvailable };
+    return { kind: 'sick', reason, criteria: bestAvailable };
   }
 
   /** This node has given up leadership because of a broken link. Like a slow leader, it does not take it back soon. */
-  handedOnFor({ nodeId }: CutOffMember, now: number): void {
+  transferredFor({ nodeId }: CutOffMember, now: number): void {
     this.#brokenLink = { nodeId, at: now };
   }
 
@@ -182,7 +182,7 @@ export class Fitness {
   }
 
   /** Answers a leader that looks for a successor. A refusal says why, and has the code `SHUTTING_DOWN` if this node stops. */
-  answer({ mayAvoid, delayMax, without }: Demand): AdminOutcome {
+  answer({ mayAvoid, delayMax, without }: SuccessorCriteria): AdminOutcome {
     const { nodeId, avoidsLeadership, clock } = this.#deps.options;
     const now = clock.now();
     const isUnwilling = avoidsLeadership === true && !mayAvoid;
@@ -191,7 +191,7 @@ export class Fitness {
       : (this.#inability(now, without) ?? this.#delayAbove(delayMax, now));
     const code = this.#isStopping ? 'SHUTTING_DOWN' : 'NOT_READY';
     if (reason !== undefined) return { ok: false, failure: { code, text: `${nodeId} ${reason}` } };
-    // Of the demands of a slow leader, the one with `mayAvoid` tells its delay.
+    // Of the criteria of a slow leader, those with `mayAvoid` tell its delay.
     if (mayAvoid && typeof delayMax === 'object' && delayMax.cause === 'loop') {
       this.#relieved = { ms: fasterBy * delayMax.ms, at: now, work: 0 };
     }
@@ -199,10 +199,10 @@ export class Fitness {
   }
 
   /**
-   * Whether more work arrives than any leader can do, so that further handovers would only add to it:
+   * Whether more work arrives than any leader can do, so that further transfers would only add to it:
    *
    *   1. The loop of the leader is late, and that of this follower is not.
-   *   2. This node takes over, gets much work, and its loop becomes about as late.
+   *   2. This node becomes leader, gets much work, and its loop becomes about as late.
    */
   #isSlowFromLeading(slowness: Delay): boolean {
     if (this.#relieved === undefined || !this.delays.isDueToLoop(slowness)) return false;
@@ -221,7 +221,7 @@ export class Fitness {
     return hasJustReturned(now) ? 'has just started, and would open no session for some seconds' : undefined;
   }
 
-  #delayAbove(delayMax: Demand['delayMax'], now: number): string | undefined {
+  #delayAbove(delayMax: SuccessorCriteria['delayMax'], now: number): string | undefined {
     if (delayMax === undefined) return undefined;
     const { slowness } = this.delays;
     if (delayMax === 'healthy') return slowness && describe(slowness);

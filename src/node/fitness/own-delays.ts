@@ -12,7 +12,7 @@ export interface OwnDelaysDeps extends RoundTripsDeps {
 
 /** Times in periods. With default timeouts, a period is a quarter of a second. */
 const periods = {
-  /** One pause of the process fills at most so many, because a single pause is no sickness. */
+  /** One pause of the process fills at most this many, because a single pause is no sickness. */
   onePause: 4,
   /** A successor must have been fast for so long. */
   proof: 6,

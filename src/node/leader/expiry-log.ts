@@ -24,7 +24,7 @@ interface Ending {
   readonly partitions: Map<string, number>;
 }
 
-/** So many sessions get a line of their own in each period. The others are counted. */
+/** This many sessions get a line of their own in each period. The others are counted. */
 const linesMax = 10;
 const periodMs = 60_000;
 

@@ -32,7 +32,7 @@ import { SessionDeadlines } from './session-deadlines.ts';
 export interface LeaderDutiesDeps
   extends DutyDeps,
     LimitDeadlinesDeps,
-    Pick<LeaderTransfersDeps, 'handTo'>,
+    Pick<LeaderTransfersDeps, 'transferTo'>,
     Pick<StopChecksDeps, 'voters' | 'proposeEmpty'>,
     Pick<AbsencesDeps, 'connections' | 'sendPresence'> {
   readonly fitness: Fitness;
@@ -143,7 +143,7 @@ export class LeaderDuties {
       case 'can-stop':
         return this.#stopChecks.start(request.nodeId, now, done);
       case 'transfer':
-        this.#keeper.beforeHandover(now);
+        this.#keeper.beforeTransfer(now);
         return this.transfers.request(request, now, done);
       default:
         request satisfies never;
@@ -152,7 +152,7 @@ export class LeaderDuties {
 
   /** See `LeaderTransfers.resign`. */
   resign(askMs: number): void {
-    this.#keeper.beforeHandover(this.#deps.clock.now());
+    this.#keeper.beforeTransfer(this.#deps.clock.now());
     this.transfers.resign(askMs);
   }
 

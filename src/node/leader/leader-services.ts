@@ -20,7 +20,7 @@ import { EnqueueDelay } from './enqueue-delay.ts';
 import { type DutyRequest, LeaderDuties, type LeaderDutiesDeps } from './leader-duties.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import { SuccessorSearch } from './successor-search.ts';
-import { TakeoverRequests } from './takeover-requests.ts';
+import { TransferRequests } from './transfer-requests.ts';
 
 export interface LeaderServicesDeps
   extends Pick<DutyDeps, 'options' | 'table' | 'askMember'>,
@@ -53,7 +53,7 @@ export class LeaderServices {
   readonly #bootstrap: Bootstrap;
   readonly #replacements: Replacements;
   readonly #search: SuccessorSearch;
-  readonly #takeovers: TakeoverRequests;
+  readonly #transferRequests: TransferRequests;
   readonly #dutiesDeps: LeaderDutiesDeps;
   #duties: LeaderDuties | undefined;
 
@@ -75,7 +75,7 @@ export class LeaderServices {
     this.fitness = fitness;
     this.voters = new WorkingVoters({ ...deps, status: dutyDeps.status, fitness });
     this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });
-    this.#takeovers = new TakeoverRequests({ ...dutyDeps, fitness, members });
+    this.#transferRequests = new TransferRequests({ ...dutyDeps, fitness, members });
     this.#dutiesDeps = {
       ...dutyDeps,
       fitness,
@@ -91,7 +91,7 @@ export class LeaderServices {
       bootstrap: this.#bootstrap,
       replacements: this.#replacements,
       addressPauses: new AddressPauses(),
-      handTo: (to, isFinal) => driver.feed({ kind: 'transfer', to, isFinal }),
+      transferTo: (to, isFinal) => driver.feed({ kind: 'transfer', to, isFinal }),
     };
   }
 
@@ -109,7 +109,7 @@ export class LeaderServices {
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     if (request.kind === 'can-lead') return done(this.fitness.answer(request));
     if (request.kind === 'transfer' && request.cutOff !== undefined && this.#deps.core.role !== 'leader') {
-      return this.#takeovers.relay(request.cutOff, done);
+      return this.#transferRequests.relay(request.cutOff, done);
     }
     const answer = this.#bootstrap.answerTo(request);
     if (answer !== undefined) return done(answer);
@@ -163,7 +163,7 @@ export class LeaderServices {
     this.fitness.sweep(status, now);
     this.voters.sweep(status, now);
     this.#search.sweep(status, this.#duties?.transfers, now);
-    this.#takeovers.sweep(status, now);
+    this.#transferRequests.sweep(status, now);
   }
 
   /** See `LeaderTransfers.resign`. */

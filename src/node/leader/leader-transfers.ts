@@ -2,7 +2,7 @@ import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts
 import type { AdminOutcome, Failure, TransferRequest } from '../../gateway/index.ts';
 import type { Timer } from '../../platform/index.ts';
 import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
-import type { Fitness, HandoverWish } from '../fitness/fitness.ts';
+import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
 import { answersLeadQuestions } from '../levels/level-support.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
 import type { PeerSilence } from '../membership/peer-silence.ts';
@@ -14,20 +14,20 @@ type Done = (outcome: AdminOutcome) => void;
 export interface LeaderTransfersDeps extends DutyDeps {
   readonly members: Pick<PeerRegistry, 'introductionOf'>;
   readonly silence: PeerSilence;
-  readonly fitness: Pick<Fitness, 'wishOnRequest' | 'wishFor' | 'handedOnFor' | 'sicknessOf' | 'stall'>;
+  readonly fitness: Pick<Fitness, 'planOnRequest' | 'planFor' | 'transferredFor' | 'sicknessOf' | 'stall'>;
   /** Lets the Raft core hand leadership to this voter, or else to the one with the longest log. */
-  readonly handTo: (member: MemberId | undefined, isFinal: boolean) => void;
+  readonly transferTo: (member: MemberId | undefined, isFinal: boolean) => void;
 }
 
-/** `declined`: no voter was told to take over, so no request has waited for the attempt. */
+/** `declined`: no voter was told to become leader, so no request has waited for the attempt. */
 export type TransferEnd =
-  | { readonly kind: 'handed-on' }
+  | { readonly kind: 'transferred' }
   | { readonly kind: 'declined' | 'failed'; readonly failure: Failure };
 
 /** One poll of the voters, and the transfer that may follow. */
 interface Attempt {
   readonly poll: SuccessorPoll;
-  readonly wish: HandoverWish;
+  readonly plan: TransferPlan;
   readonly done: (end: TransferEnd) => void;
   until: number;
   target: MemberId | undefined;
@@ -75,45 +75,45 @@ export class LeaderTransfers implements Duty {
       return done(tryAgain('the leader or the members are changing: try again'));
     }
     const { fitness } = this.#deps;
-    this.start(among, cutOff === undefined ? fitness.wishOnRequest : fitness.wishFor(cutOff), (end) => {
-      if (end.kind !== 'handed-on') return done({ ok: false, failure: end.failure });
-      if (cutOff !== undefined) fitness.handedOnFor(cutOff, now);
+    this.start(among, cutOff === undefined ? fitness.planOnRequest : fitness.planFor(cutOff), (end) => {
+      if (end.kind !== 'transferred') return done({ ok: false, failure: end.failure });
+      if (cutOff !== undefined) fitness.transferredFor(cutOff, now);
       done({ ok: true });
     });
   }
 
-  /** This node stops. If no voter has agreed within `askMs`, any voter takes over, which is quicker than a missing leader. */
+  /** This node stops. If no voter has agreed within `askMs`, any voter becomes leader, which is quicker than a missing leader. */
   resign(askMs: number): void {
-    const { status, fitness, options, logger, handTo } = this.#deps;
+    const { status, fitness, options, logger, transferTo } = this.#deps;
     if (this.#resignation !== undefined) return;
     this.#resignation = options.clock.after(askMs, () => this.#stopAsking());
     this.#stopAsking();
     const target = this.#open?.target;
     // The core may have given this transfer up already.
-    if (target !== undefined) return handTo(target, false);
-    this.start(otherVotersIn(status()), fitness.wishOnRequest, (end) => {
+    if (target !== undefined) return transferTo(target, false);
+    this.start(otherVotersIn(status()), fitness.planOnRequest, (end) => {
       if (end.kind !== 'declined') return;
       logger.info({}, 'this node hands leadership to any voter, because it is stopping and no fit one has agreed');
-      handTo(undefined, false);
+      transferTo(undefined, false);
     });
   }
 
   /** Call it only while no other attempt is under way. `done` may be called within this call. */
-  start(among: readonly MemberId[], wish: HandoverWish, done: (end: TransferEnd) => void): void {
+  start(among: readonly MemberId[], plan: TransferPlan, done: (end: TransferEnd) => void): void {
     const { electionTimeoutMs, askMember, clock, members, fitness } = this.#deps;
     const now = clock.now();
     const poll = new SuccessorPoll({
       among,
-      demands: wish.demands,
+      criteria: plan.criteria,
       askMember,
-      obstacleOf: (id) => this.#obstacleOf(id, clock.now(), wish),
+      obstacleOf: (id) => this.#obstacleOf(id, clock.now(), plan),
       sicknessOf: (id) => fitness.sicknessOf(id),
       canBeAsked: (id) => answersLeadQuestions(members.introductionOf(id) ?? {}),
       changed: () => this.#onAnswer(attempt),
     });
     const attempt: Attempt = {
       poll,
-      wish,
+      plan,
       done,
       until: now + waitTimeouts.answers * electionTimeoutMs,
       target: undefined,
@@ -124,7 +124,7 @@ export class LeaderTransfers implements Duty {
 
   /** Over bad links, one answer can take seconds. Meanwhile a voter that has declined may have become able. */
   sweep(): void {
-    if (this.#open?.wish.kind === 'sick' && this.#open.target === undefined) this.#open.poll.ask();
+    if (this.#open?.plan.kind === 'sick' && this.#open.target === undefined) this.#open.poll.ask();
   }
 
   turnEnded(now: number): void {
@@ -146,7 +146,7 @@ export class LeaderTransfers implements Duty {
     else if (end === 'stepped-down' && silence.missesMajority) {
       logger.warn({}, 'this node has stopped leading: no majority of the voters answers it. See "holdfast doctor"');
     }
-    if (end === 'stepped-down') return this.#end({ kind: 'handed-on' });
+    if (end === 'stepped-down') return this.#end({ kind: 'transferred' });
     this.#end({ kind: 'failed', failure: { code: 'CONNECTION', text: 'this node has stopped: try again' } });
   }
 
@@ -157,10 +157,10 @@ export class LeaderTransfers implements Duty {
     return among.every((id) => this.#obstacleOf(id, now) !== undefined);
   }
 
-  #obstacleOf(member: MemberId, now: number, wish?: HandoverWish): string | undefined {
+  #obstacleOf(member: MemberId, now: number, plan?: TransferPlan): string | undefined {
     const { electionTimeoutMs, members, silence, status } = this.#deps;
     // A sick leader hears rarely from healthy voters, too.
-    const silenceMsMax = wish?.kind === 'sick' ? electionTimeoutMs : electionTimeoutMs / 2;
+    const silenceMsMax = plan?.kind === 'sick' ? electionTimeoutMs : electionTimeoutMs / 2;
     const isHeard = silence.sinceContactMs(member, now) < silenceMsMax;
     if (!isHeard || members.introductionOf(member) === undefined) return `${nodeIdOf(member)} does not answer`;
     const isUpToDate = status().progress.some(({ id, mayVote }) => id === member && mayVote);
@@ -181,19 +181,19 @@ export class LeaderTransfers implements Duty {
 
   #decide(attempt: Attempt): void {
     const { best, reasons } = attempt.poll;
-    if (best !== undefined) return this.#handTo(attempt, best);
+    if (best !== undefined) return this.#transferTo(attempt, best);
     const text = `the leader stays, because ${reasons.join(', and ')}`;
     this.#end({ kind: 'declined', failure: { code: 'NOT_READY', text } });
   }
 
-  #handTo(attempt: Attempt, member: MemberId): void {
-    const { clock, electionTimeoutMs, logger, handTo } = this.#deps;
-    const isSick = attempt.wish.kind === 'sick';
+  #transferTo(attempt: Attempt, member: MemberId): void {
+    const { clock, electionTimeoutMs, logger, transferTo } = this.#deps;
+    const isSick = attempt.plan.kind === 'sick';
     const to = nodeIdOf(member);
     attempt.target = member;
     attempt.until = clock.now() + (isSick ? waitTimeouts.electionIfSick : waitTimeouts.election) * electionTimeoutMs;
-    logger[isSick ? 'warn' : 'info']({ to }, `this node hands leadership to ${to}, because it ${attempt.wish.reason}`);
-    handTo(member, attempt.wish.isFinal === true);
+    logger[isSick ? 'warn' : 'info']({ to }, `this node hands leadership to ${to}, because it ${attempt.plan.reason}`);
+    transferTo(member, attempt.plan.isFinal === true);
   }
 
   #end(end: TransferEnd): void {

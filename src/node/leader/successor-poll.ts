@@ -1,14 +1,14 @@
 import { type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { AdminOutcome } from '../../gateway/index.ts';
 import type { DutyDeps } from '../duty.ts';
-import type { Demand } from '../fitness/fitness.ts';
+import type { SuccessorCriteria } from '../fitness/fitness.ts';
 
 interface SuccessorPollDeps extends Pick<DutyDeps, 'askMember'> {
   /** Voters other than this node. */
   readonly among: readonly MemberId[];
   /** The strictest first. */
-  readonly demands: readonly Demand[];
-  /** Why the voter cannot take over, whatever it would say. */
+  readonly criteria: readonly SuccessorCriteria[];
+  /** Why the voter cannot become leader, whatever it would say. */
   readonly obstacleOf: (voter: MemberId) => string | undefined;
   /** Says that the voter answers slowly. A follower does not know that of itself, unless it probes its links. */
   readonly sicknessOf: (voter: MemberId) => string | undefined;
@@ -18,16 +18,16 @@ interface SuccessorPollDeps extends Pick<DutyDeps, 'askMember'> {
   readonly changed: () => void;
 }
 
-/** A voter and the position of a demand. A lower rank is better. */
+/** A voter and the position of the criteria that it meets. A lower rank is better. */
 interface Candidacy {
   readonly voter: MemberId;
   readonly rank: number;
 }
 
-/** A voter that cannot be asked ranks behind those that have agreed to the same demand. */
+/** A voter that cannot be asked ranks behind those that have agreed to the same criteria. */
 const unaskedPenalty = 0.5;
 
-/** Asks voters which demands they meet. All questions leave at once, so that a silent voter holds up none of them. */
+/** Asks voters which criteria they meet. All questions leave at once, so that a silent voter holds up none of them. */
 export class SuccessorPoll {
   readonly #deps: SuccessorPollDeps;
   readonly #unanswered = new Set<Candidacy>();
@@ -38,7 +38,7 @@ export class SuccessorPoll {
     this.#deps = deps;
   }
 
-  /** The first voter that has agreed to the strictest demand so far. */
+  /** The first voter that has agreed to the strictest criteria so far. */
   get best(): MemberId | undefined {
     return this.#best?.voter;
   }
@@ -48,7 +48,7 @@ export class SuccessorPoll {
     return [...this.#unanswered].every((candidacy) => !this.#beatsBest(candidacy));
   }
 
-  /** Why each voter cannot take over, if there is no `best`. */
+  /** Why each voter cannot become leader, if there is no `best`. */
   get reasons(): readonly string[] {
     return this.#deps.among.map((voter) => this.#refusals.get(voter) ?? `${nodeIdOf(voter)} does not answer`);
   }
@@ -66,15 +66,15 @@ export class SuccessorPoll {
   }
 
   #askVoter(voter: MemberId): void {
-    const { demands, sicknessOf, canBeAsked, askMember } = this.#deps;
+    const { criteria, sicknessOf, canBeAsked, askMember } = this.#deps;
     const sickness = sicknessOf(voter);
-    for (const [rank, demand] of demands.entries()) {
-      if (sickness !== undefined && demand.delayMax !== undefined) {
+    for (const [rank, wanted] of criteria.entries()) {
+      if (sickness !== undefined && wanted.delayMax !== undefined) {
         this.#refusals.set(voter, `${nodeIdOf(voter)} ${sickness}`);
       } else if (canBeAsked(voter)) {
         const candidacy = { voter, rank };
         this.#unanswered.add(candidacy);
-        askMember(voter, { kind: 'can-lead', ...demand }, (answer) => this.#onAnswer(candidacy, answer));
+        askMember(voter, { kind: 'can-lead', ...wanted }, (answer) => this.#onAnswer(candidacy, answer));
       } else {
         this.#accept({ voter, rank: rank + unaskedPenalty });
       }

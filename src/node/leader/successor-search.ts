@@ -1,12 +1,12 @@
 import type { CoreStatus, LogIndex, MemberId, Term } from '../../../raft/index.ts';
 import { Backoff } from '../../platform/index.ts';
 import type { DutyDeps } from '../duty.ts';
-import type { Fitness, HandoverWish } from '../fitness/fitness.ts';
+import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
 import { isSettled } from '../membership/member-view.ts';
 import type { LeaderTransfers, TransferEnd } from './leader-transfers.ts';
 
 interface SuccessorSearchDeps extends Pick<DutyDeps, 'electionTimeoutMs' | 'logger'> {
-  readonly fitness: Pick<Fitness, 'wish'>;
+  readonly fitness: Pick<Fitness, 'plan'>;
   /** Whether this leader waits before it opens sessions. Another one would begin that wait anew. */
   readonly isBeginning: () => boolean;
 }
@@ -22,7 +22,7 @@ const paces = {
 
 type Urgency = keyof typeof paces;
 
-/** A successor has lasted if this node has followed for so many election timeouts. */
+/** A successor has lasted if this node has followed for this many election timeouts. */
 const lastingTimeouts = 30;
 
 /** Where the log of this leader has ended. */
@@ -60,16 +60,16 @@ export class SuccessorSearch {
     if (transfers === undefined || !status.leads) return this.#follow(status, now);
     this.#ledAt = now;
     const { earlierIndex } = this.#markLog(status, now);
-    const { wish } = fitness;
-    this.#searchesSince = wish && (this.#searchesSince ?? now);
-    if (wish === undefined || transfers.isUnderWay || !isSettled(status)) return;
-    const urgency = urgencyOf(wish);
+    const { plan } = fitness;
+    this.#searchesSince = plan && (this.#searchesSince ?? now);
+    if (plan === undefined || transfers.isUnderWay || !isSettled(status)) return;
+    const urgency = urgencyOf(plan);
     if (urgency === 'avoiding' && (earlierIndex === undefined || isBeginning())) return;
     const pause = this.#pauses[urgency];
     const among = votersAt(earlierIndex ?? 0, status);
     if (now < pause.until || among.length === 0) return;
     pause.until = now + paces[urgency].every * electionTimeoutMs;
-    transfers.start(among, wish, (end) => this.#onEnd(end, wish, status.term));
+    transfers.start(among, plan, (end) => this.#onEnd(end, plan, status.term));
   }
 
   #markLog({ term, lastIndex }: CoreStatus, now: number): LogMark {
@@ -88,20 +88,20 @@ export class SuccessorSearch {
     }
   }
 
-  #onEnd(end: TransferEnd, wish: HandoverWish, term: Term): void {
+  #onEnd(end: TransferEnd, plan: TransferPlan, term: Term): void {
     const { logger, electionTimeoutMs } = this.#deps;
-    const urgency = urgencyOf(wish);
+    const urgency = urgencyOf(plan);
     const pause = this.#pauses[urgency];
     if (end.kind !== 'declined') pause.until = this.#ledAt + pause.backoff.next();
-    if (end.kind === 'handed-on' || this.#explained.get(urgency) === term) return;
+    if (end.kind === 'transferred' || this.#explained.get(urgency) === term) return;
     const searchedMs = this.#ledAt - (this.#searchesSince ?? this.#ledAt);
     if (searchedMs < paces[urgency].quiet * electionTimeoutMs) return;
     this.#explained.set(urgency, term);
-    logger.info({}, `this node ${wish.reason}, but ${end.failure.text}`);
+    logger.info({}, `this node ${plan.reason}, but ${end.failure.text}`);
   }
 }
 
-const urgencyOf = ({ kind }: HandoverWish): Urgency => (kind === 'avoiding' ? 'avoiding' : 'sick');
+const urgencyOf = ({ kind }: TransferPlan): Urgency => (kind === 'avoiding' ? 'avoiding' : 'sick');
 
 /** The other voters whose logs have reached `index`. */
 const votersAt = (index: LogIndex, { progress, configuration }: CoreStatus): readonly MemberId[] =>

@@ -31,7 +31,7 @@ const presentMs = 3_000;
 /** How often a change is tried, in milliseconds. */
 const pauseMs = 200;
 
-/** A standby that could get a vote is forgotten when it has been silent for so many times `deadAfter`. */
+/** A standby that could get a vote is forgotten when it has been silent for this many times `deadAfter`. */
 const forgetFactor = 10;
 
 /** For how long after a call has needed a higher feature level silent standbys make way for it, in milliseconds. */

@@ -38,7 +38,7 @@ export function chooseVoters<M extends Member>(
   return (suitable.length < count ? candidates : suitable).slice(0, count);
 }
 
-/** The most voters that so many founders allow. */
+/** The most voters that this many founders allow. */
 export const votersMax = (founders: Founders | undefined): number =>
   founders === undefined ? Number.POSITIVE_INFINITY : 2 * founders.nodeIds.length - 1;
 

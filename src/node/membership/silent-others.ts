@@ -3,7 +3,7 @@ import { fleetVotersMin, isFounder } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import type { View } from './member-view.ts';
 
-/** After so many election timeouts of silence, a fleet gives up on a member that is no founder and is in its way. */
+/** After this many election timeouts of silence, a fleet gives up on a member that is no founder and is in its way. */
 const urgentTimeouts = 3;
 
 /** The next voters of a fleet. */

@@ -63,17 +63,17 @@ export class VoterKeeper implements Duty {
   }
 
   /**
-   * Call it before this leader hands leadership over. If it stops, it takes the votes of silent voters now, because its successor
+   * Call it before this leader transfers leadership. If it stops, it takes the votes of silent voters now, because its successor
    * would first have to listen to them. The core completes that change before the transfer.
    */
-  beforeHandover(now: number): void {
+  beforeTransfer(now: number): void {
     const { status, settings } = this.#deps;
     if (!this.#isStoppingInGoodHealth) return;
     const view: View = { ...status(), now };
     this.#proposeFirst(this.#withoutSilentOthers(view, readyStandbysIn(view, settings())), now);
   }
 
-  /** A change would delay the handover of a sick leader. */
+  /** A change would delay the transfer of a sick leader. */
   get #isStoppingInGoodHealth(): boolean {
     const { fitness } = this.#deps;
     return fitness.isStopping && fitness.sickness === undefined;
@@ -208,7 +208,7 @@ export class VoterKeeper implements Duty {
   }
 }
 
-/** The best number of voters for so many members that could vote. */
+/** The best number of voters for this many members that could vote. */
 export const votersFor = (members: number): number => (members < 3 ? 1 : members < 5 ? 3 : 5);
 
 /**

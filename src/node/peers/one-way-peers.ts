@@ -13,7 +13,7 @@ interface OneWayPeersDeps {
 }
 
 /** A new connection to a distant or busy peer can take this long, however short the election timeout is. */
-const patienceMinMs = 2_000;
+const graceMinMs = 2_000;
 
 const peersMax = 100;
 
@@ -50,7 +50,7 @@ export class OneWayPeers {
       if (claimsLeadership(packet) && !this.#reaches(from)) this.#peers.set(from, { since: now(), isLogged: false });
       return false;
     }
-    if (now() - peer.since < Math.max(electionTimeoutMs, patienceMinMs) || !this.#canDoWithout(from)) return false;
+    if (now() - peer.since < Math.max(electionTimeoutMs, graceMinMs) || !this.#canDoWithout(from)) return false;
     if (!peer.isLogged) {
       const nodeId = nodeIdOf(from);
       const remedy = 'check its advertised address, its port and the certificates';

@@ -3,7 +3,7 @@ import type { Clock } from '../../platform/index.ts';
 
 export interface RequestLanesDeps<T> {
   readonly clock: Clock;
-  /** The bound: with so many requests in progress, a lane begins to have a backlog. */
+  /** The bound: with this many requests in progress, a lane begins to have a backlog. */
   readonly inProgressMax: number;
   /** The bound of a lane while nobody else uses the cluster. */
   readonly aloneInProgressMax: number;

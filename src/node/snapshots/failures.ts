@@ -20,7 +20,7 @@ const lastingTimeouts = 2;
 /** How often one series is logged, in milliseconds. */
 const warningMs = 60_000;
 
-/** A series is over after so many milliseconds without a failure, for example because its receiver was removed. */
+/** A series is over after this many milliseconds without a failure, for example because its receiver was removed. */
 const forgetMs = 300_000;
 
 /**

@@ -2,21 +2,21 @@ import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts
 import type { Logger } from '../../platform/index.ts';
 import { type FaultOf, votersIn } from './faults.ts';
 
-/** An outage that goes on is logged again after so many milliseconds, with its present reasons. */
+/** An outage that goes on is logged again after this many milliseconds, with its present reasons. */
 const repeatMs = 60_000;
 
-/** Logs voters that do not work, and why nothing can be committed. Whatever ends within `patienceMs` is not logged. */
+/** Logs voters that do not work, and why nothing can be committed. Whatever ends within `graceMs` is not logged. */
 export class VoterLog {
   readonly #logger: Logger;
-  readonly #patienceMs: number;
+  readonly #graceMs: number;
   readonly #faulty = new Map<MemberId, { readonly since: number; isLogged: boolean }>();
   /** It outlasts terms, because leaders that cannot commit may follow each other. */
   #outage: { readonly since: number; loggedAt?: number } | undefined;
   #commitIndex = 0;
 
-  constructor(logger: Logger, patienceMs: number) {
+  constructor(logger: Logger, graceMs: number) {
     this.#logger = logger;
-    this.#patienceMs = patienceMs;
+    this.#graceMs = graceMs;
   }
 
   /** The leader reports all voters, and any other node only itself. */
@@ -36,7 +36,7 @@ export class VoterLog {
     }
     this.#outage ??= { since: now };
     const { since, loggedAt } = this.#outage;
-    const isDue = loggedAt === undefined ? now - since >= this.#patienceMs : now - loggedAt >= repeatMs;
+    const isDue = loggedAt === undefined ? now - since >= this.#graceMs : now - loggedAt >= repeatMs;
     // A follower leaves it to its leader, which knows the reasons.
     if (!isDue || (leader !== undefined && role !== 'leader')) return;
     this.#outage.loggedAt = now;
@@ -51,7 +51,7 @@ export class VoterLog {
       this.#faulty.delete(id);
     } else if (known === undefined) {
       this.#faulty.set(id, { since: now, isLogged: false });
-    } else if (!known.isLogged && now - known.since >= this.#patienceMs) {
+    } else if (!known.isLogged && now - known.since >= this.#graceMs) {
       known.isLogged = true;
       this.#logger.warn({ voter }, `voter ${voter} does not work: it ${fault}`);
     }

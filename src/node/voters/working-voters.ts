@@ -85,7 +85,7 @@ export class WorkingVoters {
     const status = this.#deps.status();
     const found = describeFaults(
       votersIn(status.configuration),
-      (id) => this.faultOf(id, status) ?? this.#holdUpBy(id, status),
+      (id) => this.faultOf(id, status) ?? this.#blockageBy(id, status),
     );
     return [
       ...(status.leader === undefined ? ['this node knows no leader, and may itself be cut off'] : []),
@@ -168,7 +168,7 @@ export class WorkingVoters {
   }
 
   /** How a voter without a known fault contributes to an outage. */
-  #holdUpBy(voter: MemberId, { self, progress, durableIndex, lastIndex }: CoreStatus): string | undefined {
+  #blockageBy(voter: MemberId, { self, progress, durableIndex, lastIndex }: CoreStatus): string | undefined {
     if (voter !== self && this.#deps.members.introductionOf(voter) === undefined) return faults.disconnected;
     const stored = voter === self ? durableIndex : progress.find(({ id }) => id === voter)?.match;
     return stored !== undefined && stored < lastIndex ? faults.late : undefined;

@@ -1,7 +1,7 @@
 import type { GrantWatcher } from '../holds/grant.ts';
 import { type HoldSharing, HoldView } from '../holds/hold-view.ts';
 
-/** While other sessions wait, a shared hold is passed on for at most so many turns, and no longer than `shareMsMax`. */
+/** While other sessions wait, a shared hold is passed on for at most this many turns, and no longer than `shareMsMax`. */
 const turnsMax = 32;
 
 const shareMsMax = 100;

@@ -2,13 +2,13 @@ import type { SessionDeps } from '../requests/request-session.ts';
 import type { SessionLease } from '../session-lease.ts';
 import type { Evidence, OutageSample, Span } from './diagnosis.ts';
 
-/** Of each list, only so many of the latest entries are kept. */
+/** Of each list, only this many of the latest entries are kept. */
 const entriesMax = 64;
 
 /** Timers are always a little late. A delay counts from this share of the heartbeat interval on. */
 const stallShareMin = 0.05;
 
-/** The gateway is asked for an outage only when the last acknowledged heartbeat is so many intervals old. */
+/** The gateway is asked for an outage only when the last acknowledged heartbeat is this many intervals old. */
 const overdueIntervals = 1.5;
 
 /**

@@ -10,7 +10,7 @@ interface Grant {
   readonly hold: number;
 }
 
-/** So many requests are under way at once, so that a power loss meets some in each state. */
+/** This many requests are under way at once, so that a power loss meets some in each state. */
 const requestsAtOnce = 4;
 
 const retryMs = 100;

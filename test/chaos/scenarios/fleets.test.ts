@@ -13,7 +13,7 @@ const program = fileURLToPath(new URL('../child/fleet-jobs.mjs', import.meta.url
 /** See test/README.md. */
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
 const names = ['a', 'b', 'c', 'd'];
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 type Fault = 'kill' | 'pause' | 'empty disk' | 'kill all';
 
@@ -43,15 +43,15 @@ class Fleet implements AsyncDisposable {
 
   /** Waits until all voters run, and each process has completed a call for a new slot. */
   async recover(): Promise<void> {
-    await until('all voters', () => this.voters.length === (this.#founders === undefined ? 1 : 3), patienceMs);
+    await until('all voters', () => this.voters.length === (this.#founders === undefined ? 1 : 3), timeoutMs);
     const from = Date.now();
     const served = (): number =>
       new Set(this.events.flatMap(({ kind, slot, pid }) => (kind === 'returned' && slot > from ? [pid] : []))).size;
-    await until('jobs in all processes', () => served() === names.length, patienceMs);
+    await until('jobs in all processes', () => served() === names.length, timeoutMs);
   }
 
   async inject(fault: Fault, victim: string): Promise<void> {
-    await until('a job at work', () => this.events.at(-1)?.kind === 'began', patienceMs);
+    await until('a job at work', () => this.events.at(-1)?.kind === 'began', timeoutMs);
     if (fault === 'pause') {
       const from = monotonicNow();
       this.#processes.get(victim).signal('SIGSTOP');

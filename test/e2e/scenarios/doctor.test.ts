@@ -17,7 +17,7 @@ afterAll(() => issuer.remove());
 const authority = issuer.issue('authority', { extensions: ofAuthority });
 const ca = issuer.write('ca.crt', authority.cert);
 const three = ['a', 'b', 'c'];
-const patience = { timeout: 60_000, interval: 500 };
+const polling = { timeout: 60_000, interval: 500 };
 
 let directories = 0;
 const newDataDir = (): string => join(issuer.directory, `data-${++directories}`);
@@ -63,7 +63,7 @@ it('finds nothing in a cluster of three with TLS, permissions, threads and join'
 
   await vi.waitFor(async () => {
     expect(await run(['doctor'], environment)).toEqual({ code: 0, out: '3 nodes checked: no findings', stderr: '' });
-  }, patience);
+  }, polling);
 });
 
 it('warns of a certificate near its end, and finds an error when that of a node or its own has expired', async () => {
@@ -82,7 +82,7 @@ it('warns of a certificate near its end, and finds an error when that of a node 
   expect((await doctor([a], flags)).findings).toContainEqual(expect.objectContaining(ending));
   await vi.waitFor(
     async () => expect(await doctor([b], flags)).toMatchObject({ code: 77, short: ['error certificate'] }),
-    patience,
+    polling,
   );
   expect(await doctor([a, b], flags)).toMatchObject({ code: 69, short: expect.arrayContaining(['error certificate']) });
   expect(await doctor([a], flagsOfClient('former', -0.5))).toMatchObject({ code: 77, short: ['error certificate'] });
@@ -99,7 +99,7 @@ it('warns of little heap, few descriptors and a clock that is ahead', async () =
   await node.nextLine();
 
   const expected = expect.arrayContaining(['warning clock a', 'warning descriptors a', 'warning heap a']);
-  await vi.waitFor(async () => expect((await doctor([listen])).short).toEqual(expected), patience);
+  await vi.waitFor(async () => expect((await doctor([listen])).short).toEqual(expected), polling);
 });
 
 it('warns only the founders of a fleet that lack founded, and a shared node of nothing but its missing spare', async () => {
@@ -112,7 +112,7 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
     open('b', newDataDir(), false),
     open('c', newDataDir(), false),
   ]);
-  await vi.waitFor(() => first.raiseLevel(), patience);
+  await vi.waitFor(() => first.raiseLevel(), polling);
   await first.close();
   await open('a', dataDir, true);
   await closedAtEnd(Holdfast.open({ shared: true, listen, dataDir: newDataDir() }));
@@ -120,7 +120,7 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
     (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
 
   const expected = ['warning second-cluster b', 'warning second-cluster c'];
-  await vi.waitFor(async () => expect(await findingsAt(Object.values(founders))).toEqual(expected), patience);
+  await vi.waitFor(async () => expect(await findingsAt(Object.values(founders))).toEqual(expected), polling);
   expect(await findingsAt([listen])).toEqual(['warning spare']);
 });
 
@@ -141,5 +141,5 @@ it('calls unknown what nodes of release 0.3.0 do not report, and warns of mixed 
     expect(short).toEqual(expect.arrayContaining(['unknown certificate a', 'unknown second-cluster b']));
     expect(short.filter((finding) => /^unknown .* c$/.test(finding))).toEqual([]);
     expect(code).toBe(0);
-  }, patience);
+  }, polling);
 });

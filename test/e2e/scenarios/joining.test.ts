@@ -18,7 +18,7 @@ const options: FleetOptions = {
   sessionTtl: 2_000,
   // About twenty requests a second from all together, so that a large fleet does not use up the processors.
   work: { callers: 1, locks: 1, holdMs: 1, restMsMax: size * 100, probeRestMs: size * 200 },
-  patienceMs: isSizeGiven ? 600_000 : 120_000,
+  timeoutMs: isSizeGiven ? 600_000 : 120_000,
 };
 
 /** Kills and restarts one process at a time, the next when the former is ready. */

@@ -20,7 +20,7 @@ const fleetWork: Work = { ...clientWork, callers: 2 };
 
 /** Starts a fleet with the default timings, takes the steps while all callers are at work, and checks what they saw. */
 async function drive(size: number, steps: (fleet: Fleet) => Promise<void>, title: string): Promise<void> {
-  await using fleet = await Fleet.start({ size, founders, work: fleetWork, patienceMs: 90_000 });
+  await using fleet = await Fleet.start({ size, founders, work: fleetWork, timeoutMs: 90_000 });
   for (const name of fleet.names) await fleet.untilReady(name);
   await fleet.untilVoters(Math.min(5, size));
   for (const name of clients) fleet.launchClient(name, clientWork);

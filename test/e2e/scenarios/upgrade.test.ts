@@ -176,24 +176,24 @@ it('a fleet of 0.3.0 has five voters under a leader of 0.3.0, and three under on
       .sort()
       .join(' ');
   };
-  const patience = { timeout: 60_000, interval: 200 };
-  const lead = (id: string): Promise<void> => expect.poll(() => client.transferLeader(id), patience).toBe(id);
-  await expect.poll(voters, patience).toBe('a b c d e');
+  const polling = { timeout: 60_000, interval: 200 };
+  const lead = (id: string): Promise<void> => expect.poll(() => client.transferLeader(id), polling).toBe(id);
+  await expect.poll(voters, polling).toBe('a b c d e');
   const held = [await client.acquireLock('held/present'), await formerClient.acquireLock('held/released')];
   await lead('a');
   for (const id of ['b', 'e']) {
     cluster.presentOptions.set(id, { onlyFoundersVote: true, thread: id === 'b' });
     await cluster.move(id, 'present');
   }
-  await expect.poll(voters, patience).toBe('a b c d e');
+  await expect.poll(voters, polling).toBe('a b c d e');
   const ofNodes = await locksOfOthers(client, '');
 
   await lead('b');
-  await expect.poll(voters, patience).toBe('a b c');
+  await expect.poll(voters, polling).toBe('a b c');
   await lead('a');
-  await expect.poll(voters, patience).toBe('a b c d e');
+  await expect.poll(voters, polling).toBe('a b c d e');
   await lead('b');
-  await expect.poll(voters, patience).toBe('a b c');
+  await expect.poll(voters, polling).toBe('a b c');
 
   expect(ofNodes).toHaveLength(5);
   expect(await locksOfOthers(client, '')).toEqual(ofNodes);

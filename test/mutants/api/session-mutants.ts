@@ -100,14 +100,14 @@ export const sessionMutants: readonly Mutant[] = [
     id: 'successor-never-followed',
     guard: 'a client follows a fleet that was founded anew',
     in: 'Connection',
-    find: 'this.succession.successorAt(endpoint) ?? ',
+    find: 'this.replacement.successorAt(endpoint) ?? ',
     plant: '',
     killer: replaced,
   },
   {
     id: 'successor-with-lower-tokens',
     guard: 'a client follows no cluster that began below a token that it has seen',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: 'fleet.firstToken > this.#lastToken',
     plant: 'fleet.firstToken > 0',
     killer: replaced,
@@ -115,7 +115,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'successor-of-other-founders',
     guard: 'a client follows no cluster with other founders',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: ' || fleet.founders !== this.#fleet?.founders',
     plant: '',
     killer: replaced,
@@ -139,7 +139,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'refused-client-waits',
     guard: 'the open calls of a client that all nodes refuse fail',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: '    dismissed(failure);\n',
     plant: '    void dismissed;\n',
     killer: replaced,
@@ -147,7 +147,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'refused-while-sealed',
     guard: 'a client waits for a sealed cluster, which may be restored from its own',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: 'if (mayAwaitRestore || ',
     plant: 'if (',
     killer: replaced,
@@ -155,7 +155,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'withdrawn-token-waits',
     guard: 'a client whose token was withdrawn does not wait for ever',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: "code === 'UNAUTHENTICATED' ? untrusted(text)",
     plant: "code === 'PROTOCOL' ? untrusted(text)",
     killer: { tests: ['test/security/withdrawn-token.test.ts'] },

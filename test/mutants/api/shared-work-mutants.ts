@@ -100,7 +100,7 @@ export const sharedWorkMutants: readonly Mutant[] = [
     id: 'partition-given-up-unasked',
     guard: 'an owner lets go only when its successor asks',
     in: 'Share',
-    find: 'slot.whenContended(outlook.isWanted(index) ? () => this.#drop(slot) : undefined);',
+    find: 'slot.whenContended(assignment.isWanted(index) ? () => this.#drop(slot) : undefined);',
     plant: 'this.#drop(slot);',
     killer: badWorkers,
   },

@@ -40,7 +40,7 @@ export const endpointMutants: readonly Mutant[] = [
   {
     id: 'endpoint-first-dismissal',
     guard: 'one node that refuses a client does not end its sessions',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: ' || this.#refusals < refusalsForVerdict',
     plant: '',
     killer: balancers,
@@ -48,7 +48,7 @@ export const endpointMutants: readonly Mutant[] = [
   {
     id: 'endpoint-own-cluster',
     guard: 'a client does not take its own cluster for another one',
-    in: 'Succession',
+    in: 'ClusterReplacement',
     find: ' || clusterId === this.#deps.clusterId()',
     plant: '',
     killer: balancers,

@@ -216,7 +216,7 @@ export const raftMutants: readonly Mutant[] = [
     id: 'restart-counts-as-failure',
     guard: 'a restarted follower counts before it has answered an append',
     in: 'PeerContact',
-    find: 'if (now - this.#heardAt >= patienceMs) this.#failingSince = now;',
+    find: 'if (now - this.#heardAt >= timeoutMs) this.#failingSince = now;',
     plant: '',
     killer: { tests: ['test/raft/contact.test.ts'] },
   },

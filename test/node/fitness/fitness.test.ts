@@ -54,15 +54,15 @@ function busyCluster({ nodeIds = three, avoiding = [] as readonly string[] } = {
   expect(cluster.leader()).toBe('a');
   const client = openOn(cluster, 'c', 1, { ttlMs: 3_600_000, isHome: false });
   every(cluster, 300, () => client.release('none', 1));
-  const handovers: string[] = [];
-  cluster.logged = (_, text) => void (text.includes('hands leadership to') && handovers.push(text));
+  const transfers: string[] = [];
+  cluster.logged = (_, text) => void (text.includes('hands leadership to') && transfers.push(text));
   const first = termNow();
-  return { cluster, client, handovers, termNow, elections: () => termNow() - first };
+  return { cluster, client, transfers, termNow, elections: () => termNow() - first };
 }
 
 describe.each(sicknesses)('with %s', (_, sicken, reason) => {
   it('a leader hands on within six seconds, once, and its log and status say why', () => {
-    const { cluster, handovers, elections } = busyCluster();
+    const { cluster, transfers, elections } = busyCluster();
 
     sicken(cluster, ['a']);
     cluster.time.advance(6_000);
@@ -71,18 +71,18 @@ describe.each(sicknesses)('with %s', (_, sicken, reason) => {
 
     expect(['b', 'c']).toContain(successor);
     expect([cluster.leader(), elections()]).toEqual([successor, 1]);
-    expect(handovers.at(-1)).toMatch(reason);
+    expect(transfers.at(-1)).toMatch(reason);
     const statuses = three.map((id) => cluster.runtime(id).status().sickness);
     expect(statuses).toEqual([expect.stringMatching(reason), undefined, undefined]);
   });
 
   it('at all nodes, leadership stays', () => {
-    const { cluster, handovers, elections } = busyCluster();
+    const { cluster, transfers, elections } = busyCluster();
 
     sicken(cluster, three);
     cluster.time.advance(30_000);
 
-    expect([handovers, elections()]).toEqual([[], 0]);
+    expect([transfers, elections()]).toEqual([[], 0]);
   });
 
   it('a leader hands on to a healthy node that avoids leadership, which keeps it', () => {
@@ -124,7 +124,7 @@ describe.each(sicknesses)('with %s', (_, sicken, reason) => {
 
 describe('a leader', () => {
   it('that is unfit wins an election that no other node can win, and then hands on', () => {
-    const { cluster, handovers } = busyCluster();
+    const { cluster, transfers } = busyCluster();
     fullDisk(cluster, ['b']);
     cluster.cut('a', 'c');
     openOn(cluster, 'a', 2);
@@ -133,7 +133,7 @@ describe('a leader', () => {
     cluster.time.advance(5_000);
 
     expect(cluster.leader()).toBe('c');
-    expect(handovers).toEqual([expect.stringContaining('to c, because it has too little disk space')]);
+    expect(transfers).toEqual([expect.stringContaining('to c, because it has too little disk space')]);
   });
 
   it('with a full disk goes on looking, and takes a slow voter that has room', () => {
@@ -253,14 +253,14 @@ describe('a leader', () => {
   });
 
   it('that stops hands on at once even if no voter is fit', () => {
-    const { cluster, handovers } = busyCluster();
+    const { cluster, transfers } = busyCluster();
     fullDisk(cluster, ['b', 'c']);
 
     cluster.stop('a', 5_000, () => {});
     cluster.time.advance(30);
 
     expect(['b', 'c']).toContain(cluster.leader());
-    expect(handovers).toEqual([expect.stringContaining('to any voter')]);
+    expect(transfers).toEqual([expect.stringContaining('to any voter')]);
   });
 
   it('that stops passes over a voter that is stopping too', () => {
@@ -277,7 +277,7 @@ describe('a leader', () => {
     const { cluster, elections } = busyCluster();
     let sick = 'a';
     every(cluster, 400, () => block(cluster, sick, 300));
-    cluster.time.until(() => (cluster.leader() ?? 'a') !== 'a', 6_000, 'the first handover');
+    cluster.time.until(() => (cluster.leader() ?? 'a') !== 'a', 6_000, 'the first transfer');
 
     sick = cluster.leader() ?? '';
     cluster.time.advance(10_000);
@@ -302,13 +302,13 @@ describe('a leader', () => {
   });
 
   it('hands on at most once in three minutes if all disks are erratic', () => {
-    const { cluster, handovers } = busyCluster();
+    const { cluster, transfers } = busyCluster();
     const random = new RandomStream(1, 'disks');
 
     cluster.writeMs = () => Math.min(900, random.exponential(250));
     cluster.time.advance(180_000);
 
-    expect(handovers.length).toBeLessThanOrEqual(1);
+    expect(transfers.length).toBeLessThanOrEqual(1);
   });
 
   it('acknowledges a heartbeat that has arrived during a stall as soon as that ends', () => {
@@ -351,14 +351,14 @@ describe('a broken link between the leader and one follower', () => {
   ];
 
   it.each(cuts)('that %s moves leadership to the third node, and costs no lock', (_, cut) => {
-    const { cluster, handovers, elections } = busyCluster();
+    const { cluster, transfers, elections } = busyCluster();
     const [hold] = holdsOf(cluster, poolAt(cluster, 'b'), [plain('x')]);
 
     cut(cluster);
     cluster.time.advance(40_000);
 
     expect([hold?.isHeld, cluster.leader(), elections()]).toEqual([true, 'c', 1]);
-    expect(handovers).toEqual([expect.stringMatching(/to c, because it has a broken link to b \(.* \d+ ms\)/)]);
+    expect(transfers).toEqual([expect.stringMatching(/to c, because it has a broken link to b \(.* \d+ ms\)/)]);
   });
 
   it('leaves leadership with a third node that avoids it, once both ends have led', () => {
@@ -406,7 +406,7 @@ describe('a broken link between the leader and one follower', () => {
     const [hold] = holdsOf(cluster, poolAt(cluster, 'b'), [plain('x')]);
 
     cluster.cut('a', 'b');
-    cluster.time.until(() => cluster.leader() === 'c', 7_000, 'the takeover');
+    cluster.time.until(() => cluster.leader() === 'c', 7_000, 'the transfer');
     cluster.time.advance(50_000);
 
     expect(hold?.isHeld).toBe(true);
@@ -420,7 +420,7 @@ describe('a broken link between the leader and one follower', () => {
     for (let round = 0; round < 10; round += 1) {
       const leader = cluster.leader() ?? '';
       cluster.cut(leader, 'b');
-      cluster.time.until(() => (cluster.leader() ?? leader) !== leader, 7_000, 'the takeover');
+      cluster.time.until(() => (cluster.leader() ?? leader) !== leader, 7_000, 'the transfer');
       cluster.heal();
       cluster.time.advance(2_000);
     }
@@ -428,7 +428,7 @@ describe('a broken link between the leader and one follower', () => {
     expect(hold?.isHeld).toBe(true);
   });
 
-  it('causes one handover, even if the request reaches one of five voters late', () => {
+  it('causes one transfer, even if the request reaches one of five voters late', () => {
     const { cluster, elections } = busyCluster({ nodeIds: ['a', 'b', 'c', 'd', 'e'] });
     cluster.linkMs = (from, to) => ([from, to].includes('b') && [from, to].includes('e') ? 60 : 1);
 
@@ -438,7 +438,7 @@ describe('a broken link between the leader and one follower', () => {
     expect(elections()).toBe(1);
   });
 
-  it('causes no handover if the third node cannot connect to that follower either', () => {
+  it('causes no transfer if the third node cannot connect to that follower either', () => {
     const { cluster, elections } = busyCluster();
 
     for (const id of ['a', 'c']) cluster.cutOneWay(id, 'b', 'dial');
@@ -447,7 +447,7 @@ describe('a broken link between the leader and one follower', () => {
     expect(elections()).toBe(0);
   });
 
-  it('causes no handover if the other link of that follower is slow', () => {
+  it('causes no transfer if the other link of that follower is slow', () => {
     const { cluster, elections } = busyCluster();
 
     slowLinks(cluster, ['b']);

@@ -42,7 +42,7 @@ function restart(cluster: SimulatedCluster, nodeId: string): void {
   cluster.start(nodeId);
 }
 
-/** The longest time that a grant took, over so many milliseconds of locking at the node a. */
+/** The longest time that a grant took, over this many milliseconds of locking at the node a. */
 function slowestGrant(cluster: SimulatedCluster, ms: number): number {
   const client = openOn(cluster, 'a', 99, { ttlMs: 3_600_000 });
   let slowest = 0;

@@ -107,7 +107,7 @@ describe('silent voters that are no founders', () => {
 });
 
 describe('a voter that is about to stop beside a silent one that is no founder', () => {
-  /** The founder `a` leads, and `d` has been silent for so many election timeouts. */
+  /** The founder `a` leads, and `d` has been silent for this many election timeouts. */
   function fleetWithoutD(others: readonly string[], timeouts = 10): SimulatedCluster {
     const cluster = fleetOf('d', 'e', ...others);
     ask(cluster, { kind: 'transfer', term: cluster.runtime('a').status().term, to: 'a' });

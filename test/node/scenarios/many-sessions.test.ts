@@ -7,7 +7,7 @@ import { readyCluster, TestClient } from '../client.ts';
 const sessionsCount = Number(process.env['HOLDFAST_TEST_SESSIONS'] ?? 11_000);
 const perClient = 1_000;
 
-/** A node lets a client open so many sessions at a time. */
+/** A node lets a client open this many sessions at a time. */
 const openingsMax = 16;
 
 /** Opens the sessions of one client. Each sends a heartbeat every two seconds. */

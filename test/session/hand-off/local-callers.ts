@@ -35,7 +35,7 @@ export const callers = (outage?: Failure) => {
   /** Asks for the lock with local hand-off, and notes the handle. */
   const call = (options: ReentrantOptions = {}): Promise<unknown> =>
     outcomeOf(lock.acquire({ localHandOff: true, ...options }).then((handle) => got.push(handle)));
-  /** Ends so many turns, each as soon as it has begun. */
+  /** Ends this many turns, each as soon as it has begun. */
   const releaseAll = async (turns: number): Promise<void> => {
     for (let at = 0; at < turns; at += 1) {
       void got[at]?.release();

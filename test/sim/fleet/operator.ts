@@ -11,7 +11,7 @@ const stableMs = 15_000;
 export class Operator {
   readonly #fleet: FleetSimulation;
   /** How long the operator waits for a leader; undefined if the fleet needs no help with that. */
-  #patienceMs: number | undefined;
+  #intervenesAfterMs: number | undefined;
   #ledAt: number;
   #leaderlessAt: number;
 
@@ -27,7 +27,9 @@ export class Operator {
       (name) => fleet.disks.clusterOf(name) === undefined && fleet.disks.imageOf(name)?.damage === undefined,
     );
     if ((areAllEmpty && !fleet.isFounded) || (newest !== undefined && fleet.isViable(newest))) return;
-    this.#patienceMs = new RandomStream(fleet.options.seed, 'operator of a fleet').pick([20_000, 20_000, 150_000]);
+    this.#intervenesAfterMs = new RandomStream(fleet.options.seed, 'operator of a fleet').pick([
+      20_000, 20_000, 150_000,
+    ]);
   }
 
   /** Call it every second. */
@@ -36,8 +38,8 @@ export class Operator {
     if (fleet.leader() === undefined) this.#leaderlessAt = fleet.now;
     else this.#ledAt = fleet.now;
     if (fleet.now - this.#leaderlessAt >= stableMs) this.#emptyFormerDisks();
-    if (this.#patienceMs === undefined || fleet.now - this.#ledAt < this.#patienceMs) return;
-    this.#patienceMs = undefined;
+    if (this.#intervenesAfterMs === undefined || fleet.now - this.#ledAt < this.#intervenesAfterMs) return;
+    this.#intervenesAfterMs = undefined;
     fleet.journal.count('lost clusters emptied by the operator', fleet.names.join(' '));
     fleet.isFounded = false;
     this.#restartEmpty(fleet.names);

@@ -85,7 +85,7 @@ export const expectedEvents: readonly CountedEvent[] = [
 export const rareEvents: readonly CountedEvent[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
-  'handovers for sickness',
+  'transfers for sickness',
   'moves for sickness',
   'refusals by one node behind a balancer',
   'leaders that cannot be dialled',

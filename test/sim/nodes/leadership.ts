@@ -40,8 +40,8 @@ export class Leadership {
   /** Called for each log line of a node. */
   logged(text: string): void {
     if (text.includes('because it avoids leadership')) this.#simulation.count('avoided leaderships');
-    if (/hands leadership to .*, because it has /.test(text)) this.#simulation.count('handovers for sickness');
-    if (text.includes('because it has a broken link')) this.#simulation.count('handovers for a member that is cut off');
+    if (/hands leadership to .*, because it has /.test(text)) this.#simulation.count('transfers for sickness');
+    if (text.includes('because it has a broken link')) this.#simulation.count('transfers for a member that is cut off');
     if (text.includes('avoids leadership, but')) this.#simulation.count('leaderships that nobody takes');
   }
 

@@ -5,7 +5,7 @@ import type { NodeSimulation } from './node-simulation.ts';
 import { readmit } from './readmission.ts';
 
 /** Timeouts for the recovery, in election timeouts. */
-const patience = { leader: 40, replacement: 120, agreement: 60 };
+const timeoutsMax = { leader: 40, replacement: 120, agreement: 60 };
 
 const acquireMs = 60_000;
 
@@ -40,12 +40,12 @@ export class Recovery {
     for (const nodeId of nodeIds) if (!machines.absent.has(nodeId)) this.#nemesis.revive(nodeId);
     if (simulation.conditions.administration === undefined) this.#recoverFirstMembers();
     else if (!this.#recoverChangedMembers()) return simulation.count('lost majorities');
-    this.#await('L1', patience.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
+    this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
     simulation.leadership.awaitRest();
     this.#acquireAllLocks();
     const leader = simulation.cluster.leader();
     const term = this.#term();
-    this.#await('L2', patience.agreement, 'the tables do not agree', () => this.#tablesAgree());
+    this.#await('L2', timeoutsMax.agreement, 'the tables do not agree', () => this.#tablesAgree());
     const addresses = new AddressCheck(simulation);
     this.#awaitMs('L6', addressMs, 'not everybody knows the addresses of the nodes', () => addresses.holds());
     this.#awaitMs(
@@ -115,7 +115,7 @@ export class Recovery {
     const { nodeIds, machines } = this.#simulation;
     const sound = nodeIds.filter((id) => !machines.damaged.has(id));
     this.#awaitLeader();
-    this.#await('L1', patience.leader, 'not all sound nodes serve', () => this.#serve(sound));
+    this.#await('L1', timeoutsMax.leader, 'not all sound nodes serve', () => this.#serve(sound));
     this.#replace([...machines.damaged]);
   }
 
@@ -149,7 +149,7 @@ export class Recovery {
       this.#simulation.start(nodeId);
     }
     let askedAt = Number.NEGATIVE_INFINITY;
-    this.#await('L3', patience.replacement, `${nodeIds.join(' and ')} are not replaced`, () => {
+    this.#await('L3', timeoutsMax.replacement, `${nodeIds.join(' and ')} are not replaced`, () => {
       const leader = cluster.leader();
       // The leader may know only the former incarnation of an empty node. Then the request has no effect and must be
       // repeated.

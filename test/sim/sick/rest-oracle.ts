@@ -5,16 +5,16 @@ import { settleMs } from './sick-conditions.ts';
 
 const watchMs = 100;
 
-/** Nodes that stand still for so many milliseconds, each at its own moments, can differ for seconds by chance. */
+/** Nodes that stand still for this many milliseconds, each at its own moments, can differ for seconds by chance. */
 const unevenMsMin = 500;
 
 /** Away, and home again. */
 const unluckyMovesMax = 2;
 
-/** A client takes a node for dead that has been silent for so many intervals of pings. */
+/** A client takes a node for dead that has been silent for this many intervals of pings. */
 const silentIntervals = 2;
 
-/** After so many intervals of pings without a result, locks are about to be lost. */
+/** After this many intervals of pings without a result, locks are about to be lost. */
 const lastResortIntervals = 6;
 
 /**
@@ -30,12 +30,13 @@ export function checkRest(
 ): void {
   const { cluster, gateways } = simulation;
   const { leaving } = cluster;
-  const termsHandedOn = new Set<number>();
+  const termsTransferred = new Set<number>();
   cluster.leaving = (from, to, packet) => {
     leaving(from, to, packet);
     if (packet.kind !== 'raft' || packet.message.kind !== 'timeout-now' || simulation.isOver) return;
-    termsHandedOn.add(packet.message.term);
-    if (termsHandedOn.size > 1) journal.violate('H4', `${from} hands on to ${to}, as number ${termsHandedOn.size}`);
+    termsTransferred.add(packet.message.term);
+    if (termsTransferred.size > 1)
+      journal.violate('H4', `${from} hands on to ${to}, as number ${termsTransferred.size}`);
   };
   const { pingIntervalMs, timings } = simulation.conditions;
   if (pauseMsOf(sickness, timings.diskStallTimeoutMs) > silentIntervals * pingIntervalMs) return;

@@ -17,7 +17,7 @@ const sizeOf = ({ image }: SampleDirectory): number =>
   [...image].reduce((sum, [path, bytes]) => sum + (path.startsWith('lock/') ? 0 : bytes.length), 0);
 
 /**
- * One of this many damages is tested, a different part for each sample, and at least so many operations on each class.
+ * One of this many damages is tested, a different part for each sample, and at least this many operations on each class.
  */
 const [oneIn, operationsPerClass] = process.env['HOLDFAST_TEST_PLACES'] === 'all' ? [29, 100] : [61, 3];
 

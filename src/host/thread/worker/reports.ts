@@ -8,7 +8,7 @@ import type { RemoteCalls } from '../link/remote-calls.ts';
 /** The most lines and messages, and the most durations, that wait for a blocked application. Further ones are dropped. */
 const waitingMax = 10_000;
 
-/** So many more warnings and errors can wait, so that debug lines do not keep out the one that explains a failure. */
+/** This many more warnings and errors can wait, so that debug lines do not keep out the one that explains a failure. */
 const reserve = 1_000;
 
 /** Passes on what people and exporters observe: log lines, process warnings, roles, and the durations of histograms. */

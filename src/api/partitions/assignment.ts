@@ -2,7 +2,7 @@ import type { Member } from './members.ts';
 import { planOf } from './plan.ts';
 
 /** What the plan for one view of the semaphore means for one worker. */
-export class Outlook {
+export class Assignment {
   /** Whether a worker of release 0.3.0 takes part. Then nobody stands in. */
   readonly isLegacy: boolean;
   readonly #plan: readonly (number | undefined)[];

@@ -6,17 +6,17 @@ import type { Fitness } from '../fitness/fitness.ts';
 import { answersLeadQuestions } from '../levels/level-support.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 
-interface TakeoverRequestsDeps
+interface TransferRequestsDeps
   extends Pick<DutyDeps, 'electionTimeoutMs' | 'askMember' | 'status' | 'clock' | 'logger'> {
   readonly fitness: Pick<Fitness, 'reachesLeader' | 'reachesMajority' | 'brokenLinkTo' | 'delays'>;
   readonly members: Pick<PeerRegistry, 'introductionOf'>;
 }
 
 /**
- * In election timeouts. `patience`: a restart or an election takes less. `min` and `max`: the pause between two requests, which
+ * In election timeouts. `grace`: a restart or an election takes less. `min` and `max`: the pause between two requests, which
  * doubles with each. `calm`: the pause is short again after so long with a leader.
  */
-const timeouts = { patience: 1, min: 0.5, max: 4, calm: 30 } as const;
+const timeouts = { grace: 1, min: 0.5, max: 4, calm: 30 } as const;
 
 const refusal = (code: Failure['code'], text: string): AdminOutcome => ({ ok: false, failure: { code, text } });
 
@@ -24,23 +24,23 @@ const refusal = (code: Failure['code'], text: string): AdminOutcome => ({ ok: fa
  * Moves leadership away from a broken link:
  *
  *   1. The link between the leader `a` and the member `b` fails. Both still reach `c`, so Raft keeps `a`.
- *   2. `b` can serve nobody. It measures its other links, and if they are good, asks `c` to take over.
- *   3. `c` passes the request on to `a`, provided that it can connect to `b`. `a` hands on if `c` can lead.
+ *   2. `b` can serve nobody. It measures its other links, and if they are good, asks `c` to become leader.
+ *   3. `c` passes the request on to `a`, provided that it can connect to `b`. `a` transfers leadership if `c` can lead.
  *
  * A member whose own links are bad fails at step 2 or 3, so it moves nothing. If no healthy voter reaches all members, leadership
  * changes a few times a minute: that is how long `a` refuses to take it back.
  */
-export class TakeoverRequests {
-  readonly #deps: TakeoverRequestsDeps;
+export class TransferRequests {
+  readonly #deps: TransferRequestsDeps;
   readonly #pauses: Backoff;
   #cutOffSince: number | undefined;
   #cutOffAt = Number.NEGATIVE_INFINITY;
   #pausedUntil = Number.NEGATIVE_INFINITY;
   #term = { number: 0, since: 0 };
-  /** Whether the log says why nobody takes over. */
+  /** Whether the log says why nobody becomes leader. */
   #isExplained = false;
 
-  constructor(deps: TakeoverRequestsDeps) {
+  constructor(deps: TransferRequestsDeps) {
     const { electionTimeoutMs } = deps;
     this.#deps = deps;
     this.#pauses = new Backoff({ minMs: timeouts.min * electionTimeoutMs, maxMs: timeouts.max * electionTimeoutMs });
@@ -61,7 +61,7 @@ export class TakeoverRequests {
     this.#cutOffAt = now;
     this.#cutOffSince ??= now;
     const ms = Math.ceil(now - this.#cutOffSince);
-    if (ms < timeouts.patience * electionTimeoutMs || now < this.#pausedUntil) return;
+    if (ms < timeouts.grace * electionTimeoutMs || now < this.#pausedUntil) return;
     if (!fitness.delays.provesFastLinks(now)) return;
     this.#pausedUntil = now + this.#pauses.next();
     this.#askVoters(status, ms);
@@ -77,7 +77,7 @@ export class TakeoverRequests {
       return done(refusal('CONNECTION', 'it has no leader to ask'));
     // The request may be about the former leader, if another voter has been quicker.
     const isNewLeader =
-      term !== this.#term.number || clock.now() - this.#term.since < timeouts.patience * electionTimeoutMs;
+      term !== this.#term.number || clock.now() - this.#term.since < timeouts.grace * electionTimeoutMs;
     if (isNewLeader) return done(refusal('CONNECTION', 'the leader has just changed'));
     if (!reachesMember) return done(refusal('NOT_READY', `it cannot connect to ${cutOff.nodeId}`));
     // If it was this very member, its request shows that the link has healed.

@@ -4,7 +4,7 @@ import type { ClusterFacts, FleetFacts } from './cluster-facts.ts';
 import { refusalsForVerdict } from './endpoints.ts';
 import { Link, type LinkFailure, type LinkOptions } from './link.ts';
 
-interface SuccessionDeps {
+interface ClusterReplacementDeps {
   readonly clock: Clock;
   /** The endpoints that the user gave. An address that was only learned may belong to another fleet by now. */
   readonly endpoints: readonly string[];
@@ -29,7 +29,7 @@ type Verdict =
  * How long refusals must last before calls fail, in milliseconds. If only some endpoints refuse, the others may be
  * restarting or electing a leader. If all do, a new cluster may be just about to seal itself.
  */
-const patienceMs = { some: 10_000, all: 2_000 };
+const dismissAfterMs = { some: 10_000, all: 2_000 };
 
 /** How often that is checked, in milliseconds. */
 const pollMs = 250;
@@ -39,8 +39,8 @@ const pollMs = 250;
  * higher tokens. If the nodes belong to any other cluster, or reject its credentials, its calls fail instead of waiting for
  * ever. A cluster that was restored from a backup accepts the former one's clients by itself.
  */
-export class Succession {
-  readonly #deps: SuccessionDeps;
+export class ClusterReplacement {
+  readonly #deps: ClusterReplacementDeps;
   #fleet: FleetFacts | undefined;
   /** The highest token that this client knows of. */
   #lastToken = 0;
@@ -54,7 +54,7 @@ export class Succession {
   #timer: Timer | undefined;
   #dismissal: Failure | undefined;
 
-  constructor(deps: SuccessionDeps) {
+  constructor(deps: ClusterReplacementDeps) {
     this.#deps = deps;
   }
 
@@ -155,7 +155,7 @@ export class Succession {
     }
     if (this.#dismissal !== undefined) return;
     this.#refusedSince ??= clock.now();
-    const limitMs = endpoints.every((each) => this.#verdicts.has(each)) ? patienceMs.all : patienceMs.some;
+    const limitMs = endpoints.every((each) => this.#verdicts.has(each)) ? dismissAfterMs.all : dismissAfterMs.some;
     if (clock.now() - this.#refusedSince < limitMs || this.#refusals < refusalsForVerdict) {
       this.#timer = clock.after(pollMs, () => this.#review());
       return;
