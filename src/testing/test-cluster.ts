@@ -271,8 +271,11 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Ends the session of a handle, as an administrator can do. All handles of the same provider are lost with the reason
-   * `session`. Resolves when `handle.isHeld` is false.
+   * Ends the session of a handle. All handles of the same provider are lost with the reason `session`. Resolves when
+   * `handle.isHeld` is false.
+   *
+   * Unlike a real loss, this starts no `lockDelay`: the next waiter gets the lock at once. To test a lock delay,
+   * `isolate` the holder until its session has expired.
    *
    * @example
    * ```ts

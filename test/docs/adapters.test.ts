@@ -32,7 +32,7 @@ it('every example of adapters and scheduled jobs compiles as strict TypeScript a
   const pages = [
     document('docs/adapters.md'),
     sectionOf(document('docs/sharing-work.md'), '## A job that runs once'),
-    sectionOf(document('docs/locks-in-detail.md'), '### Catching up a missed slot'),
+    sectionOf(document('docs/scheduled-jobs.md'), '## Catching up a missed slot'),
   ];
   const files = pages.flatMap((page, at) => blocksOf(page).map(({ line, code }) => [`page${at}-line${line}.ts`, code]));
   using project = temporaryDirectory();

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { allOf, treeOf } from '../../src/cli/completion/command-tree.ts';
 import { program } from '../../src/cli/program.ts';
 import { blocksOf, type Document, document, documents, spansOf, textAt } from './markdown.ts';
-import { modes, modesOf, shellBlocksOf } from './procedures.ts';
 
 /** What documents tell people to type: lines of shell blocks, and inline code. */
 const typedIn = (from: Document): readonly string[] => [
@@ -59,12 +58,16 @@ it('no block of the manual deletes data after one of its commands has failed', (
   expect(deletesAfterFailure('crash c; rm -r data/c\n')).toBe(true);
 });
 
-it.each(['## A disk is lost', '## The majority is lost'])(
-  'each block of "%s" names the modes that type it',
-  (heading) => {
-    const named = shellBlocksOf(document('docs/backup.md'), heading).flatMap((block) => modesOf(block) ?? block.code);
+it.each(['kubernetes', 'fleet', 'kubernetes-fleet'])(
+  'a restore has the same steps on machines and for %s',
+  (platform) => {
+    const stepsFor = (name: string) =>
+      document(`docs/recovery/${name}.md`)
+        .prose.split('\n## The majority is lost\n')[1]
+        ?.match(/^### .+/gm);
 
-    expect(new Set(named)).toEqual(new Set(modes));
+    expect(stepsFor(platform)).toContain('### 6. Restore');
+    expect(stepsFor(platform)).toEqual(stepsFor('machines'));
   },
 );
 
@@ -95,7 +98,13 @@ describe('the documents mention', () => {
   });
 
   it('every command and flag that holdfast has', () => {
-    const pages = ['docs/cli.md', 'docs/configuration.md', 'docs/administration.md', 'docs/backup.md']
+    const pages = [
+      'docs/cli.md',
+      'docs/configuration.md',
+      'docs/administration.md',
+      'docs/backup.md',
+      'docs/recovery/machines.md',
+    ]
       .map((path) => document(path).text)
       .join('\n');
     const undocumented = [...commands].flatMap(([command, flags]) =>

@@ -31,6 +31,7 @@ export const documents: readonly Document[] = [
   '',
   'docs',
   'docs/api',
+  'docs/recovery',
   'docs/internals',
   'docs/internals/decisions',
   'test',

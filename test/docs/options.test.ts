@@ -21,10 +21,9 @@ interface Row {
   readonly range: string;
 }
 
-/** The example `limits: { keptEvents: 7 }` stands for the option `limits.keptEvents`. */
 const optionsUnder = (heading: string): readonly Row[] =>
-  cellsUnder(heading).map(([example = '', , fallback = '', range = '']) => ({
-    option: example.replace('limits: { ', 'limits.').replace(/:.*/, ''),
+  cellsUnder(heading).map(([option = '', , , fallback = '', range = '']) => ({
+    option,
     default: fallback,
     range,
   }));

@@ -20,7 +20,7 @@ describe('the table', () => {
   });
 
   it('of election options has each of them, and no other', () => {
-    const documented = firstCells('docs/locks-in-detail.md', '## Elections');
+    const documented = firstCells('docs/leader-election.md', '# Elections');
 
     expect(sorted(documented)).toEqual(sorted(membersOf('RunOptions')));
   });

@@ -92,7 +92,7 @@ it('the files that @vercel/nft finds run a node with a thread, and include the t
   for (const file of fileList) cpSync(join('/', file), join(deployed, file), { recursive: true });
 
   const printed = execFileSync(process.execPath, [join(deployed, app)], { cwd: deployed, env, encoding: 'utf8' });
-  expect(printed).toContain('only one process at a time');
+  expect(printed).toContain('only one caller at a time');
   for (const file of ['storage/table/row-thread/main.js', 'web/index.html', 'web/main.js']) {
     expect(existsSync(join(deployed, project, 'node_modules/holdfast/dist', file)), file).toBe(true);
   }

@@ -13,7 +13,7 @@ import { Shell } from '../shell.ts';
 const documentedPorts = ['7401', '7402', '7403', '8401', '8402', '8403'];
 
 /** The blocks of a section for `serve`, at ports that are free here. */
-const blocksAt = (ports: readonly number[], heading: string, path = 'docs/backup.md'): readonly string[] =>
+const blocksAt = (ports: readonly number[], heading: string, path = 'docs/recovery/rehearsal.md'): readonly string[] =>
   commandsOf(document(path), heading, 'serve').map((code) =>
     code.replace(/\b[78]40[123]\b/g, (port) => `${ports[documentedPorts.indexOf(port)]}`),
   );
@@ -34,9 +34,9 @@ async function openLedger(): Promise<{ write(token: number): Promise<number>; cl
 
 it('the documented procedure replaces a cluster whose majority is lost, and its clients need no restart (S59)', async () => {
   const ports = await freePorts(documentedPorts.length);
-  const setUp = [...blocksAt(ports, '## Rehearsing'), ...blocksAt(ports, '## First start', 'docs/deployment.md')];
-  const [disaster = ''] = blocksAt(ports, '### Losing two disks');
-  const steps = blocksAt(ports, '## The majority is lost');
+  const setUp = [...blocksAt(ports, '## Setting up'), ...blocksAt(ports, '## First start', 'docs/deployment.md')];
+  const [disaster = ''] = blocksAt(ports, '## Losing two disks');
+  const steps = blocksAt(ports, '## The majority is lost', 'docs/recovery/machines.md');
   const [stop = '', compare = '', saveAndWipe = '', start = '', restore = '', reset = '', ...others] = steps;
   await using shell = new Shell();
   for (const block of setUp) expect(await shell.type(block)).toMatchObject({ code: 0 });

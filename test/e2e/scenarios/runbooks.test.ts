@@ -19,7 +19,7 @@ const documentedPorts = [3001, 3002, 3003, 7401, 7402, 7403, 8401, 8402, 8403];
 
 const stepMsMax = 60_000;
 
-const recovery = 'docs/backup.md';
+const rehearsalPage = 'docs/recovery/rehearsal.md';
 
 type Mode = 'embedded' | 'fleet';
 
@@ -36,7 +36,7 @@ class Rehearsal implements AsyncDisposable {
     mkdirSync(modules);
     symlinkSync(root, join(modules, 'holdfast'));
     symlinkSync(join(root, 'node_modules', 'fastify'), join(modules, 'fastify'));
-    const blocks = blocksOf(sectionOf(this.#page(recovery), '## Rehearsing'));
+    const blocks = blocksOf(sectionOf(this.#page(rehearsalPage), '## Setting up'));
     const service = blocks.find(({ language }) => language === 'js');
     writeFileSync(join(this.#shell.folder, 'service.mjs'), service?.code ?? '');
   }
@@ -108,20 +108,21 @@ async function expectAliveWithoutLocks(rehearsal: Rehearsal): Promise<void> {
 }
 
 async function rehearse(mode: Mode): Promise<void> {
+  const recovery = mode === 'fleet' ? 'docs/recovery/fleet.md' : 'docs/recovery/machines.md';
   await using rehearsal = new Rehearsal(mode, await freePorts(documentedPorts.length));
-  await rehearsal.follow(recovery, '## Rehearsing');
+  await rehearsal.follow(rehearsalPage, '## Setting up');
   await rehearsal.follow(mode === 'fleet' ? 'docs/fleets.md' : 'docs/deployment.md', '## First start');
   const tokens = [...(await rehearsal.tokens())];
   if (typesAll) {
     await rehearsal.follow('docs/upgrades.md', '## Upgrading a cluster');
     tokens.push(...(await rehearsal.tokens()));
-    await rehearsal.follow(recovery, '### Losing one disk');
+    await rehearsal.follow(rehearsalPage, '## Losing one disk');
     await rehearsal.follow(recovery, '## A disk is lost');
     tokens.push(...(await rehearsal.tokens()));
   }
   await writeRegister(rehearsal);
 
-  await rehearsal.follow(recovery, '### Losing two disks');
+  await rehearsal.follow(rehearsalPage, '## Losing two disks');
   await expectAliveWithoutLocks(rehearsal);
   await rehearsal.follow(recovery, '## The majority is lost');
 
