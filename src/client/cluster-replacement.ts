@@ -90,7 +90,8 @@ export class ClusterReplacement {
     if (!this.#deps.endpoints.includes(endpoint)) return;
     if (wasAccepted && code === 'NOT_READY') return this.#record(endpoint, { kind: 'undecided' });
     if (code === 'WRONG_CLUSTER') return this.#inquire(endpoint);
-    this.#record(endpoint, code === 'UNAUTHENTICATED' ? untrusted(text) : undefined);
+    const reason = `${endpoint}: ${text}`;
+    this.#record(endpoint, code === 'UNAUTHENTICATED' ? untrusted(reason) : undefined);
   }
 
   /** Forgets all refusals, because a node serves this client, or it is closed. */

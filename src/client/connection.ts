@@ -190,7 +190,9 @@ export class Connection {
   /** Set while the node that serves this client leaves a ping unanswered, until its link is given up. */
   get silence(): Failure | undefined {
     const link = this.#link;
-    return link?.isSilent === true ? { code: 'CONNECTION', text: `${link.endpoint} does not answer` } : undefined;
+    return link?.isSilent === true
+      ? { code: 'CONNECTION', kind: 'silent', text: `${link.endpoint} does not answer` }
+      : undefined;
   }
 
   /** Whether the node has too little disk space, and the time for a move to another one is over. */

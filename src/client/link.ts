@@ -1,4 +1,5 @@
 import type { LevelRange } from '../commands/index.ts';
+import type { EndpointFailure } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {
   type ClientMessage,
@@ -21,8 +22,7 @@ import type {
 import { type ClusterFacts, factsIn } from './cluster-facts.ts';
 
 /** Why a link has ended or could not be opened. */
-export interface LinkFailure {
-  readonly text: string;
+export interface LinkFailure extends Omit<EndpointFailure, 'endpoint'> {
   /** Set if the node refused the connection. */
   readonly code: RefusalCode | undefined;
 }
@@ -169,7 +169,7 @@ export class Link {
       handlers: {
         receive: (body) => this.#receive(body),
         drained: () => this.#drained(),
-        closed: ({ text, refused }) => this.#closed({ text, code: refused?.code }),
+        closed: ({ kind, text, refused }) => this.#closed({ kind, text, code: refused?.code }),
       },
     });
     this.#batcher = new FrameBatcher(this.#channel, options.clock);
@@ -279,7 +279,7 @@ export class Link {
 
   /** Closes the link after a malformed message: the other side is an incompatible version, or not a node at all. */
   #closeMalformed(bad: string): void {
-    this.#closed({ text: `${this.endpoint}: ${bad}`, code: 'PROTOCOL' });
+    this.#closed({ text: bad, code: 'PROTOCOL' });
     this.#channel.close();
   }
 
@@ -332,7 +332,7 @@ export class Link {
         const silent = this.#isAfterPause
           ? 'since a pause of this process'
           : `for at least ${Math.round(missesMax * intervalMs)} ms`;
-        this.#closed({ text: `${this.endpoint}: silent ${silent}`, code: undefined });
+        this.#closed({ kind: 'timeout', text: `silent ${silent}`, code: undefined });
         return this.#channel.close();
       }
       this.ping();

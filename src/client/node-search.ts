@@ -1,5 +1,5 @@
 import { knownLevels } from '../commands/index.ts';
-import { type Failure, untriedText } from '../gateway/index.ts';
+import type { EndpointFailure, Failure } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import { Attempts, type AttemptTerms } from './attempts.ts';
 import type { ConnectionOptions } from './connection-options.ts';
@@ -23,8 +23,8 @@ interface NodeSearchDeps {
   readonly searching: () => void;
 }
 
-export const noLeader: LinkFailure = { text: 'it knows no leader', code: 'NOT_READY' };
-const noResponse: LinkFailure = { text: 'it does not respond', code: 'NOT_READY' };
+export const noLeader: LinkFailure = { kind: 'leaderless', text: 'it knows no leader', code: 'NOT_READY' };
+const noResponse: LinkFailure = { kind: 'timeout', text: 'it does not respond', code: 'NOT_READY' };
 
 /** Each step of a connection may take this many times `crowdWaitMs`. */
 const crowdStepFactor = 3;
@@ -215,14 +215,24 @@ function unreachable(
   dialled: readonly string[],
   members: readonly string[],
 ): Failure {
-  const tried = [...failures].map(([endpoint, { text }]) =>
-    text.startsWith(endpoint) ? text : `${endpoint}: ${text}`,
-  );
-  for (const endpoint of dialled) if (!failures.has(endpoint)) tried.push(`${endpoint}: no answer yet`);
-  const untried = members.filter((endpoint) => !failures.has(endpoint) && !dialled.includes(endpoint));
-  if (tried.length > 0) tried.push(...untried.map((endpoint) => `${endpoint}: ${untriedText}`));
-  const text = `no node that serves could be reached (${tried.join('; ') || 'none was tried yet'})`;
-  return { code: failureCodeOf([...failures.values()]), text };
+  const endpoints = [...failures].map(([endpoint, { kind, text }]): EndpointFailure => ({ endpoint, kind, text }));
+  for (const endpoint of dialled) {
+    if (!failures.has(endpoint)) endpoints.push({ endpoint, kind: 'timeout', text: 'no answer yet' });
+  }
+  const untried =
+    endpoints.length === 0 ? [] : members.filter((each) => !failures.has(each) && !dialled.includes(each));
+  for (const endpoint of untried) endpoints.push({ endpoint, kind: 'untried', text: 'not tried yet' });
+  const reasons = endpoints.map(({ endpoint, text }) => `${endpoint}: ${text}`).join('; ');
+  const text = `no node that serves could be reached (${reasons || 'none was tried yet'})`;
+  const known = [...failures.values()];
+  return { code: failureCodeOf(known), kind: failureKindOf(known, untried.length > 0), text, endpoints };
+}
+
+/** Undefined if nodes answer, but refuse this client. */
+function failureKindOf(failures: readonly LinkFailure[], hasUntried: boolean): Failure['kind'] {
+  if (failures.some(({ kind }) => kind === 'leaderless')) return 'leaderless';
+  if (failureCodeOf(failures) !== 'CONNECTION' && !failures.includes(noResponse)) return undefined;
+  return hasUntried ? 'silent' : 'unreachable';
 }
 
 const failureCodeOf = (failures: readonly LinkFailure[]): Failure['code'] => {

@@ -21,7 +21,7 @@ import {
   type SessionListener,
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
-import { type ClusterView, holdUpId, isCrowded, type ServerMessage } from '../protocol/index.ts';
+import { type ClusterView, isCrowded, type ServerMessage } from '../protocol/index.ts';
 import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -49,7 +49,7 @@ interface Opening {
 const laterMs = 400;
 
 /** For how many milliseconds the reason counts that a node gives for a delay. It repeats it at each heartbeat or ping. */
-const holdUpMs = 4_000;
+const blockageMs = 4_000;
 
 /** Failures that concern one node, so that another node may succeed. */
 const ofOneNode: ReadonlySet<Failure['code']> = new Set([
@@ -79,7 +79,7 @@ export class RemoteGateway implements Gateway {
   readonly #leaderInquiry = new LeaderInquiry();
   readonly #delayed = new Set<Timer>();
   readonly #served: RemoteGatewayOptions['served'];
-  #holdUp: { readonly failure: Failure; readonly until: number } | undefined;
+  #blockage: { readonly failure: Failure; readonly until: number } | undefined;
   #ids = 0;
   #isClosed = false;
   #whenConnected: (() => void) | undefined;
@@ -178,14 +178,15 @@ export class RemoteGateway implements Gateway {
     const { isConnected, view } = this.#connection;
     if (!isConnected || this.dismissal !== undefined) return this.failure;
     if (view === undefined || view.isReady) return undefined;
-    const fault = view.leader === undefined ? 'knows no leader' : 'is not ready';
-    return { code: 'NOT_READY', text: `node ${view.nodeId}, which serves this client, ${fault}` };
+    const node = `node ${view.nodeId}, which serves this client,`;
+    if (view.leader === undefined) return { code: 'NOT_READY', kind: 'leaderless', text: `${node} knows no leader` };
+    return { code: 'NOT_READY', text: `${node} is not ready` };
   }
 
   /** Like `outage`, but also if the node has just stopped answering, or the leader's disk is full. For the errors of calls. */
   get delay(): Failure | undefined {
-    const holdUp = this.#holdUp;
-    const reported = holdUp !== undefined && this.#clock.now() < holdUp.until ? holdUp.failure : undefined;
+    const blockage = this.#blockage;
+    const reported = blockage !== undefined && this.#clock.now() < blockage.until ? blockage.failure : undefined;
     return this.#repeats.failure ?? this.outage ?? this.#connection.silence ?? reported;
   }
 
@@ -337,6 +338,9 @@ export class RemoteGateway implements Gateway {
       }
       case 'failed':
         return this.#failed(message.id, message.failure);
+      case 'blocked':
+        this.#blockage = { failure: message.failure, until: this.#clock.now() + blockageMs };
+        return;
       case 'result':
         return this.#queries.answered(message);
       case 'replaced':
@@ -402,10 +406,6 @@ export class RemoteGateway implements Gateway {
   }
 
   #failed(id: number, failure: Failure): void {
-    if (id === holdUpId) {
-      this.#holdUp = { failure, until: this.#clock.now() + holdUpMs };
-      return;
-    }
     // This node cannot serve. The request is sent again to the next node that can.
     if (this.#isAskedElsewhere(failure) && !this.#administration.awaits(id)) return;
     const opening = this.#openings.get(id);

@@ -33,6 +33,8 @@ export const lossesWithinMs = 3_600_000;
 export interface Silence {
   readonly endpoint: string;
   readonly error: string;
+  /** The part of `error` that is about this endpoint, if it says more. */
+  readonly reason?: string | undefined;
   /** Absent for all other causes. `denied`: one side does not trust the other. `expired`: the certificate there has. */
   readonly cause?: 'refused' | 'timeout' | 'denied' | 'expired' | undefined;
 }
@@ -52,8 +54,7 @@ export const isLockedOut = (answers: readonly Answer[]): boolean =>
   repliesIn(answers).length === 0 && silencesIn(answers).some(isDistrust);
 
 /** Leaves out what the error of a client says beside the reason of its only endpoint. */
-export const reasonOf = ({ endpoint, error }: Silence): string =>
-  error.split(`(${endpoint}: `)[1]?.replace(/\)$/, '') ?? error;
+export const reasonOf = ({ reason, error }: Silence): string => reason ?? error;
 
 /** Undefined if the node has none, or was not asked for it. */
 export const checkupOf = ({ checkup }: Reply): Checkup | undefined => (checkup === 'unsupported' ? undefined : checkup);

@@ -110,7 +110,13 @@ export type RaiseRequest =
   /** The feature level, because a call needs this one. It is refused while the level is held, and needs no administrator. */
   | { readonly kind: 'need-level'; readonly level: number }
   /** The counter of fencing tokens, so that all later tokens are higher than `above`. */
-  | { readonly kind: 'tokens'; readonly above: number };
+  | { readonly kind: 'tokens'; readonly above: number; readonly asksIfServesAll?: true };
+
+/**
+ * Asks a member whether it serves all sessions. It travels as a raise of the tokens above 1, which release 0.2.0 knows
+ * too, and which changes nothing after the first grant.
+ */
+export const servesAllQuestion: RaiseRequest = { kind: 'tokens', above: 1, asksIfServesAll: true };
 
 /**
  * What a new member is for. All roles replicate the lock table and serve clients. A `standby` votes when it is needed, and
@@ -173,6 +179,12 @@ export const adminCells = (request: GeneralAdminRequest): readonly Cell[] => {
       return request satisfies never;
   }
 };
+
+/** Like `adminRequestOf`, for the request of another member. */
+export function peerRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
+  const request = adminRequestOf(cells);
+  return request?.kind === 'tokens' && request.above === 1 ? servesAllQuestion : request;
+}
 
 /** The inverse of `adminCells`; undefined for anything else. */
 export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {

@@ -19,8 +19,20 @@ import {
 } from '../errors.ts';
 import type { Failure } from './failure.ts';
 
+const failures = new WeakMap<object, Failure>();
+
 /** Converts a failure into the error for the caller. The error that caused the failure, if any, becomes its `cause`. */
 export const errorFor = (failure: Failure, given: LockErrorInit = {}): LockError | RangeError => {
+  const error = newError(failure, given);
+  failures.set(error, failure);
+  return error;
+};
+
+/** The failure from which `errorFor` has made this error in this thread. Kinds are no part of the public errors. */
+export const failureBehind = (error: unknown): Failure | undefined =>
+  typeof error === 'object' && error !== null ? failures.get(error) : undefined;
+
+const newError = (failure: Failure, given: LockErrorInit): LockError | RangeError => {
   const init = failure.cause !== undefined ? { cause: failure.cause, ...given } : given;
   const { code, text } = failure;
   switch (code) {

@@ -3,9 +3,36 @@ import { fleetTtlMsMax, type TableEvent } from '../commands/index.ts';
 /** Why a call failed. Callers of the gateway convert it into a `LockError` with `errorFor`. */
 export interface Failure {
   readonly code: FailureCode;
+  /** Set where the failure arises, if some caller must know more than the code. */
+  readonly kind?: FailureKind | undefined;
+  /** For people. Decide by `code` and `kind`, never by these words. */
   readonly text: string;
+  /** If a client has found no node that serves it: what it knows of each endpoint. */
+  readonly endpoints?: readonly EndpointFailure[];
   /** The error that caused the failure, if it occurred in this process. */
   readonly cause?: Error;
+}
+
+export type FailureKind =
+  /** No node answers, or this node hears from no other. */
+  | 'unreachable'
+  /** Some nodes do not answer, and others may. */
+  | 'silent'
+  /** A node answers, but knows no leader. */
+  | 'leaderless'
+  /** The node that has got a request for the leader does not lead any more. */
+  | 'leader-changed'
+  /** This node takes no new locks, because its disk is almost full. */
+  | 'disk-low'
+  /** Requests wait, because the disk of the leader is almost full. */
+  | 'full-leader';
+
+/** Why one endpoint does not serve a client. */
+export interface EndpointFailure {
+  readonly endpoint: string;
+  /** `refused`: nobody listens there. `expired`: the certificate there has. Absent for all other causes. */
+  readonly kind?: 'refused' | 'timeout' | 'expired' | 'leaderless' | 'untried' | undefined;
+  readonly text: string;
 }
 
 /** Each code stands for one class of error. See docs/errors.md. */
@@ -28,16 +55,6 @@ export const failureCodes = [
 ] as const;
 
 export type FailureCode = (typeof failureCodes)[number];
-
-/** The refusal of new locks by a node whose disk is almost full. */
-export const diskLow = (nodeId: string): Failure => ({
-  code: 'LIMIT_EXCEEDED',
-  text: `the disk of node ${nodeId} is almost full: free space on it; nothing new is locked through this node until then`,
-});
-
-/** Whether an error stands for `diskLow`. Nodes send only its code and text, in which release 0.1.0 has no id. */
-export const isDiskLow = ({ code, message }: { readonly code: string; readonly message: string }): boolean =>
-  code === 'LIMIT_EXCEEDED' && /^the disk of (this node|node .*) is almost full/.test(message);
 
 /** What to do about a fleet that cannot get its majority back. */
 export const lostFleetRemedy: string =

@@ -19,8 +19,10 @@ export {
   type MemberRequest,
   type MemberRole,
   membersMax,
+  peerRequestOf,
   type RaiseRequest,
   type SealRequest,
+  servesAllQuestion,
   type TransferRequest,
 } from './admin-request.ts';
 export { type BackupPage, backupPageOf } from './backup-page.ts';
@@ -44,17 +46,31 @@ export {
   laterOf,
   wholeEntry,
 } from './cluster-event.ts';
-export { errorFor } from './errors.ts';
+export { errorFor, failureBehind } from './errors.ts';
 export {
-  diskLow,
+  type EndpointFailure,
   type Failure,
   type FailureCode,
+  type FailureKind,
   failureCodes,
-  isDiskLow,
   lostFleetRemedy,
   openFailures,
   withdrawnQuery,
 } from './failure.ts';
+export {
+  admissionNeedsLeader,
+  decodeFailure,
+  decodePeerRefusal,
+  diskLow,
+  fullLeader,
+  isOtherPackageVersion,
+  leaderChanged,
+  otherPackageVersion,
+  type PeerRefusalKind,
+  waitsForAdmission,
+  waitsForAgreement,
+  withoutAdmissionCommands,
+} from './frozen-texts.ts';
 export type {
   AdminOutcome,
   BeatHandler,
@@ -79,16 +95,11 @@ export {
 } from './losses.ts';
 export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
 export {
-  aloneText,
   failureWithOutage,
-  fullLeader,
   isFullLeader,
-  type OutageKind,
   type OutageSource,
-  outageKindOf,
   sealedCluster,
   timeoutError,
-  untriedText,
   withOutage,
 } from './outage.ts';
 export { revokedHoldOf } from './revoked-hold.ts';

@@ -13,34 +13,7 @@ export const sealedCluster: Failure = {
   text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal"',
 };
 
-const fullLeaderText = 'the disk of the leader is almost full';
-
-/** Why a cluster that can be reached grants nothing and opens no session. */
-export const fullLeader = (nodeId: string): Failure => ({
-  code: 'CONNECTION',
-  text: `${fullLeaderText}, and no other node has taken over: free space on node ${nodeId}`,
-});
-
-export const isFullLeader = ({ text }: Failure): boolean => text.startsWith(fullLeaderText);
-
-/** Ends the outage of a node that knows no leader, if it has reason to think that it is cut off. */
-export const aloneText = 'it hears from no other node';
-
-/** What a client says of a member that it has not dialled since it lost its node. */
-export const untriedText = 'not tried yet';
-
-/** `silent`: some nodes do not answer, and others may. `other`: such as a disk that hangs, or a client that is refused. */
-export type OutageKind = 'unreachable' | 'leaderless' | 'silent' | 'other';
-
-/** Sorts the outages of nodes and clients. Only their codes and texts cross connections and threads. */
-export function outageKindOf({ code, text }: Failure): OutageKind {
-  if (text.endsWith(aloneText)) return 'unreachable';
-  if (text.includes('knows no leader')) return 'leaderless';
-  if (text.endsWith(' does not answer')) return 'silent';
-  const isUnanswered = code === 'CONNECTION' || (code === 'NOT_READY' && text.includes('it does not respond'));
-  if (!isUnanswered || !text.startsWith('no node that serves could be reached')) return 'other';
-  return text.includes(untriedText) ? 'silent' : 'unreachable';
-}
+export const isFullLeader = ({ kind }: Failure): boolean => kind === 'full-leader';
 
 /** The error for a call that was not confirmed in time, with the reason if it is known. */
 export const timeoutError = (

@@ -1,6 +1,6 @@
 import type { CoreStatus, MemberId } from '../../raft/index.ts';
 import type { Command, TableEvent } from '../commands/index.ts';
-import type { AdminOutcome, AdminRequest, Failure } from '../gateway/index.ts';
+import { type AdminOutcome, type AdminRequest, type Failure, leaderChanged } from '../gateway/index.ts';
 import type { Clock, Logger } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -51,6 +51,6 @@ export type LeadershipEnd = 'stepped-down' | 'stopped';
 
 /** The answers to requests that are still open when leadership ends. */
 export const failureAtEnd: Readonly<Record<LeadershipEnd, Failure>> = {
-  'stepped-down': { code: 'CONNECTION', text: 'the leader changed: try again' },
+  'stepped-down': leaderChanged,
   stopped: { code: 'CONNECTION', text: 'this node has stopped: try again at another one' },
 };

@@ -43,6 +43,8 @@ export type ClientMessage =
 export type ServerMessage =
   | { readonly kind: 'opened'; readonly id: number; readonly session: SessionId }
   | { readonly kind: 'failed'; readonly id: number; readonly failure: Failure }
+  /** Says why the open requests wait. None of them has failed. */
+  | { readonly kind: 'blocked'; readonly failure: Failure }
   | { readonly kind: 'attached'; readonly session: SessionId }
   | { readonly kind: 'answer'; readonly session: SessionId; readonly sequence: Sequence; readonly answer: Answer }
   /**
@@ -74,7 +76,7 @@ export type ServerMessage =
   | { readonly kind: 'pong'; readonly id: number }
   | { readonly kind: 'cluster'; readonly view: ClusterView };
 
-/** A `failed` with this id fails nothing, and says why requests wait. Clients before 0.4.0 ignore it, as they await no such id. */
+/** `blocked` travels as a `failed` with this id. Clients before 0.4.0 ignore it, as they await no such id. */
 export const holdUpId: number = Number.MAX_SAFE_INTEGER - 1;
 
 /** The state of the cluster. A node sends it at first and after a change, at the latest ahead of its next message. */
@@ -158,6 +160,8 @@ export const serverTuple = (message: ServerMessage): Value => {
       return [message.kind, message.id, message.session];
     case 'failed':
       return [message.kind, message.id, message.failure.code, message.failure.text];
+    case 'blocked':
+      return serverTuple({ kind: 'failed', id: holdUpId, failure: message.failure });
     case 'attached':
       return [message.kind, message.session];
     case 'answer':

@@ -9,6 +9,7 @@ import {
 } from '../commands/index.ts';
 import {
   adminRequestOf,
+  decodeFailure,
   failureCodes,
   type GeneralAdminRequest,
   type NodeStatus,
@@ -17,7 +18,7 @@ import {
 import { MessageReader, reading, refuse } from '../transport/codec/message-reader.ts';
 import type { Value } from '../transport/index.ts';
 import { readAnswer } from './answer-tuple.ts';
-import { type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
+import { type ClientMessage, type ClusterView, clientTuple, holdUpId, type ServerMessage } from './client-protocol.ts';
 import { lossesOrList } from './losses-tuple.ts';
 
 /** An invalid message. `bad` describes the mistake in one line for the log. */
@@ -265,8 +266,8 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReade
     }
     case 'failed': {
       const id = fields.count('id');
-      const code = fields.oneOf('code', failureCodes);
-      return { kind, id, failure: { code, text: fields.text('text') } };
+      const failure = decodeFailure(fields.oneOf('code', failureCodes), fields.text('text'));
+      return id === holdUpId ? { kind: 'blocked', failure } : { kind, id, failure };
     }
     case 'attached':
       return { kind, session: fields.count('session') };

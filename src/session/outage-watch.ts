@@ -1,4 +1,4 @@
-import { type Failure, type Gateway, isFullLeader } from '../gateway/index.ts';
+import type { Failure, Gateway } from '../gateway/index.ts';
 import { type Clock, type Logger, report, type Timer } from '../platform/index.ts';
 
 /** How long the cluster must be unreachable before that is logged, in milliseconds. Longer than an election. */
@@ -64,7 +64,7 @@ export class OutageWatch {
     this.#timer = undefined;
     const { outage, isOpening, gateway } = this.#deps;
     const found = outage();
-    if (found !== undefined && isFullLeader(found)) {
+    if (found?.kind === 'full-leader') {
       this.#logChange({ text: `disk space: ${found.text}`, end: 'no request waits for disk space any more' });
     } else if (found !== undefined) {
       this.#logChange({

@@ -153,8 +153,17 @@ export interface ClientChannel {
 export interface ClientChannelHandlers {
   receive(body: Value): void;
   drained(): void;
-  /** Called once, also after `close`. `refused` is set if the other side refused the handshake. */
-  closed(reason: { readonly text: string; readonly refused: Refused | undefined }): void;
+  /** Called once, also after `close`. */
+  closed(reason: ChannelEnd): void;
+}
+
+/** Why the stream of a client has ended, or could not be opened. */
+export interface ChannelEnd {
+  /** `refused`: nobody listens there. `expired`: the certificate there has. Absent for all other causes. */
+  readonly kind?: 'refused' | 'timeout' | 'expired' | undefined;
+  readonly text: string;
+  /** Set if the other side refused the handshake, or is not trusted. */
+  readonly refused: Refused | undefined;
 }
 
 /** The introduction of a client. */

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { showStatus } from '../../src/cli/inspect/status.ts';
-import { causeOf } from '../../src/cli/inspect/survey.ts';
+import { survey } from '../../src/cli/inspect/survey.ts';
+import { silencesIn } from '../../src/diagnosis/observation.ts';
 
 it('status suggests --connect-timeout if a port stays silent', async () => {
   const server = createServer((socket) => socket.on('error', () => undefined).resume());
@@ -19,13 +20,19 @@ it('status suggests --connect-timeout if a port stays silent', async () => {
   expect(errors).toHaveBeenCalledWith(expect.stringContaining('raise --connect-timeout'));
 });
 
-it.each([
-  'nobody listens there',
-  'getaddrinfo ENOTFOUND silent-timeout',
-  'connect EHOSTUNREACH 10.0.0.1:7400',
-  'read ECONNRESET',
-])('status does not suggest --connect-timeout after "%s"', (reason) => {
-  const error = `not connected after 3000 ms: no node that serves could be reached (db:7400: ${reason})`;
+it.each<[string, string | undefined, ((socket: Socket) => void) | undefined]>([
+  ['is closed', 'refused', undefined],
+  ['stays silent', 'timeout', (socket) => socket.resume()],
+  ['resets connections', undefined, (socket) => socket.resetAndDestroy()],
+])('a port that %s has the cause %s', async (_, cause, serve) => {
+  const server = createServer((socket) => serve?.(socket.on('error', () => undefined)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const endpoints = `127.0.0.1:${Reflect.get(Object(server.address()), 'port')}`;
+  if (serve === undefined) server.close();
+  else onTestFinished(() => void server.close());
+  const causes = async (): Promise<unknown[]> =>
+    silencesIn((await survey({ endpoints, connectTimeout: 200 })).answers).map((silence) => silence.cause);
 
-  expect(causeOf(error, 69)).not.toBe('timeout');
+  // On a busy machine, the time limit may come first.
+  await expect.poll(causes, { timeout: 20_000 }).toEqual([cause]);
 });

@@ -119,6 +119,12 @@ const codecs: Readonly<Record<string, Codec>> = {
   'snapshot-reply': bodies('snapshot', true),
 };
 
+/** Release 0.4.0 had no name for `blocked`, so its samples have the `failed` as which that travels. */
+function inCurrentTerms(value: unknown): unknown {
+  const { kind, id, failure } = Object(value);
+  return kind === 'failed' && id === 2 ** 53 - 2 ? { kind: 'blocked', failure } : value;
+}
+
 describe.each(releases)('a message of release %s', (release) => {
   const samples = wireSamples(release);
 
@@ -126,7 +132,8 @@ describe.each(releases)('a message of release %s', (release) => {
     const codec = codecs[kind];
     if (codec === undefined) throw new Error(`nothing reads samples of kind ${kind}`);
 
-    for (const { value, bytes } of samples.filter((sample) => sample.kind === kind)) {
+    for (const { value: recorded, bytes } of samples.filter((sample) => sample.kind === kind)) {
+      const value = inCurrentTerms(recorded);
       expect(codec.read(bytes, value as never)).toEqual(value);
       expect(Buffer.from(codec.write(value as never)).toString('hex')).toBe(bytes.toString('hex'));
     }

@@ -12,9 +12,13 @@ const quiet: Evidence = {
   samples: [],
 };
 
-const leaderless: Failure = { code: 'NOT_READY', text: 'node a is candidate and knows no leader' };
-const unreachable: Failure = { code: 'CONNECTION', text: 'no node that serves could be reached (a:1: no answer yet)' };
-const silent: Failure = { code: 'CONNECTION', text: 'a:1 does not answer' };
+const leaderless: Failure = { code: 'NOT_READY', kind: 'leaderless', text: 'node a is candidate and knows no leader' };
+const unreachable: Failure = {
+  code: 'CONNECTION',
+  kind: 'unreachable',
+  text: 'no node that serves could be reached (a:1: no answer yet)',
+};
+const silent: Failure = { code: 'CONNECTION', kind: 'silent', text: 'a:1 does not answer' };
 
 const seen = (outage: Failure, ...times: number[]): Evidence['samples'] => times.map((at) => ({ at, outage }));
 
@@ -43,7 +47,7 @@ describe('the diagnosis of a loss', () => {
   });
 
   it('points the guest of a shared node to its host, and not to the network', () => {
-    const outage = { ...unreachable, text: unreachable.text.replace('a:1', 'unix:/data/.socket-1') };
+    const outage = { ...unreachable, endpoints: [{ endpoint: 'unix:/data/.socket-1', text: 'no answer yet' }] };
 
     const { text } = diagnose({ ...quiet, samples: seen(outage, 7_000, 8_000) });
 

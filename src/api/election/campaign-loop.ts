@@ -1,6 +1,6 @@
 import type { HoldName } from '../../commands/index.ts';
 import { LockError } from '../../errors.ts';
-import { isDiskLow } from '../../gateway/index.ts';
+import { failureBehind } from '../../gateway/index.ts';
 import { backoffMs, type Clock, type Timer } from '../../platform/index.ts';
 import type { AcquireOutcome, AcquireRequest, Hold, PendingCall, SessionPool } from '../../session/index.ts';
 
@@ -44,7 +44,8 @@ export interface CampaignDeps {
 }
 
 /** Whether a run goes on after this error of a request. A full disk is no reason for a single call to try again, but it passes. */
-export const mayPass = (error: unknown): boolean => error instanceof LockError && (error.retryable || isDiskLow(error));
+export const mayPass = (error: unknown): boolean =>
+  error instanceof LockError && (error.retryable || failureBehind(error)?.kind === 'disk-low');
 
 /** Maximum of the growing delay, unless `retryDelayMs` itself is longer. */
 const retryDelayMsMax = 30_000;

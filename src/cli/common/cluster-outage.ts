@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from '../../api/provider/index.ts';
+import { withoutAdmissionCommands } from '../../gateway/index.ts';
 
 /** The connected node answers this from its memory, or it does not answer. */
 const answerMsMax = 1_000;
@@ -17,7 +18,6 @@ export async function clusterOutage(client: HoldfastClient): Promise<string | un
  * Adds the next step to the message of a search for a leader. Blank nodes may not know that the majority is lost, and
  * advise commands such as `holdfast replace`, which need one. That advice is left out.
  */
-export const withoutLeader = (message: string): string =>
-  `${message.replace(/: run "holdfast (?:replace|members add) [^"]*"/g, '')}; ${withoutMajority}`;
+export const withoutLeader = (message: string): string => `${withoutAdmissionCommands(message)}; ${withoutMajority}`;
 
 const withoutMajority = 'the cluster has no leader: "holdfast status" says why, and what to do';

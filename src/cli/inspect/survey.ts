@@ -2,10 +2,11 @@ import { connect } from 'node:net';
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import { isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type Answer, lossesWithinMs, type Observation, type Reply, type Silence } from '../../diagnosis/index.ts';
+import { type Failure, failureBehind } from '../../gateway/index.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
 import { endpointsDefault, endpointsFrom } from '../common/endpoints.ts';
-import { exitCodeFor, exitCodes, messageFor } from '../output/exit-codes.ts';
+import { exitCodeFor, exitCodes, inPlainWords, messageFor } from '../output/exit-codes.ts';
 
 interface SurveyFlags extends ClientFlags {
   /** Also asks for losses and for the hold of the level. A node logs these questions if the client has no permission. */
@@ -97,7 +98,7 @@ async function answerOf(endpoint: string, flags: SurveyFlags): Promise<Answer> {
     // The user's input is wrong for all endpoints, so the command ends.
     if (exitCodeFor(error) === exitCodes.usage) throw error;
     if (signal?.aborted === true) return { endpoint, error: 'no answer in time', cause: 'timeout' };
-    return { endpoint, error: messageFor(error), cause: causeOf(messageFor(error), exitCodeFor(error)) };
+    return silenceOf(endpoint, error);
   }
 }
 
@@ -136,16 +137,19 @@ async function lossesOf(client: HoldfastClient, signal: AbortSignal): Promise<Re
   }
 }
 
-/** A refusal, a reset and an unknown name have the same error code as a timeout, so only the text tells them apart. */
-export function causeOf(text: string, exitCode: number): Silence['cause'] {
-  if (text.includes('its certificate, or that of its authority, has expired')) return 'expired';
-  if (exitCode === exitCodes.denied) return 'denied';
-  if (text.includes(nobodyListens)) return 'refused';
-  const isTimeout = /no answer|no TLS handshake within|takes longer than|: silent |none was tried yet|ETIMEDOUT/.test(
-    text,
-  );
-  return isTimeout ? 'timeout' : undefined;
+/** What the error of a client says about the endpoint that it was given. */
+function silenceOf(endpoint: string, error: unknown): Silence {
+  const failure = failureBehind(error) ?? (error instanceof Error ? failureBehind(error.cause) : undefined);
+  const own = failure?.endpoints?.find((each) => each.endpoint === endpoint);
+  const silence = { endpoint, error: messageFor(error), reason: own && inPlainWords(own.text) };
+  if (own?.kind === 'expired') return { ...silence, cause: 'expired' };
+  if (exitCodeFor(error) === exitCodes.denied) return { ...silence, cause: 'denied' };
+  if (own?.kind === 'refused' || own?.kind === 'timeout') return { ...silence, cause: own.kind };
+  return own === undefined && isUnanswered(failure) ? { ...silence, cause: 'timeout' } : silence;
 }
+
+const isUnanswered = (failure: Failure | undefined): boolean =>
+  failure?.kind === 'silent' || failure?.kind === 'unreachable';
 
 /**
  * Resolves if the host refuses connections at this address, because nobody listens there. Otherwise it stays pending.

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
-import { aloneText, errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
+import { errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
 import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
 import {
   type Address,
@@ -377,7 +377,8 @@ export function leaderlessness(runtime: Runtime, peers: Failure | undefined): Fa
   const { nodeId, role, leader } = runtime.status();
   if (leader !== undefined) return undefined;
   const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers);
-  return { code: 'NOT_READY', text: runtime.isAlone ? `${text}; ${aloneText}` : text };
+  if (runtime.isAlone) return { code: 'NOT_READY', kind: 'unreachable', text: `${text}; it hears from no other node` };
+  return { code: 'NOT_READY', kind: 'leaderless', text };
 }
 
 /**

@@ -2,6 +2,7 @@ import { getDefaultResultOrder } from 'node:dns';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { BackendError } from '../../errors.ts';
+import { isOtherPackageVersion } from '../../gateway/index.ts';
 import { codeOf, messageOf, packageFile, shareHeapFlags } from '../../platform/index.ts';
 import type { ThreadTask } from './link/contract.ts';
 
@@ -36,7 +37,7 @@ function remedyFor(cause: unknown): string | undefined {
   }
   if (message.includes('uv_cwd')) return 'change to a working directory that exists';
   if (/EMFILE|ENFILE|EAGAIN/.test(message)) return 'raise the limits of open files and threads';
-  if (message.includes('another version'))
+  if (isOtherPackageVersion(message))
     return 'restart the process, with the package marked as external if it is bundled';
   // In a CommonJS bundle, `import.meta.url` can be undefined, which `createRequire` refuses.
   if (/MODULE_NOT_FOUND|ERR_INVALID_ARG_VALUE/.test(code) || /Cannot find|ModuleNotFound/.test(message)) {

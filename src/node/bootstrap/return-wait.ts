@@ -1,6 +1,6 @@
 import { type CoreStatus, type MemberId, membersOf } from '../../../raft/index.ts';
 import { type Command, type SessionId, type TableEvent, tokenFloor } from '../../commands/index.ts';
-import { type AdminOutcome, type AdminRequest, isLapsing } from '../../gateway/index.ts';
+import { type AdminOutcome, type AdminRequest, isLapsing, servesAllQuestion } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 
@@ -29,17 +29,10 @@ interface Moment {
 }
 
 /**
- * Asks a member whether it serves all sessions. This request changes nothing after the first grant, and release 0.2.0 knows
- * it too.
+ * Release 0.2.0 serves all sessions. Its leaders answer the question with success, and its followers say that they do
+ * not lead. A later release that does not serve all sessions answers with another failure.
  */
-const servesAllQuestion: AdminRequest = { kind: 'tokens', above: 1 };
-
-/**
- * Release 0.2.0 serves all sessions. Its leaders answer the question with success, and its followers with this text. A later
- * release that does not serve all sessions has another one.
- */
-const meansYes = (answer: AdminOutcome): boolean =>
-  answer.ok || answer.failure.text === 'the leader changed: try again';
+const meansYes = (answer: AdminOutcome): boolean => answer.ok || answer.failure.kind === 'leader-changed';
 
 /**
  * Keeps the sessions of two clusters of one fleet from being alive at the same time. After a time in which this node has not
@@ -101,7 +94,7 @@ export class ReturnWait {
 
   /** Answers the question of another member, in every role. Undefined if the request must be executed like any other. */
   answerTo(request: AdminRequest): AdminOutcome | undefined {
-    if (request.kind !== 'tokens' || request.above !== 1) return undefined;
+    if (request.kind !== 'tokens' || request.asksIfServesAll !== true) return undefined;
     if (this.servesAll) return this.#deps.table().lastToken === 0 ? undefined : { ok: true };
     return { ok: false, failure: { code: 'CONNECTION', text: 'the cluster has just returned: try again' } };
   }

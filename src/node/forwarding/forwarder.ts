@@ -12,8 +12,9 @@ import {
   type AdminOutcome,
   type AdminRequest,
   adminCells,
-  adminRequestOf,
+  decodeFailure,
   failureCodes,
+  peerRequestOf,
   type SessionHeartbeat,
 } from '../../gateway/index.ts';
 import { BoundedMap, type Clock } from '../../platform/index.ts';
@@ -200,7 +201,7 @@ export class Forwarder {
       case 'replace':
         return this.#receiveAdmin(from, second, typeof third === 'string' ? { kind, nodeId: third } : undefined);
       case 'admin':
-        return this.#receiveAdmin(from, second, Array.isArray(third) ? adminRequestOf(third) : undefined);
+        return this.#receiveAdmin(from, second, Array.isArray(third) ? peerRequestOf(third) : undefined);
       case 'address':
         return this.#receiveAddress(second, third, fourth);
       case 'overdue':
@@ -305,7 +306,7 @@ export class Forwarder {
     if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is not an answer';
     // A leader of another version may use an unknown code. Its text is still shown.
     const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
-    this.#adminRequests.answered(id, isDone ? { ok: true } : { ok: false, failure: { code: known, text } });
+    this.#adminRequests.answered(id, isDone ? { ok: true } : { ok: false, failure: decodeFailure(known, text) });
     return undefined;
   }
 

@@ -1,7 +1,7 @@
+import { decodePeerRefusal, type PeerRefusalKind, waitsForAdmission } from '../../gateway/index.ts';
 import type { Logger } from '../../platform/index.ts';
 import type { RefusalCode, Rejection } from '../../transport/index.ts';
-import { waitsForAgreement } from './founding-agreement.ts';
-import { admissionNeedsLeader, type PeerRegistry } from './peer-registry.ts';
+import type { PeerRegistry } from './peer-registry.ts';
 
 interface BlankWaitDeps {
   readonly members: Pick<PeerRegistry, 'identity' | 'isBlank' | 'own' | 'peers' | 'claimedFrom'>;
@@ -9,11 +9,15 @@ interface BlankWaitDeps {
   readonly now: () => number;
 }
 
+interface Refusal extends Rejection {
+  readonly kind: PeerRefusalKind | undefined;
+}
+
 /** A peer and its last refusal; undefined if it does not answer. */
 interface Answer {
   readonly nodeId: string;
   readonly address: string;
-  readonly refusal: Rejection | undefined;
+  readonly refusal: Refusal | undefined;
 }
 
 /** A peer that has not refused this node for so long does not answer, in milliseconds. */
@@ -25,7 +29,7 @@ const logMs = { first: 10_000, again: 60_000 };
 /** Says what a blank node waits for and what to do about it, from the answers of its peers. */
 export class BlankWait {
   readonly #deps: BlankWaitDeps;
-  readonly #refusals = new Map<string, { readonly refusal: Rejection; readonly at: number }>();
+  readonly #refusals = new Map<string, { readonly refusal: Refusal; readonly at: number }>();
   #logAt: number;
 
   constructor(deps: BlankWaitDeps) {
@@ -35,18 +39,18 @@ export class BlankWait {
 
   /** A sentence without its subject, which is this node. */
   get reason(): string {
-    const { identity, own, claimedFrom } = this.#deps.members;
+    const { own, claimedFrom } = this.#deps.members;
     const answers = this.#answers();
     const says = (code: RefusalCode): boolean => answers.some(({ refusal }) => refusal?.code === code);
     if (lackLeader(answers)) return 'waits to be admitted, but the members know no leader: see "holdfast status"';
-    if (says('OTHER_INCARNATION')) return this.#admission(`holdfast replace ${identity.nodeId}`);
-    if (says('UNKNOWN_MEMBER')) return this.#admission(`holdfast members add ${identity.nodeId}`);
+    if (says('OTHER_INCARNATION')) return this.#admission('replace');
+    if (says('UNKNOWN_MEMBER')) return this.#admission('members add');
     if (own.joins === true) return this.#withoutMember(answers);
     if (claimedFrom.length > 0) {
       const remedy = 'start that cluster again, or restart this node if it is gone for good';
       return `founds no cluster, because the members of one have dialled it from ${claimedFrom.join(', ')}: ${remedy}`;
     }
-    const obstacles = answers.filter(({ nodeId, refusal }) => refusal?.text !== waitsForAgreement(nodeId));
+    const obstacles = answers.filter(({ refusal }) => refusal?.kind !== 'awaits-agreement');
     return `waits until all first members run and reach each other${listOf(obstacles)}`;
   }
 
@@ -57,7 +61,10 @@ export class BlankWait {
     const now = this.#deps.now();
     // This node refuses all callers. That says nothing about why it is refused itself.
     const isAnswer = rejection !== undefined && (rejection.by === 'peer' || rejection.code !== 'NOT_READY');
-    if (isAnswer) this.#refusals.set(nodeId, { refusal: rejection, at: now });
+    if (isAnswer) {
+      const refusal = { ...rejection, kind: decodePeerRefusal(nodeId, rejection.text) };
+      this.#refusals.set(nodeId, { refusal, at: now });
+    }
     if (now < this.#logAt) return;
     this.#logAt = now + logMs.again;
     logger.warn({ nodeId: members.identity.nodeId }, `this node is still blank: it ${this.reason}`);
@@ -71,9 +78,9 @@ export class BlankWait {
       .map(({ nodeId, address }) => ({ nodeId, address, refusal: this.#refusals.get(nodeId)?.refusal }));
   }
 
-  #admission(command: string): string {
+  #admission(command: 'replace' | 'members add'): string {
     return this.#deps.members.own.founders === undefined
-      ? `waits to be admitted: run "${command}"`
+      ? waitsForAdmission(command, this.#deps.members.identity.nodeId)
       : 'waits until the leader admits it: if that lasts, check with "holdfast status" that there is one';
   }
 
@@ -92,10 +99,10 @@ export class BlankWait {
 
 /** Whether members have refused this node, and none of them knows a leader. */
 function lackLeader(answers: readonly Answer[]): boolean {
-  const texts = answers.flatMap(({ refusal }) =>
-    refusal?.code === 'OTHER_INCARNATION' || refusal?.code === 'UNKNOWN_MEMBER' ? [refusal.text] : [],
+  const kinds = answers.flatMap(({ refusal }) =>
+    refusal?.code === 'OTHER_INCARNATION' || refusal?.code === 'UNKNOWN_MEMBER' ? [refusal.kind] : [],
   );
-  return texts.length > 0 && texts.every((text) => text.endsWith(admissionNeedsLeader));
+  return kinds.length > 0 && kinds.every((kind) => kind === 'leaderless');
 }
 
 const noteOn = ({ nodeId, address, refusal }: Answer): string =>

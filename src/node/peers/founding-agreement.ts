@@ -1,6 +1,7 @@
 import { incarnationOf, type Member, memberId, nodeIdOf } from '../../../raft/index.ts';
 import type { Identity } from '../../../storage/index.ts';
 import type { Founders, LevelRange } from '../../commands/index.ts';
+import { waitsForAgreement } from '../../gateway/index.ts';
 import type { Hello, Refused } from '../../transport/index.ts';
 import type { FirstMembers } from './first-members.ts';
 import { byNodeId, hashOfMembers, memberSetDigest } from './first-members.ts';
@@ -25,10 +26,6 @@ interface BootstrapPeer {
   /** The set of members that it has announced; see `memberSetDigest`. Empty until it has met all first members. */
   readonly promise: string;
 }
-
-/** What a blank first member answers to another one that was started like it. */
-export const waitsForAgreement = (nodeId: string): string =>
-  `node ${nodeId} is blank and waits until all first members agree`;
 
 /**
  * Lets blank nodes agree on their first configuration. They exchange their incarnations. When all have met and announced

@@ -9,6 +9,7 @@ import {
 } from '../../../raft/index.ts';
 import type { Genesis, Identity } from '../../../storage/index.ts';
 import type { Started } from '../../commands/index.ts';
+import { admissionNeedsLeader } from '../../gateway/index.ts';
 import type { Hello, NamedLeader, PeerAddress, Refused } from '../../transport/index.ts';
 import { refusalOfLevels } from '../levels/level-support.ts';
 import { Claims } from './claims.ts';
@@ -36,9 +37,6 @@ export interface PeerRegistryDeps {
    */
   readonly now?: (() => number) | undefined;
 }
-
-/** How a member without a leader ends its refusal of a blank node. The majority may be lost, and no command admits it then. */
-export const admissionNeedsLeader = 'only a leader can let the new one in, and none is known: see "holdfast status"';
 
 /** Knows the identity of this node, decides which peers to accept, and tells a blank node when it can be a member. */
 export class PeerRegistry {

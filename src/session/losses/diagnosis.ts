@@ -1,4 +1,4 @@
-import { type Failure, type OutageKind, outageKindOf } from '../../gateway/index.ts';
+import type { Failure } from '../../gateway/index.ts';
 import { heartbeatIntervalOf } from '../session-lease.ts';
 
 /** A period on the monotonic clock, in milliseconds. */
@@ -124,7 +124,8 @@ function outage(evidence: Evidence): Diagnosis | undefined {
 }
 
 /** The guests of a shared node reach it through a socket on their machine, and not through the network. */
-const isAtLocalSocket = ({ text }: Failure): boolean => text.includes('(unix:');
+const isAtLocalSocket = ({ endpoints = [] }: Failure): boolean =>
+  endpoints.some(({ endpoint }) => endpoint.startsWith('unix:'));
 
 function unclear(evidence: Evidence): Diagnosis {
   const { silence, samples, suspendedMs } = evidence;
@@ -158,6 +159,12 @@ const roundTripMs = ({ silence, acknowledgedAt }: Evidence): number => Math.max(
 /** An answer may have waited in this process, for up to one interval more than the stall that was measured. */
 const isSlow = (evidence: Evidence): boolean =>
   roundTripMs(evidence) - stalledMs(evidence) >= intervals(evidence, decisiveIntervals);
+
+/** `other`: such as a disk that hangs, or a client that is refused. */
+type OutageKind = 'unreachable' | 'leaderless' | 'silent' | 'other';
+
+const outageKindOf = ({ kind }: Failure): OutageKind =>
+  kind === 'unreachable' || kind === 'leaderless' || kind === 'silent' ? kind : 'other';
 
 const kindsIn = ({ samples }: Evidence): readonly OutageKind[] =>
   samples.flatMap(({ outage }) => (outage === undefined ? [] : [outageKindOf(outage)]));

@@ -5,13 +5,20 @@ import type { LevelRange } from '../../commands/index.ts';
 import { type Address, type Clock, isLoopback, type Timer } from '../../platform/index.ts';
 import { decodeServerHello, encodeClientHello } from '../codec/handshake.ts';
 import { addToken, headersWith, levelsIn } from '../codec/headers.ts';
-import { type ReachedAddress, reach } from '../dial/reach.ts';
+import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts';
 import { requireAddress } from '../errors.ts';
 import { defaultTransportLimits, defaultTransportTiming, type TransportLimits } from '../limits.ts';
 import { cancelSoon, dial, dialLocally, type OutgoingCall, openClientStream } from '../streams/grpc.ts';
 import { isValidFor, shownNames } from '../tls/certificate-names.ts';
 import type { TlsSecurity } from '../tls/security.ts';
-import type { ClientChannel, ClientChannelHandlers, ClientHello, Refused, ServerHello } from '../transport.ts';
+import type {
+  ChannelEnd,
+  ClientChannel,
+  ClientChannelHandlers,
+  ClientHello,
+  Refused,
+  ServerHello,
+} from '../transport.ts';
 import { SessionStream } from './session-stream.ts';
 
 export interface ConnectOptions {
@@ -51,6 +58,9 @@ export function connectClient(options: ConnectOptions): ClientChannel {
 }
 
 const localPrefix = 'unix:';
+
+const otherProtocolText =
+  'this port speaks HTTP or another protocol, as a health port or a dashboard does: use the listen address of a node';
 
 const dialTiming = { redialMsMax: defaultTransportTiming.redialMsMax };
 
@@ -115,13 +125,16 @@ class Connecting {
           ? undefined
           : `its certificate (${shownNames(certificate)}) is not for ${address.host}`,
     };
-    const running = reach(address, reaching, (outcome) => {
-      if (outcome.kind === 'reached') this.#dial(outcome);
-      else if (outcome.kind === 'distrusted' && options.tls !== undefined) {
-        this.#fail(outcome.text, { code: 'UNAUTHENTICATED', text: outcome.text });
-      } else this.#fail(outcome.kind === 'refused' ? 'nobody listens there' : outcome.text);
-    });
+    const running = reach(address, reaching, (outcome) => this.#probed(outcome));
     this.#cancelProbe = () => running.cancel();
+  }
+
+  #probed(outcome: ReachOutcome): void {
+    if (outcome.kind === 'reached') return this.#dial(outcome);
+    if (outcome.kind === 'refused') return this.#fail('nobody listens there', 'refused');
+    const { kind, text, cause } = outcome;
+    const isDenied = kind === 'distrusted' && this.#options.tls !== undefined;
+    this.#fail(text, cause, isDenied ? { code: 'UNAUTHENTICATED', text } : undefined);
   }
 
   #dial(reached: ReachedAddress): void {
@@ -130,7 +143,11 @@ class Connecting {
     // The connection belongs to the client of gRPC from here on.
     this.#cancelProbe = () => undefined;
     this.#progressed();
-    const watch = { clock: this.#options.clock, progressed: () => this.#progressed() };
+    const watch = {
+      clock: this.#options.clock,
+      progressed: () => this.#progressed(),
+      otherProtocol: () => this.#fail(otherProtocolText),
+    };
     this.#open(dial(reached, this.#limits, dialTiming, watch), isSafe ? token : undefined);
   }
 
@@ -143,7 +160,7 @@ class Connecting {
   #limitStep(): void {
     const limitMs = this.#dialTimeoutMs;
     this.#limit?.cancel();
-    this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`));
+    this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`, 'timeout'));
   }
 
   #open(client: Client, token: string | undefined): void {
@@ -164,23 +181,23 @@ class Connecting {
   #greet(call: OutgoingCall, bytes: Buffer): void {
     const greeting = decodeServerHello(bytes);
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
-    if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, greeting.refused);
+    if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, undefined, greeting.refused);
     this.#limit?.cancel();
     call.on('data', (more: Buffer) => this.channel.receive(more));
     this.#options.opened?.({ ...greeting.hello, levels: this.#levels });
     this.channel.open(call);
   }
 
-  #fail(text: string, refused?: Refused): void {
-    this.#ended(text, refused);
+  #fail(text: string, kind?: ChannelEnd['kind'], refused?: Refused): void {
+    this.channel.ended(text, refused, kind);
     this.#hangUp();
   }
 
-  #ended(text: string, refused?: Refused): void {
-    this.channel.ended(`${this.#options.endpoint}: ${text}`, refused);
+  #ended(text: string): void {
+    this.channel.ended(text, undefined);
   }
 
-  #closed(reason: { readonly text: string; readonly refused: Refused | undefined }): void {
+  #closed(reason: ChannelEnd): void {
     this.#hangUp();
     this.#options.handlers.closed(reason);
   }

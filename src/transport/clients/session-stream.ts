@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../platform/index.ts';
 import { decodeValue, encodeValue } from '../codec/msgpack.ts';
 import type { TransportLimits } from '../limits.ts';
 import { Outbox } from '../streams/outbox.ts';
-import type { ClientChannel, ClientChannelHandlers, Refused, Value } from '../transport.ts';
+import type { ChannelEnd, ClientChannel, ClientChannelHandlers, Refused, Value } from '../transport.ts';
 
 export interface SessionStreamOptions {
   readonly clock: Clock;
@@ -20,7 +20,7 @@ export class SessionStream implements ClientChannel {
   readonly #outbox: Outbox;
   #handlers: ClientChannelHandlers | undefined;
   #grace: Timer | undefined;
-  #reason: Parameters<ClientChannelHandlers['closed']>[0] | undefined;
+  #reason: ChannelEnd | undefined;
   #state: 'opening' | 'open' | 'ending' | 'closed' = 'opening';
 
   constructor(options: SessionStreamOptions) {
@@ -76,9 +76,9 @@ export class SessionStream implements ClientChannel {
   }
 
   /** The underlying call has ended. */
-  ended(text: string, refused: Refused | undefined): void {
+  ended(text: string, refused: Refused | undefined, kind?: ChannelEnd['kind']): void {
     if (this.#state === 'closed') return;
-    this.#reason = { text: this.#state === 'ending' ? closedHere : text, refused };
+    this.#reason = this.#state === 'ending' ? { text: closedHere, refused } : { kind, text, refused };
     this.#state = 'closed';
     this.#grace?.cancel();
     this.#outbox.close();

@@ -4,7 +4,7 @@ import { BoundedMap, type Clock } from '../../platform/index.ts';
 /** The addresses of a name in order of preference, or the reason why they are unknown. */
 export type NameOutcome =
   | { readonly ok: true; readonly hosts: readonly string[] }
-  | { readonly ok: false; readonly text: string };
+  | { readonly ok: false; readonly text: string; readonly cause?: 'timeout' };
 
 /** Looks up all addresses of a name. Calls `done` once, asynchronously. */
 export type Lookup = (name: string, done: (outcome: NameOutcome) => void) => void;
@@ -77,7 +77,7 @@ export class DnsCache {
     };
     const timer = clock.after(former === undefined ? timeoutMs : freshMs, () => {
       stop();
-      done(former ?? { ok: false, text: `the lookup of ${name} takes longer than ${timeoutMs} ms` });
+      done(former ?? { ok: false, text: `the lookup of ${name} takes longer than ${timeoutMs} ms`, cause: 'timeout' });
     });
     waiters.add(answered);
     this.#askNext(clock);

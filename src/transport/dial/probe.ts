@@ -9,8 +9,14 @@ import { type DnsCache, systemDnsCache } from './dns-cache.ts';
 export type ProbeOutcome =
   | { readonly kind: 'reached'; readonly address: Address }
   | { readonly kind: 'refused' }
-  /** The name is unknown, there is no route, or there was no answer in time. */
-  | { readonly kind: 'unreachable'; readonly text: string };
+  | Unreachable;
+
+/** The name is unknown, there is no route, or there was no answer in time. */
+interface Unreachable {
+  readonly kind: 'unreachable';
+  readonly text: string;
+  readonly cause?: 'timeout' | undefined;
+}
 
 /** A running probe. After `cancel`, no result is reported. */
 export interface Probe {
@@ -51,7 +57,8 @@ export function probe(address: Address, options: ProbeOptions, done: (outcome: P
   else {
     cancel = (options.dnsCache ?? systemDnsCache).find(host, options.clock, (found) => {
       if (found.ok && found.hosts.length > 0) dial(found.hosts);
-      else done({ kind: 'unreachable', text: found.ok ? `${host} has no address` : found.text });
+      else if (found.ok) done({ kind: 'unreachable', text: `${host} has no address` });
+      else done({ kind: 'unreachable', text: found.text, cause: found.cause });
     });
   }
   return { cancel: () => cancel() };
@@ -67,7 +74,7 @@ class Race {
   readonly #attempts = new Map<Socket, Timer>();
   #headStart: Timer | undefined;
   /** The last error that was not a refused connection. */
-  #outage: string | undefined;
+  #outage: Unreachable | undefined;
   #isOver = false;
 
   constructor(hosts: readonly string[], port: number, options: ProbeOptions, done: (outcome: ProbeOutcome) => void) {
@@ -94,16 +101,18 @@ class Race {
     }
     const { clock, limitMs } = this.#options;
     const socket = connect({ host, port: this.#port, noDelay: true });
-    const limit = clock.after(limitMs, () => this.#failed(socket, `no answer from ${host} in ${limitMs} ms`));
+    const limit = clock.after(limitMs, () =>
+      this.#failed(socket, { kind: 'unreachable', text: `no answer from ${host} in ${limitMs} ms`, cause: 'timeout' }),
+    );
     this.#attempts.set(socket, limit);
     socket.once('connect', () => this.#connected(socket, host));
     // The listener stays for the life of the socket. Without it, a later error would end the process.
-    socket.on('error', (error) => this.#failed(socket, codeOf(error) === 'ECONNREFUSED' ? undefined : error.message));
+    socket.on('error', (error) => this.#failed(socket, outageOf(error)));
     if (this.#left.length > 0) this.#headStart = clock.after(headStartMs, () => this.#next());
   }
 
   get #failure(): ProbeOutcome {
-    return this.#outage === undefined ? { kind: 'refused' } : { kind: 'unreachable', text: this.#outage };
+    return this.#outage ?? { kind: 'refused' };
   }
 
   #connected(socket: Socket, host: string): void {
@@ -116,7 +125,7 @@ class Race {
     this.#finish({ kind: 'reached', address: { host, port: this.#port } });
   }
 
-  #failed(socket: Socket, outage: string | undefined): void {
+  #failed(socket: Socket, outage: Unreachable | undefined): void {
     if (!this.#attempts.has(socket)) return;
     this.#outage = outage ?? this.#outage;
     this.#drop(socket);
@@ -138,4 +147,11 @@ class Race {
     this.#attempts.get(socket)?.cancel();
     this.#attempts.delete(socket);
   }
+}
+
+/** Undefined if the host has refused the connection. */
+function outageOf(error: Error): Unreachable | undefined {
+  const code = codeOf(error);
+  if (code === 'ECONNREFUSED') return undefined;
+  return { kind: 'unreachable', text: error.message, cause: code === 'ETIMEDOUT' ? 'timeout' : undefined };
 }

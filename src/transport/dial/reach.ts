@@ -21,7 +21,7 @@ export type ReachOutcome =
   | ({ readonly kind: 'reached' } & ReachedAddress)
   | Exclude<ProbeOutcome, { readonly kind: 'reached' }>
   /** A server answers there, but is not trusted, or the connection would have to be unencrypted. */
-  | { readonly kind: 'distrusted'; readonly text: string };
+  | { readonly kind: 'distrusted'; readonly text: string; readonly cause?: 'expired' | undefined };
 
 export interface ReachOptions {
   readonly clock: Clock;
@@ -77,7 +77,8 @@ export function reach(address: Address, options: ReachOptions, done: (outcome: R
 
 /** Undefined if the handshake has proved who is expected there. */
 function failureOf(outcome: TlsOutcome, distrust: ExpectedServer['distrust']): ReachOutcome | undefined {
-  if (outcome.kind === 'interrupted') return { kind: 'unreachable', text: outcome.text };
+  if (outcome.kind === 'interrupted') return { ...outcome, kind: 'unreachable' };
+  if (outcome.kind === 'untrusted') return { ...outcome, kind: 'distrusted' };
   const text = outcome.kind === 'trusted' ? distrust(outcome.certificate) : outcome.text;
   return text === undefined ? undefined : { kind: 'distrusted', text };
 }

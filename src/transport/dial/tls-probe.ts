@@ -9,11 +9,11 @@ import type { Probe } from './probe.ts';
 export type TlsOutcome =
   /** The certificate was issued by a trusted authority. Its names are not checked yet. `socket`: see `keepIf`. */
   | { readonly kind: 'trusted'; readonly certificate: X509Certificate; readonly socket?: TLSSocket }
-  | { readonly kind: 'untrusted'; readonly text: string }
+  | { readonly kind: 'untrusted'; readonly text: string; readonly cause?: 'expired' | undefined }
   /** The other side has answered with something else than TLS, as a node without TLS does. */
   | { readonly kind: 'plaintext'; readonly text: string }
   /** The handshake was reset, ended or not answered in time. That says nothing about the other side. */
-  | { readonly kind: 'interrupted'; readonly text: string };
+  | { readonly kind: 'interrupted'; readonly text: string; readonly cause?: 'timeout' };
 
 export interface TlsProbeOptions {
   readonly certificates: Certificates;
@@ -55,7 +55,7 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
     checkServerIdentity: () => undefined,
   });
   const timer = clock.after(limitMs, () =>
-    fail({ kind: 'interrupted', text: `no TLS handshake within ${limitMs} ms` }),
+    fail({ kind: 'interrupted', text: `no TLS handshake within ${limitMs} ms`, cause: 'timeout' }),
   );
   socket.once('secureConnect', () => {
     const certificate = socket.getPeerX509Certificate();
@@ -92,7 +92,9 @@ const verdictCode = /^(CERT_|UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_|INVALID_(CA|PUR
 
 function outcomeOf(error: Error, socket: TLSSocket): TlsOutcome {
   const code = codeOf(error);
-  if (socket.authorizationError || verdictCode.test(code ?? '')) return { kind: 'untrusted', text: verdictText(error) };
+  if (socket.authorizationError || verdictCode.test(code ?? '')) {
+    return { kind: 'untrusted', text: verdictText(error), cause: code === 'CERT_HAS_EXPIRED' ? 'expired' : undefined };
+  }
   if (notTlsCodes.includes(code)) {
     return { kind: 'plaintext', text: 'it answers without TLS: set the option tls at that node, or check the port' };
   }

@@ -48,8 +48,7 @@ export function handOver(client: Client, socket: Socket): void {
 }
 
 /** Reports each HTTP/2 session of `client` before it reads. */
-export function watchSessions(client: Client, created: (session: object) => void): void {
-  const loss = 'Deno can crash when a connection closes';
+export function watchSessions(client: Client, loss: string, created: (session: object) => void): void {
   watchConnectors(client, loss, (connector) =>
     afterEachCall(connector, 'createSession', loss, () => {
       const session = partOf(connector, 'session');

@@ -1,6 +1,7 @@
+import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { type ChannelCredentials, type ChannelOptions, Client } from '@grpc/grpc-js';
-import type { Clock } from '../../platform/index.ts';
+import { type Clock, codeOf } from '../../platform/index.ts';
 import { guardDenoSession, isDeno } from './deno-http2.ts';
 import { handOver, watchSessions, watchSockets } from './grpc-internals.ts';
 
@@ -8,6 +9,8 @@ export interface SocketWatch {
   readonly clock: Clock;
   /** If gRPC connects by itself: called after the TCP connect, and again after the TLS handshake or at once without one. */
   readonly progressed?: (() => void) | undefined;
+  /** The first answer on the `ready` connection is not HTTP/2. Called before the calls fail. */
+  readonly otherProtocol?: (() => void) | undefined;
 }
 
 /**
@@ -44,11 +47,12 @@ export class ClosingClient extends Client {
       },
       secured: () => watch.progressed?.(),
     });
-    if (isDeno) watchSessions(this, guardDenoSession);
+    if (isDeno) watchSessions(this, 'Deno can crash when a connection closes', guardDenoSession);
     if (ready === undefined) return;
     this.#add(ready);
     if (isWatched) handOver(this, ready);
     else ready.destroy();
+    if (watch.otherProtocol !== undefined) watchProtocol(this, watch.otherProtocol);
   }
 
   override close(): void {
@@ -68,4 +72,15 @@ export class ClosingClient extends Client {
     const timer = this.#clock.after(lingerMs, () => socket.destroy());
     socket.unref().once('close', () => timer.cancel());
   }
+}
+
+/** A server of HTTP/2 begins with its settings. gRPC reports any other beginning only as a missing connection. */
+function watchProtocol(client: Client, otherProtocol: () => void): void {
+  watchSessions(client, 'a port of another protocol is not named as such', (session) => {
+    if (!(session instanceof EventEmitter)) return;
+    const failed = (error: unknown): void => {
+      if (codeOf(error) === 'ERR_HTTP2_ERROR') otherProtocol();
+    };
+    session.prependOnceListener('error', failed).once('remoteSettings', () => session.off('error', failed));
+  });
 }

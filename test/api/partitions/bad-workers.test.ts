@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { isDiskLow } from '../../../src/gateway/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
@@ -275,12 +274,4 @@ it('runs of partitions and elections outlast a full disk', async () => {
   setFreeBytes(undefined);
 
   await cluster.until(() => crew.isBalanced('stays', 'joins', 'connects') && hasLed);
-});
-
-it.each([
-  ['the disk of this node is almost full: free space on it; nothing new is locked until then', true],
-  ['the disk of node a is almost full: free space on it; nothing new is locked through this node until then', true],
-  ['the session holds too many locks', false],
-])('a full disk is told from other limits by the texts of all releases: %s', (message, expected) => {
-  expect(isDiskLow({ code: 'LIMIT_EXCEEDED', message })).toBe(expected);
 });

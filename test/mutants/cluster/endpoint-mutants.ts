@@ -89,7 +89,7 @@ export const endpointMutants: readonly Mutant[] = [
     id: 'endpoint-reset-as-verdict',
     guard: 'a reset is no verdict on a certificate',
     in: 'failureOf',
-    find: "{ kind: 'unreachable', text: outcome.text }",
+    find: "{ ...outcome, kind: 'unreachable' }",
     plant: "{ kind: 'distrusted', text: outcome.text }",
     killer: proxies,
   },

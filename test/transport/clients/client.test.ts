@@ -1,4 +1,6 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../src/platform/index.ts';
 import {
   type ClientAcceptor,
@@ -274,8 +276,19 @@ describe('connecting', () => {
     const { end, channel } = dialled(node.address);
     await end.until(() => end.ends.length > 0);
 
-    expect(end.ends).toEqual([{ text: `${node.address}: nobody listens there`, refused: undefined }]);
+    expect(end.ends).toEqual([{ kind: 'refused', text: 'nobody listens there', refused: undefined }]);
     expect(channel.send('too late')).toBe(false);
+  });
+
+  it('to a server of HTTP, such as the health port, fails with a message that says so', async () => {
+    const server = createServer();
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+
+    const { end } = dialled(`127.0.0.1:${Reflect.get(Object(server.address()), 'port')}`);
+    await end.until(() => end.ends.length > 0);
+
+    expect(end.ends).toEqual([{ text: expect.stringContaining('this port speaks HTTP'), refused: undefined }]);
   });
 
   it('to a server that accepts but stays silent times out', async () => {
@@ -288,7 +301,7 @@ describe('connecting', () => {
     const { end } = dialled(endpoint, { dialTimeoutMs: 80 });
     await end.until(() => end.ends.length > 0);
 
-    expect(end.ends).toEqual([{ text: `${endpoint}: no answer within 80 ms`, refused: undefined }]);
+    expect(end.ends).toEqual([{ kind: 'timeout', text: 'no answer within 80 ms', refused: undefined }]);
   });
 
   it('to a node without client service fails', async () => {

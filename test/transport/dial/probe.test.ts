@@ -64,7 +64,7 @@ describe('a probe', () => {
     // The next address is tried long before the first has had all its time.
     const both = await probed(port, ['127.0.0.2', '127.0.0.1'], 0, 600_000);
 
-    expect(alone).toEqual({ kind: 'unreachable', text: 'no answer from 127.0.0.2 in 400 ms' });
+    expect(alone).toEqual({ kind: 'unreachable', text: 'no answer from 127.0.0.2 in 400 ms', cause: 'timeout' });
     expect(both).toEqual({ kind: 'reached', address: { host: '127.0.0.1', port } });
   });
 
