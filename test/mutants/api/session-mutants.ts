@@ -156,8 +156,8 @@ export const sessionMutants: readonly Mutant[] = [
     id: 'withdrawn-token-waits',
     guard: 'a client whose token was withdrawn does not wait for ever',
     in: 'ClusterReplacement',
-    find: "code === 'UNAUTHENTICATED' ? untrusted(text)",
-    plant: "code === 'PROTOCOL' ? untrusted(text)",
+    find: "code === 'UNAUTHENTICATED' ? untrusted(reason)",
+    plant: "code === 'PROTOCOL' ? untrusted(reason)",
     killer: { tests: ['test/security/withdrawn-token.test.ts'] },
   },
 ];
