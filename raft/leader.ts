@@ -310,7 +310,9 @@ export class Leader implements RoleState {
     this.#round += 1;
     this.#replication.beat(this.#round);
     if (!forReads) return;
-    this.#reads.begin(this.#round, this.#state.commit, this.#replication.durableSent);
+    const { peers, durableSent } = this.#replication;
+    const isQuorumWith = (id: MemberId): boolean => peers.get(id)?.reverted === false && peers.isQuorumWith(id);
+    this.#reads.begin(this.#round, this.#state.commit, durableSent, isQuorumWith);
     this.#confirm();
   }
 

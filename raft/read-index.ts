@@ -12,6 +12,7 @@ export interface ReadBatch {
 }
 
 interface WaitingBatch extends ReadBatch {
+  /** 0 if it needs none. */
   readonly round: number;
 }
 
@@ -26,7 +27,7 @@ export class ReadIndexRounds {
   /** Reads that have no round yet. Only a round that is sent after they were asked may confirm them. */
   #asked: ReadRequester[] = [];
   /**
-   * Reads that wait until a quorum has answered their round and their index is committed, oldest round first. No batch
+   * Reads that wait until a quorum has answered their round and their index is committed, oldest first. No batch
    * is empty.
    */
   #rounds: WaitingBatch[] = [];
@@ -54,11 +55,17 @@ export class ReadIndexRounds {
   /**
    * All new reads wait for `round`, which is about to be sent. `commit` is the leader's commit index. A follower may have
    * committed, and answered its clients, up to `durableSent`. So reads must see these entries, too.
+   *
+   * A follower's request shows that it was still in this term after its reads were asked, just as its reply to the round
+   * would. If it is a quorum with the leader, its reads therefore wait for no round.
    */
-  begin(round: number, commit: LogIndex, durableSent: LogIndex): void {
+  begin(round: number, commit: LogIndex, durableSent: LogIndex, isQuorumWith: (peer: MemberId) => boolean): void {
     const index = Math.max(commit, durableSent);
+    const hasQuorum = (requester: ReadRequester): boolean => requester.kind === 'peer' && isQuorumWith(requester.from);
+    const confirmed = this.#asked.filter(hasQuorum);
     const early = this.#asked.filter(isLeadershipOnly);
-    const others = this.#asked.filter((requester) => !isLeadershipOnly(requester));
+    const others = this.#asked.filter((requester) => !isLeadershipOnly(requester) && !hasQuorum(requester));
+    if (confirmed.length > 0) this.#rounds.push({ round: 0, index, requesters: confirmed });
     if (early.length > 0) this.#rounds.push({ round, index: commit, requesters: early });
     if (others.length > 0) this.#rounds.push({ round, index, requesters: others });
     this.#asked = [];

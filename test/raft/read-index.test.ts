@@ -179,6 +179,34 @@ describe('a read at a follower', () => {
     ]);
   });
 
+  test('needs no round if the follower and the leader are a quorum, but confirms no read of the leader', () => {
+    const node = leader().step(read(1));
+
+    node.receive({ kind: 'read-request', from: 'b', to: 'a', term: 1, read: 4 });
+
+    expect(node.sent('read-reply')).toMatchObject([{ to: 'b', read: 4, index: 1 }]);
+    expect(node.reads).toEqual([]);
+  });
+
+  test.each([
+    ['one of five voters', votersOf('a', 'b', 'c', 'd', 'e')],
+    ['a learner', { ...votersOf('a', 'b', 'c'), learners: [{ id: 'e', address: '', replaces: undefined }] }],
+  ])('waits for a round if the follower is %s', (_, configuration) => {
+    const node = new Node('a', { configuration }).step({ kind: 'campaign' });
+    for (const from of ['b', 'c']) node.receive(preVoteReply({ term: 1, from }));
+    for (const from of ['b', 'c']) node.receive(voteReply({ term: 1, from }));
+    for (const from of ['b', 'c']) node.receive(accepted({ term: 1, from, match: 1 }));
+    node.outbox.length = 0;
+
+    node.receive({ kind: 'read-request', from: 'e', to: 'a', term: 1, read: 4 });
+    const early = node.sent('read-reply');
+    const { round = 0 } = node.sent('heartbeat')[0] ?? {};
+    for (const from of ['b', 'c']) node.receive(heartbeatReply({ term: 1, from, round }));
+
+    expect(early).toEqual([]);
+    expect(node.sent('read-reply')).toMatchObject([{ to: 'e', index: 1 }]);
+  });
+
   test('is refused where no leader is known', () => {
     expect(new Node('a').step(read(1)).reads).toEqual([{ id: 1, kind: 'refused', leader: undefined }]);
   });
@@ -224,7 +252,7 @@ describe('a read at a follower', () => {
   });
 
   test('is refused by the leader when it steps down', () => {
-    const node = leader().receive({ kind: 'read-request', from: 'b', to: 'a', term: 1, read: 4 });
+    const node = leader(false).receive({ kind: 'read-request', from: 'b', to: 'a', term: 1, read: 4 });
 
     node.receive(vote({ term: 2, from: 'b', transfer: true, lastIndex: 5, lastTerm: 1 }));
 
