@@ -1,7 +1,7 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import { type Failure, type Query, type QueryOutcome, withdrawnQuery } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
-import { hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
+import { hasLongAnswer, queryTimeoutMs, readWindowAt, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
@@ -30,18 +30,15 @@ export interface RemoteQueriesDeps {
   readonly takeId: () => number;
 }
 
-/** In milliseconds. Longer than a node itself waits for a leader. */
-const queryTimeoutMs = 10_000;
-
 /** The most unanswered queries. More are refused. */
 const openMax = 10_000;
 
 /**
- * The most queries that are sent at a time. In total this is below the limit of a node for one client. Queries with
+ * The most queries that are sent at a time. Every node accepts their total, and most accept more reads. Queries with
  * long answers are sent one by one, as the node executes them. A query for the events after a position stays
  * open until there is one. The place in `starts` lets readers of events start while the others are taken.
  */
-const underWayMax = { short: 32, long: 1, events: 24, starts: 1 };
+const underWayMax = { short: readWindowAt(undefined), long: 1, events: 24, starts: 1 };
 
 /**
  * The queries of a client. A query is sent to the node that serves the client, and again after each change of the node,
@@ -73,7 +70,9 @@ export class RemoteQueries {
   connected(isOtherCluster = false): void {
     if (isOtherCluster) this.#loseEvents();
     const windows = Object.values(this.#windows);
-    for (const window of windows) window.restart();
+    const { short, ...others } = this.#windows;
+    short.restart(readWindowAt(this.#deps.connection.levels));
+    for (const window of Object.values(others)) window.restart();
     for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
     for (const window of windows) this.#sendFrom(window);
   }
@@ -149,7 +148,8 @@ export class RemoteQueries {
     if (query.after !== undefined) return events;
     // A query without a position fixes where a reader starts, and is answered at once. If it waited behind polls or reads,
     // a later request would overtake it, and the reader would miss its events. So it takes any place that is free.
-    return [events, short].find(({ hasRoom }) => hasRoom) ?? starts;
+    if (events.size < underWayMax.events) return events;
+    return short.size < underWayMax.short ? short : starts;
   }
 
   /** The answer to a start is only a position, whatever the prefix. So it also serves the starts that wait behind it. */

@@ -1,6 +1,6 @@
 /** Sends items in order, with a limit on how many are unanswered. The others wait, the urgent ones in front. */
 export class SendWindow<T> {
-  readonly #underWayMax: number;
+  #underWayMax: number;
   readonly #waiting = new Map<number, T>();
   /** Those of the waiting items that go first. */
   readonly #urgent = new Map<number, T>();
@@ -10,9 +10,9 @@ export class SendWindow<T> {
     this.#underWayMax = underWayMax;
   }
 
-  /** Whether one more item would be sent at once. */
-  get hasRoom(): boolean {
-    return this.#underWay.size + this.#waiting.size < this.#underWayMax;
+  /** The items that are unanswered or wait. */
+  get size(): number {
+    return this.#underWay.size + this.#waiting.size;
   }
 
   add(id: number, item: T, isUrgent = false): void {
@@ -32,7 +32,8 @@ export class SendWindow<T> {
   }
 
   /** The unanswered items were lost. They are sent again, before those that waited and are not urgent. */
-  restart(): void {
+  restart(underWayMax: number = this.#underWayMax): void {
+    this.#underWayMax = underWayMax;
     const all = [...this.#underWay, ...this.#waiting];
     this.#underWay.clear();
     this.#waiting.clear();

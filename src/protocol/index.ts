@@ -13,3 +13,4 @@ export {
 } from './client-protocol.ts';
 export { FrameBatcher, messagesOf } from './frame-batcher.ts';
 export { parseClientMessage, parseServerMessage, whyMalformed } from './parse-message.ts';
+export { queryTimeoutMs, queuedReadsMax, readWindowAt } from './read-limits.ts';

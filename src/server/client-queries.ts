@@ -1,10 +1,13 @@
 import { listMax, validateName } from '../commands/index.ts';
 import { type Failure, type Gateway, lossesListedMax, type Query, type QueryOutcome } from '../gateway/index.ts';
+import type { Clock } from '../platform/index.ts';
 import { type FrameBatcher, hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
+import { ClientReads } from './client-reads.ts';
 
 export interface ClientQueriesDeps {
   readonly node: Pick<Gateway, 'query'>;
-  readonly batcher: Pick<FrameBatcher, 'isSlow'>;
+  readonly clock: Clock;
+  readonly batcher: Pick<FrameBatcher, 'isSlow' | 'flush'>;
   readonly send: (message: ServerMessage) => void;
 }
 
@@ -13,7 +16,7 @@ interface PendingQuery {
   readonly query: Query;
 }
 
-/** The most unanswered queries of one stream. More are refused. */
+/** The most unanswered queries of one stream, other than its reads. More are refused. */
 const openMax = 64;
 
 /** Larger answers do not fit into one message. */
@@ -26,6 +29,8 @@ const resultBytesMax = 3.5 * 1024 * 1024;
  */
 export class ClientQueries {
   readonly #deps: ClientQueriesDeps;
+  readonly #reads: ClientReads;
+  /** The unanswered queries that are not in `#reads`. */
   #open = 0;
   /** Queries with long answers that wait for their turn. */
   readonly #waiting: PendingQuery[] = [];
@@ -35,14 +40,17 @@ export class ClientQueries {
 
   constructor(deps: ClientQueriesDeps) {
     this.#deps = deps;
+    this.#reads = new ClientReads({ ...deps, answer: (id, outcome) => this.#answer(id, outcome) });
   }
 
   ask(id: number, query: Query): void {
     const bad = whyInvalid(query);
     if (bad !== undefined) return this.#fail(id, { code: 'INVALID_ARGUMENT', text: bad });
-    if (this.#open >= openMax) {
+    const isRead = isQueuedRead(query);
+    if (isRead ? this.#reads.isFull : this.#open >= openMax) {
       return this.#fail(id, { code: 'OVERLOADED', text: 'this client asks faster than it reads' });
     }
+    if (isRead) return this.#reads.add(id, query);
     this.#open += 1;
     if (!hasLongAnswer(query)) return this.#lookUp({ id, query });
     this.#waiting.push({ id, query });
@@ -52,11 +60,13 @@ export class ClientQueries {
   /** The client has read what was sent. */
   drained(): void {
     this.#answerOn();
+    this.#reads.drained();
   }
 
   /** The stream has ended. Answers to open queries are dropped. */
   close(): void {
     this.#isClosed = true;
+    this.#reads.close();
     this.#waiting.length = 0;
     this.#answers.length = 0;
   }
@@ -84,6 +94,7 @@ export class ClientQueries {
       this.#open -= 1;
       if (hasLongAnswer(next.pending.query)) this.#isListing = false;
       this.#answer(next.pending.id, next.outcome);
+      this.#deps.batcher.flush();
     }
     this.#listNext();
   }
@@ -100,6 +111,15 @@ export class ClientQueries {
   #fail(id: number, failure: Failure): void {
     this.#deps.send({ kind: 'failed', id, failure });
   }
+}
+
+/**
+ * Two short queries must not wait behind reads. The start of a reader of events would miss those of later requests. And by
+ * the position of session 0, a client measures whether this node is sick.
+ */
+function isQueuedRead(query: Query): boolean {
+  if (query.kind === 'events' || hasLongAnswer(query)) return false;
+  return query.kind !== 'position' || query.session !== 0;
 }
 
 const whyInvalid = (query: Query): string | undefined => {

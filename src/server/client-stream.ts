@@ -96,6 +96,9 @@ const answeredLocally: ReadonlySet<UnguardedCommand['kind']> = new Set(['release
 /** How long to wait before an unknown session is looked up again, in milliseconds. */
 const barrierRetryMs = 200;
 
+/** A frame full of results of this length is still below the limit of the transport. Longer ones get their own. */
+const batchedCharsMax = 2_048;
+
 interface AttachedSession {
   /** Whether earlier requests may have gone through another stream. */
   readonly isOlder: boolean;
@@ -136,7 +139,7 @@ export class ClientStream {
       (name) => deps.permissions.maySee(name),
       () => deps.permissions.isAdmin,
     );
-    this.#queries = new ClientQueries({ node, batcher: this.#batcher, send });
+    this.#queries = new ClientQueries({ node, clock: deps.clock, batcher: this.#batcher, send });
   }
 
   receive(frame: Value): void {
@@ -475,7 +478,7 @@ export class ClientStream {
   #send(message: ServerMessage): void {
     if (this.#isClosed) return;
     this.sendView();
-    this.#batcher.send(serverTuple(message), message.kind === 'result');
+    this.#batcher.send(serverTuple(message), message.kind === 'result' && message.json.length > batchedCharsMax);
   }
 
   /** Closes the stream. Messages after the malformed one are ignored. */

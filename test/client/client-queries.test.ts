@@ -10,12 +10,14 @@ type Sent = ClientMessage & { readonly kind: 'query' };
 const setUp = () => {
   const clock = new VirtualClock();
   const sent: Sent[] = [];
+  const levels = { min: 1, max: 5 };
   let ids = 0;
   const questions = new RemoteQueries({
     clock,
     connection: {
       send: (message) => message.kind === 'query' && sent.push(message) > 0,
       isConnected: true,
+      levels,
       failure: { code: 'CONNECTION', text: 'nobody' },
     },
     takeId: () => {
@@ -25,7 +27,7 @@ const setUp = () => {
   });
   const answer = (id: number, value: unknown, appliedIndex = 1): void =>
     questions.answered({ kind: 'result', id, json: JSON.stringify(value), appliedIndex });
-  return { sent, questions, answer };
+  return { sent, questions, answer, levels };
 };
 
 const inspect = (at: number): Query => ({ kind: 'inspect', name: `n${at}`, consistency: 'local' });
@@ -35,7 +37,7 @@ const list: Query = { kind: 'list', prefix: '', limit: 2_500, after: undefined, 
 const rows = (from: number, count: number) => Array.from({ length: count }, (_, at) => ({ name: `l${from + at}` }));
 
 describe('queries of a client', () => {
-  it('are sent to the node 32 at a time, and more follow as answers arrive', () => {
+  it('are sent to a node of an earlier release 32 at a time, and more follow as answers arrive', () => {
     const { sent, questions, answer } = setUp();
     const outcomes: QueryOutcome[] = [];
 
@@ -45,6 +47,20 @@ describe('queries of a client', () => {
 
     expect([atFirst, sent.length]).toEqual([32, 100]);
     expect(outcomes.filter(({ ok }) => ok)).toHaveLength(100);
+  });
+
+  it('are sent in thousands only while the node announces level 6', () => {
+    const { sent, questions, levels } = setUp();
+    for (let at = 1; at <= 5_000; at += 1) questions.ask(inspect(at), () => undefined);
+
+    const counts = [6, 5].map((max) => {
+      levels.max = max;
+      sent.length = 0;
+      questions.connected();
+      return sent.length;
+    });
+
+    expect(counts).toEqual([4_096, 32]);
   });
 
   it('are resent in order to the next node', () => {

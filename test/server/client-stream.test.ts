@@ -41,16 +41,16 @@ describe('the queries of one client', () => {
 
   it('are answered no faster than it reads', () => {
     const harness = new StreamHarness();
-    harness.say(...Array.from({ length: 50 }, (_, at) => inspect(at + 1)));
+    harness.say(...Array.from({ length: 30 }, (_, at) => inspect(at + 1)));
     harness.isRead = false;
 
-    for (const { done } of harness.questions) done(answered);
+    for (const { done } of harness.questions) done({ ...answered, value: 'x'.repeat(3_000) });
     const unread = harness.of('result').length;
     harness.isRead = true;
     harness.stream.drained();
 
     expect(unread).toBe(1);
-    expect(harness.of('result')).toHaveLength(50);
+    expect(harness.of('result')).toHaveLength(30);
   });
 
   it('about one lock do not wait for those about many', () => {

@@ -107,6 +107,7 @@ export type CountedEvent =
   | 'moves to a better node'
   | StreamEvent
   | BacklogEvent
+  | 'reads that use the round of another'
   | 'revocations beside a backlog'
   | 'crashes with a backlog'
   | 'heartbeats of clients after revocations'

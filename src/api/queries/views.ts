@@ -130,19 +130,26 @@ const sessionView = z.object({
   holds: z.number(),
   waiters: z.number(),
 });
+
+/** Building a schema costs much more than using it. */
+const answers = {
+  lock: lockView.nullable(),
+  locks: z.array(z.object(summary)),
+  sessions: z.array(sessionView),
+  flag: z.boolean(),
+  register: z.object({ value: z.string(), version: z.number(), token: z.number() }).nullable(),
+  result: z.object({ value: z.string(), token: z.number(), isKept: z.boolean() }).nullable(),
+};
+
 /** Returns undefined if the name is neither held nor waited for. */
-export const decodeLock = (value: unknown): LockView | undefined => decode(lockView.nullable(), value) ?? undefined;
+export const decodeLock = (value: unknown): LockView | undefined => decode(answers.lock, value) ?? undefined;
 
-export const decodeLocks = (value: unknown): readonly LockSummary[] => decode(z.array(z.object(summary)), value);
+export const decodeLocks = (value: unknown): readonly LockSummary[] => decode(answers.locks, value);
 
-export const decodeSessions = (value: unknown): readonly SessionView[] => decode(z.array(sessionView), value);
+export const decodeSessions = (value: unknown): readonly SessionView[] => decode(answers.sessions, value);
 
-export const decodeFlag = (value: unknown): boolean => decode(z.boolean(), value);
+export const decodeFlag = (value: unknown): boolean => decode(answers.flag, value);
 
-const registerView = z.object({ value: z.string(), version: z.number(), token: z.number() });
+export const decodeRegister = (value: unknown): RegisterView | null => decode(answers.register, value);
 
-export const decodeRegister = (value: unknown): RegisterView | null => decode(registerView.nullable(), value);
-
-const resultView = z.object({ value: z.string(), token: z.number(), isKept: z.boolean() });
-
-export const decodeResult = (value: unknown): ResultView | null => decode(resultView.nullable(), value);
+export const decodeResult = (value: unknown): ResultView | null => decode(answers.result, value);

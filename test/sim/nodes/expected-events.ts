@@ -115,6 +115,7 @@ export const rareEvents: readonly CountedEvent[] = [
   'paused threads',
   'spare links after silence',
   'shed requests',
+  'reads that use the round of another',
   'closes behind a backlog',
   'connections that end with a backlog',
   'crashes with a backlog',

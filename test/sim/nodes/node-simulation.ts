@@ -29,6 +29,7 @@ import { clockSpreadMax, type NodeConditions } from './node-conditions.ts';
 import { NodeObserver } from './node-observer.ts';
 import { OldCopies } from './old-copies.ts';
 import { throughCodec } from './packets.ts';
+import { countSharedReads } from './register-worker.ts';
 import { ResultChecker } from './result-checker.ts';
 import { TableChecker } from './table-checker.ts';
 import { mayUseThread } from './threads.ts';
@@ -230,6 +231,7 @@ export class NodeSimulation {
     const process = cluster.processes.get(nodeId);
     this.trace(nodeId, 'starts');
     this.#observeHeartbeats(nodeId, runtime);
+    countSharedReads(runtime, () => this.count('reads that use the round of another'));
     countBacklogEvents(runtime, (event) => this.count(event));
     const connection = mayUseThread(this, {
       name: nodeId,

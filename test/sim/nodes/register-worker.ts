@@ -1,4 +1,6 @@
 import { decodeFlag, decodeRegister } from '../../../src/api/queries/views.ts';
+import type { Runtime } from '../../../src/node/index.ts';
+import { lookUpsMax } from '../../../src/server/client-reads.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { Claim } from './lock-checker.ts';
@@ -12,6 +14,15 @@ interface WorkerAccess {
   readonly pool: SessionPool;
   /** Registers a request. The returned function must be called with its result. */
   readonly ask: (what: string) => () => void;
+}
+
+/** Workers read registers only linearizably. So a node looks one up locally only if another read's round has confirmed it. */
+export function countSharedReads(runtime: Runtime, count: () => void): void {
+  const query = runtime.query.bind(runtime);
+  runtime.query = (asked, done) => {
+    if (asked.kind === 'register' && asked.consistency === 'local') count();
+    query(asked, done);
+  };
 }
 
 /** The part of a worker that writes registers under its holds, and verifies the holds. */
@@ -40,7 +51,7 @@ export class RegisterWorker {
       if (!this.#stream.chance(0.5)) continue;
       const { token } = claim.hold;
       this.#later(holdMs * this.#stream.between(0, 1.5), () => this.#write(claim, token));
-      if (this.#stream.chance(0.5)) this.#later(holdMs * this.#stream.between(0, 1.5), () => this.#read());
+      if (this.#stream.chance(0.5)) this.#later(holdMs * this.#stream.between(0, 1.5), () => this.#readSome());
       if (this.#stream.chance(0.5))
         this.#later(holdMs * this.#stream.between(0, 1.5), () => this.#verify(claim, token));
     }
@@ -86,6 +97,14 @@ export class RegisterWorker {
       if (answer.kind === 'written' || answer.kind === 'version-mismatch') this.#seen.set(register, answer.version);
       if (result !== undefined) this.#simulation.check(() => check(result));
     });
+  }
+
+  /** Some reads of a client come in a burst that its node cannot look up at once, and a few more during its round. */
+  #readSome(): void {
+    this.#read();
+    if (this.#access.connection.isHome || !this.#stream.chance(0.1)) return;
+    for (let read = 0; read < lookUpsMax + 4; read += 1) this.#read();
+    for (let read = 0; read < 4; read += 1) this.#later(this.#stream.between(0, 50), () => this.#read());
   }
 
   #read(): void {
