@@ -5,7 +5,6 @@ import { hasLongAnswer, queryTimeoutMs, readWindowAt, type ServerMessage } from 
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
-import { ReaderPositions } from './reader-positions.ts';
 import { SendWindow } from './send-window.ts';
 
 /** The query for losses travels as a `list`, so no level names it. It is sent to nodes that know this one. */
@@ -53,7 +52,8 @@ export class RemoteQueries {
     events: new SendWindow<Query>(underWayMax.events),
     starts: new SendWindow<Query>(underWayMax.starts),
   };
-  readonly #positions = new ReaderPositions();
+  /** See `EventsPage`. */
+  #generation = 0;
   #refusal: Failure | undefined;
 
   constructor(deps: RemoteQueriesDeps) {
@@ -78,8 +78,8 @@ export class RemoteQueries {
   }
 
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
-    const outcome = outcomeOf(json, appliedIndex);
-    if (this.#open.get(id)?.query.kind === 'events') this.#positions.record(outcome);
+    const parsed = outcomeOf(json, appliedIndex);
+    const outcome = this.#open.get(id)?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
     const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
     this.#take(id)?.(outcome);
     for (const sharer of sharers) sharer?.done(outcome);
@@ -111,8 +111,8 @@ export class RemoteQueries {
     const failure = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (failure !== undefined) return clock.soon(() => done({ ok: false, failure }));
     if (signal?.aborted === true) return clock.soon(() => done({ ok: false, failure: withdrawnQuery }));
-    const after = query.kind === 'events' ? query.after : undefined;
-    if (after !== undefined && this.#positions.continues(after)) return clock.soon(() => done(eventsLost));
+    const isOfFormerCluster = query.kind === 'events' && (query.generation ?? this.#generation) !== this.#generation;
+    if (isOfFormerCluster) return clock.soon(() => done(eventsLost));
     const id = takeId();
     const giveUp = (): boolean => this.failed(id, connection.isConnected ? tooLate : connection.failure);
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
@@ -134,7 +134,7 @@ export class RemoteQueries {
 
   /** The log of the other cluster has other events at the positions of these readers. */
   #loseEvents(): void {
-    this.#positions.clusterChanged();
+    this.#generation += 1;
     for (const [id, { query }] of [...this.#open]) {
       if (query.kind !== 'events' || query.after === undefined) continue;
       const pending = this.#remove(id);
@@ -204,6 +204,9 @@ const outcomeOf = (json: string, appliedIndex: number): QueryOutcome => {
     return { ok: false, failure: { code: 'BACKEND', text: 'the node sent an answer that is not JSON' } };
   }
 };
+
+const withGeneration = (outcome: QueryOutcome, generation: number): QueryOutcome =>
+  outcome.ok && typeof outcome.value === 'object' ? { ...outcome, value: { ...outcome.value, generation } } : outcome;
 
 /** The log of a restored cluster begins anew. */
 const eventsLost: QueryOutcome = { ok: true, value: { firstIndex: 1 }, appliedIndex: Number.MAX_SAFE_INTEGER };

@@ -69,6 +69,8 @@ export interface EventsQuery {
   readonly prefix: string;
   /** Absent: returns no events, but the current position of the node. */
   readonly after: EventPosition | undefined;
+  /** That of the page from which `after` comes. It is not sent to nodes. */
+  readonly generation?: number | undefined;
 }
 
 /**
@@ -81,6 +83,11 @@ export interface EventsPage {
   readonly events: readonly ClusterEvent[];
   /** The position for the next query. All matching events up to it have been returned. */
   readonly next: EventPosition;
+  /**
+   * Added by a client: how often another cluster had taken the place of its own before this page. A position means
+   * something only within its generation, because each cluster has a log of its own.
+   */
+  readonly generation?: number | undefined;
 }
 
 export interface EventsGap {

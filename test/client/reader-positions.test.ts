@@ -1,15 +1,51 @@
-import { expect, it } from 'vitest';
-import { ReaderPositions } from '../../src/client/reader-positions.ts';
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { EventReader } from '../../src/api/queries/events.ts';
+import { RemoteQueries } from '../../src/client/remote-queries.ts';
+import type { Query } from '../../src/gateway/index.ts';
+import type { ClientMessage } from '../../src/protocol/index.ts';
+import { systemClock } from '../../src/platform/index.ts';
 
-it('of the positions that readers have left behind in any number of former clusters, the latest 10,000 are kept', () => {
-  const positions = new ReaderPositions();
-  const left = Array.from({ length: 15_000 }, (_, index) => ({ index, place: 0 }));
+/** A client of clusters that have one event at each log index, and return one with each page. */
+function client() {
+  let ids = 0;
+  const send = (message: ClientMessage): boolean => {
+    if (message.kind !== 'query' || message.query.kind !== 'events') return false;
+    const next = { index: (message.query.after?.index ?? 0) + 1, place: 0 };
+    const json = JSON.stringify({ events: [{ ...next, time: 0, kind: 'membership', members: [] }], next });
+    void setImmediate().then(() =>
+      queries.answered({ kind: 'result', id: message.id, json, appliedIndex: next.index }),
+    );
+    return true;
+  };
+  const connection = { send, isConnected: true, failure: { code: 'CONNECTION', text: 'nobody' } } as const;
+  const queries: RemoteQueries = new RemoteQueries({ clock: systemClock, connection, takeId: () => ++ids });
+  const ask = (query: Query): Promise<unknown> =>
+    new Promise((resolve) => queries.ask(query, (outcome) => resolve(outcome.ok ? outcome.value : undefined)));
+  return { queries, reader: () => new EventReader(ask, { after: 0 }) };
+}
 
-  for (const next of left) {
-    positions.record({ ok: true, value: { events: [], next }, appliedIndex: next.index });
-    if ((next.index + 1) % 1_000 === 0) positions.clusterChanged();
-  }
+describe('a reader of events that pauses between two pages', () => {
+  it('continues at another node of its cluster', async () => {
+    const { queries, reader } = client();
+    const events = reader();
+    await events.next();
 
-  const kept = left.filter((position) => positions.continues(position));
-  expect([kept.length, kept[0]?.index]).toEqual([10_000, 5_000]);
+    queries.connected(false);
+
+    expect((await events.next()).value?.index).toBe(2);
+  });
+
+  it('fails in another cluster, in which a new reader passes the same position', async () => {
+    const { queries, reader } = client();
+    const former = reader();
+    await former.next();
+
+    queries.connected(true);
+    const later = reader();
+    const read = [await later.next(), await later.next()];
+
+    expect(read.map(({ value }) => value?.index)).toEqual([1, 2]);
+    await expect(former.next()).rejects.toMatchObject({ code: 'EVENTS_LOST' });
+  });
 });

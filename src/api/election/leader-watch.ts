@@ -127,9 +127,9 @@ export class LeaderWatch {
     });
   }
 
-  /** Waits for an event that may have changed the state. */
-  #listen(): void {
-    const query = { kind: 'events', prefix: this.#name, after: this.#after } as const;
+  /** Waits for an event that may have changed the state. `generation`: that of the page before, if any. */
+  #listen(generation?: number): void {
+    const query = { kind: 'events', prefix: this.#name, after: this.#after, generation } as const;
     const read = ({ value, appliedIndex }: Answered): [EventsAnswer, number] => [decodeEvents(value), appliedIndex];
     this.#sendQuery(query, read, ([answer, appliedIndex]) => {
       if ('firstIndex' in answer)
@@ -138,7 +138,7 @@ export class LeaderWatch {
       // The node lags behind, or its log is that of another cluster, which may take very long to reach this position.
       if (appliedIndex < this.#after.index) return this.#readState();
       this.#after = answer.next;
-      this.#listen();
+      this.#listen(answer.generation);
     });
   }
 

@@ -49,6 +49,7 @@ class EventPages implements ReaderSource<ClusterEvent> {
   readonly #prefix: string;
   readonly #closed = new AbortController();
   #after: EventPosition | undefined;
+  #generation: number | undefined;
   #page: readonly ClusterEvent[] = [];
   #at = 0;
   /** The pending query. */
@@ -88,12 +89,13 @@ class EventPages implements ReaderSource<ClusterEvent> {
   }
 
   async #turnPage(): Promise<void> {
-    const query = { kind: 'events', prefix: this.#prefix, after: this.#after } as const;
+    const query = { kind: 'events', prefix: this.#prefix, after: this.#after, generation: this.#generation } as const;
     const answer = decodeEvents(await this.#ask(query, this.#closed.signal));
     if ('firstIndex' in answer) throw lost(answer.firstIndex);
     this.#page = answer.events;
     this.#at = 0;
     this.#after = answer.next;
+    this.#generation = answer.generation;
   }
 }
 
@@ -203,7 +205,7 @@ const clusterEvent = z.discriminatedUnion('kind', [
 ]);
 
 const eventsAnswer = z.union([
-  z.object({ events: z.array(clusterEvent), next: z.object(position) }),
+  z.object({ events: z.array(clusterEvent), next: z.object(position), generation: z.number().optional() }),
   z.object({ firstIndex: z.number() }),
 ]);
 
