@@ -43,7 +43,7 @@ describe('a node stops permanently', () => {
     [
       'entries of a later term than their leader’s',
       follower,
-      message(appendOf(logOf([4]), { from: 1, to: 1 }, { term: 3 })),
+      message(appendOf(logAfter(log, [4], 'later'), { from: 4, to: 4 }, { term: 3 })),
     ],
     ['a write that it never asked for', follower, { kind: 'durable', write: 99 }],
     ['an applied index beyond its commit index', follower, { kind: 'applied', index: 3 }],

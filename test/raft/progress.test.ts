@@ -73,6 +73,23 @@ test('a window that is full of bytes opens again when everything is acknowledged
   expect(progress.isOpen(oneByte)).toBe(true);
 });
 
+test('the wait for a reply begins anew when a peer acknowledges more, but not when it repeats itself', () => {
+  const progress = new Progress('b', { next: 1, since: 0, contactAt: 0 });
+  const acknowledge = (match: number, now: number) =>
+    progress.accepted(accepted({ term: 5, request: match + 1, match }), 3, now);
+  acknowledge(0, 0);
+  for (const index of [1, 2]) progress.sent(log.batch(index, { entriesMax: 1, bytesMax: 99 }), 0);
+
+  acknowledge(1, 90);
+  expect(progress.isOverdue(189, 100)).toBe(false);
+
+  acknowledge(1, 189);
+  expect(progress.isOverdue(190, 100)).toBe(true);
+
+  acknowledge(2, 200);
+  expect(progress.isOverdue(10_000, 100)).toBe(false);
+});
+
 test('replies to requests sent before the progress was created are ignored (S25)', () => {
   const progress = new Progress('b', { next: 9, since: 50, contactAt: 0 });
 

@@ -144,6 +144,21 @@ describe('a fault', () => {
     expect(await cluster.node('a').tryAcquireLock('x')).not.toBeNull();
     await expect(cluster.lose(handle)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   });
+
+  it('starts a lock delay after isolate, but not after lose', async () => {
+    const cluster = await start();
+    const next = cluster.node('a');
+    const lockDelay = 20_000;
+    await cluster.lose(await cluster.client().acquireLock('x', { lockDelay }));
+    expect(await next.tryAcquireLock('x')).not.toBeNull();
+
+    await cluster.client('holder').acquireLock('y', { lockDelay });
+    const isolatedAt = cluster.now;
+    cluster.isolate('holder');
+    await cluster.settle(next.acquireLock('y'));
+
+    expect(cluster.now - isolatedAt).toBeGreaterThan(lockDelay);
+  });
 });
 
 describe('closing a test cluster', () => {
