@@ -126,4 +126,12 @@ export const stopMutants: readonly Mutant[] = [
     plant: 'setVoters(voters)',
     killer: { tests: ['test/node/membership/spare-voters.test.ts'] },
   },
+  {
+    id: 'other-cluster-hides-loss',
+    guard: 'a closing client that finds another cluster reports its unconfirmed releases as losses',
+    in: 'Session',
+    find: " && stop.code !== 'WRONG_CLUSTER'",
+    plant: '',
+    killer: { tests: ['test/node/balancers.test.ts'] },
+  },
 ];

@@ -276,4 +276,20 @@ export const raftMutants: readonly Mutant[] = [
     plant: '0 * votedAt',
     killer: raft,
   },
+  {
+    id: 'entry-of-later-term-taken',
+    guard: 'a follower takes no entry of a later term than that of its leader',
+    in: 'checkShape',
+    find: ' || entry.term > append.term',
+    plant: '',
+    killer: { tests: ['test/raft/invariants.test.ts'] },
+  },
+  {
+    id: 'advancing-peer-overdue',
+    guard: 'a peer that keeps acknowledging new entries is not overdue',
+    in: 'Progress',
+    find: "if (rose && this.#mode === 'replicate')",
+    plant: 'if (false)',
+    killer: { tests: ['test/raft/progress.test.ts'] },
+  },
 ];
