@@ -46,17 +46,33 @@ function statusOf({
 }
 
 it.each<readonly [string, Case, string]>([
-  ['all answer', { leader: 'b' }, '3 of 3 members answer, b leads; one may fail.'],
-  ['a follower is asked', { leader: 'a' }, '3 of 3 members are connected, a leads; one may fail.'],
-  ['one is gone', { leader: 'b', gone: ['c'] }, '2 of 3 members answer, b leads; no other may fail.'],
-  ['one hangs', { leader: 'b', hung: ['c'] }, '2 of 3 members answer, b leads; no other may fail.'],
+  ['all answer', { leader: 'b' }, '3 of 3 members answer, b leads; the cluster survives one failure.'],
+  ['a follower is asked', { leader: 'a' }, '3 of 3 members are connected, a leads; the cluster survives one failure.'],
+  [
+    'one is gone',
+    { leader: 'b', gone: ['c'] },
+    '2 of 3 members answer, b leads; the cluster survives no further failure.',
+  ],
+  [
+    'one hangs',
+    { leader: 'b', hung: ['c'] },
+    '2 of 3 members answer, b leads; the cluster survives no further failure.',
+  ],
   [
     'one of five is gone',
     { leader: 'b', voters: ['a', 'b', 'c', 'd', 'e'], gone: ['e'] },
-    '4 of 5 members answer, b leads; one more may fail.',
+    '4 of 5 members answer, b leads; the cluster survives one further failure.',
   ],
-  ['there are observers', { leader: 'b', observers: ['d'] }, '3 of 3 voters answer, b leads; one may fail.'],
-  ['there are two members', { leader: 'b', voters: ['a', 'b'] }, '2 of 2 members answer, b leads; none may fail.'],
+  [
+    'there are observers',
+    { leader: 'b', observers: ['d'] },
+    '3 of 3 voters answer, b leads; the cluster survives one failure.',
+  ],
+  [
+    'there are two members',
+    { leader: 'b', voters: ['a', 'b'] },
+    '2 of 2 members answer, b leads; the cluster survives no failure.',
+  ],
   ['there is one member', { leader: 'b', voters: ['b'] }, 'The only member, b, answers.'],
   ['two are gone', { gone: ['a', 'c'] }, 'a and c do not answer: nothing is granted until one of them is back.'],
   [
@@ -103,5 +119,7 @@ it('counts a node once while it is replaced', () => {
   const status = statusOf({ leader: 'b', gone: ['c'] });
   const members = [...status.members, ...statusOf({ leader: 'b', voters: ['c'] }).members];
 
-  expect(healthOf({ ...status, members }, 0).sentence).toBe('3 of 3 members answer, b leads; one may fail.');
+  expect(healthOf({ ...status, members }, 0).sentence).toBe(
+    '3 of 3 members answer, b leads; the cluster survives one failure.',
+  );
 });

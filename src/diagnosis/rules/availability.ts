@@ -31,8 +31,8 @@ export function summaryOf(state: ClusterState): string {
   if (voters.length === 1) return `the only ${noun}, ${leader?.id}, answers`;
   const verb = missing.some(isStalled) ? 'work' : leader?.reply === undefined ? 'are connected' : 'answer';
   const start = `${voters.length - missing.length} of ${voters.length} ${noun}s ${verb}, ${leader?.id} leads`;
-  if (missing.length === 0) return `${start}; ${numberWord(spare)} may fail`;
-  return `${start}; ${spare > 0 ? `${numberWord(spare)} more` : 'no other'} may fail`;
+  const more = missing.length === 0 ? '' : 'further ';
+  return `${start}; the cluster survives ${spare > 0 ? numberWord(spare) : 'no'} ${more}${spare > 1 ? 'failures' : 'failure'}`;
 }
 
 interface Votes {
