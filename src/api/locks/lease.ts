@@ -46,6 +46,7 @@ interface Call {
   readonly what: string;
   readonly signal: AbortSignal | undefined;
   readonly deadline: number;
+  readonly timeoutMs: number;
 }
 
 /** What the terms of one token share. */
@@ -196,8 +197,14 @@ export class DistributedLease {
 
   #callOf(method: string, { timeout, signal }: LeaseCallOptions): Call {
     const { clock, pool } = this.#deps;
-    const deadline = clock.now() + (checkTimeout(timeout) || pool.ttlMs);
-    return { what: `${method} of lease ${JSON.stringify(this.name)}`, signal: checkSignal(signal), deadline };
+    const timeoutMs = checkTimeout(timeout) || pool.ttlMs;
+    const deadline = clock.now() + timeoutMs;
+    return {
+      what: `${method} of lease ${JSON.stringify(this.name)}`,
+      signal: checkSignal(signal),
+      deadline,
+      timeoutMs,
+    };
   }
 
   #leftMs({ deadline }: Call): number {
@@ -220,9 +227,9 @@ export class DistributedLease {
 
   async #ask(body: RequestBody, call: Call): Promise<Answer> {
     const { pool, levels } = this.#deps;
-    const { what, signal } = call;
+    const { what, signal, timeoutMs } = call;
     if (!levels.has(leasesLevel)) await this.#reachLevel(call);
-    const request = { body, undone: `${what} was not confirmed`, limitMs: this.#leftMs(call) };
+    const request = { body, undone: `${what} was not confirmed`, limitMs: this.#leftMs(call), timeoutMs };
     const answer = await answerTo(pool, request, { signal, what });
     const { kind } = answer;
     if (kind === 'leased' || kind === 'released' || kind === 'busy' || kind === 'not-held') return answer;

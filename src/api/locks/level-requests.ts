@@ -17,6 +17,8 @@ export interface LevelWait {
   readonly what: string;
   readonly signal: AbortSignal | undefined;
   readonly limitMs?: number;
+  /** For the message: the time limit of the whole call, if `limitMs` is only what is left of it. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** What calls need of `LevelRequests`. */
@@ -46,7 +48,7 @@ export class LevelRequests {
   }
 
   /** Resolves when the cluster has the level. The call itself was not sent yet, so each error is `not-applied`. */
-  async reach(level: number, { what, signal, limitMs }: LevelWait): Promise<void> {
+  async reach(level: number, { what, signal, limitMs, timeoutMs = limitMs }: LevelWait): Promise<void> {
     const { clock, pool } = this.#deps;
     if (signal?.aborted === true) throw cancelledError({ signal, what, outcome: 'not-applied' });
     const request = this.#open.get(level) ?? this.#ask(level);
@@ -54,7 +56,7 @@ export class LevelRequests {
     const wait = (): Promise<void> =>
       new Promise((resolve, reject) => {
         const late = (): void =>
-          reject(timeoutError(`${what} could not be sent within ${limitMs} ms`, 'not-applied', pool.outage));
+          reject(timeoutError(`${what} could not be sent within ${timeoutMs} ms`, 'not-applied', pool.outage));
         if (limitMs !== undefined) timer = clock.after(limitMs, late);
         request.reached.then(resolve, reject);
       });

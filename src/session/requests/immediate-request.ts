@@ -11,6 +11,8 @@ export interface ImmediateRequestParams {
   readonly undone: string;
   /** How long the caller waits, in milliseconds. Default: one session TTL. */
   readonly limitMs?: number | undefined;
+  /** For the message: the time limit of the whole call, if `limitMs` is only what is left of it. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** The requests of administrators, such as a forced release. */
@@ -42,7 +44,7 @@ export class ImmediateRequest implements ReplyHandler {
 
   /** `done` is called once, at the latest after its time limit. `left`: the request waits for a session no longer. */
   constructor(
-    { body, undone, limitMs }: ImmediateRequestParams,
+    { body, undone, limitMs, timeoutMs }: ImmediateRequestParams,
     { changes, ttlMs, outage }: SessionDeps,
     left: (request: ImmediateRequest) => void,
     done: (outcome: ImmediateOutcome) => void,
@@ -52,7 +54,7 @@ export class ImmediateRequest implements ReplyHandler {
     const waitMs = limitMs ?? ttlMs;
     this.#settle = changes.firstOutcome(done, waitMs, () => ({
       ok: false,
-      error: timeoutError(`${undone} within ${waitMs} ms`, this.withdraw(), outage?.()),
+      error: timeoutError(`${undone} within ${timeoutMs ?? waitMs} ms`, this.withdraw(), outage?.()),
     }));
   }
 
