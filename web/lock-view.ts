@@ -2,7 +2,7 @@ import type { Holder, LockDetails, Waiter } from '../src/dashboard/answers.ts';
 import { type Child, element, update } from './elements.ts';
 import { kindText } from './locks-view.ts';
 import { lossesView } from './losses-view.ts';
-import { nameText, partyName, sentence } from './names.ts';
+import { metadataLine, nameText, partyName, sentence } from './names.ts';
 import { operationButton } from './operation-dialog.ts';
 import { disconnectedMark, lifeOf } from './overview-view.ts';
 import { poll } from './poll.ts';
@@ -154,6 +154,7 @@ const waiterCells = (waiter: Waiter, now: number): readonly Child[] => [
     partyName(waiter),
     waiter.owner === null ? undefined : [' (', nameText(waiter.owner), ')'],
     disconnectedMark(waiter),
+    metadataLine(waiter),
   ],
   waiter.mode,
   duration(now - waiter.since),

@@ -1,7 +1,7 @@
 import type { LockDetails, LockPage, LockRow } from '../src/dashboard/answers.ts';
 import { type Child, element, update } from './elements.ts';
 import { lossesView } from './losses-view.ts';
-import { lockLink, partyName } from './names.ts';
+import { lockLink, metadataLine, partyName } from './names.ts';
 import { poll } from './poll.ts';
 import { ask } from './server.ts';
 import { quiet, section, table } from './tables.ts';
@@ -106,7 +106,7 @@ function cellsOf(row: LockRow, now: number) {
   const lock = [lockLink(name, 'list'), ' ', kindMark];
   const waits = waiting === 0 ? '' : element('span', { class: 'mark warning' }, String(waiting));
   if (holder === null) return [lock, lockDelay === null ? 'nobody' : 'nobody, lock delay', '', '', waits];
-  const who = [partyName(holder), holding > 1 ? ` and ${holding - 1} more` : undefined];
+  const who = [partyName(holder), holding > 1 ? ` and ${holding - 1} more` : undefined, metadataLine(holder)];
   return [lock, who, duration(now - holder.since), String(holder.token), waits];
 }
 

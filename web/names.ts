@@ -34,6 +34,10 @@ export function partyName({ session, label, lease }: Pick<Party, 'session' | 'la
   return label === '' ? `session ${session}` : nameText(label);
 }
 
+/** The metadata of a holder or waiter, below its name in a table. */
+export const metadataLine = ({ metadata }: Pick<Party, 'metadata'>): Child =>
+  metadata === null || metadata === '' ? undefined : element('div', { class: 'metadata' }, nameText(metadata));
+
 /** A sentence of the server with names in it. */
 export const sentence = (parts: readonly TextPart[], place: string): readonly Child[] =>
   parts.map((part) => {

@@ -47,7 +47,7 @@ export async function showLocks(name: string | undefined, flags: LocksFlags): Pr
   if (flags.json === true) printJson(list);
   else {
     const empty = prefix === '' && after === undefined ? 'no locks held' : 'no such locks held';
-    printTable(columns(lockHead, list.locks.flatMap(rowsOf)), { isEmpty: list.locks.length === 0, empty });
+    printTable(withMetadata(lockHead, list.locks.flatMap(rowsOf)), { isEmpty: list.locks.length === 0, empty });
   }
   // If the page is full, there may be more locks.
   if (list.locks.length === limit) printError(`only the first ${limit} locks are shown; see --limit and --after`);
@@ -68,6 +68,14 @@ export async function showSessions(flags: Omit<LocksFlags, 'prefix' | 'limit' | 
 }
 
 const lockHead = ['LOCK', 'MODE', 'HOLDER', 'NODE', 'TOKEN', 'SINCE', 'WAITING'] as const;
+
+/** A table whose rows can have metadata after the columns of `head`. That column appears only if it has any text. */
+const withMetadata = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+  columns(rows.some((row) => (row[head.length] ?? '') !== '') ? [...head, 'METADATA'] : head, rows);
+
+/** The metadata of a worker of partitions is an encoding, which means nothing to people. */
+const metadataText = ({ metadata }: Pick<HolderView, 'metadata'>, limit: number | null): string =>
+  partitionCountAt(limit) === undefined ? (metadata ?? '') : '';
 
 const isFree = ({ holders, waiting, lockDelay }: Omit<LockView, 'kind'>): boolean =>
   holders.length + waiting === 0 && lockDelay === null;
@@ -100,10 +108,11 @@ const holderRows = ({ name, limit, holders, waiting }: Omit<LockSummary, 'kind'>
     String(token),
     ago(since),
     String(waiting),
+    metadataText(how, limit),
   ]);
 
 function lockText(lock: Omit<LockView, 'kind'>): string {
-  const held = columns(lockHead, rowsOf(lock));
+  const held = withMetadata(lockHead, rowsOf(lock));
   if (lock.queue.length === 0) return held;
   const hasRemarks = lock.queue.some(({ disconnected }) => disconnected !== undefined);
   const waiters = lock.queue.map(({ position, label, session, node, since, disconnected, ...how }) => [
@@ -112,10 +121,11 @@ function lockText(lock: Omit<LockView, 'kind'>): string {
     holderText({ label, session }),
     node ?? '',
     ago(since),
-    ...(disconnected === undefined ? [] : [disconnectedWords[disconnected]]),
+    ...(hasRemarks ? [disconnected === undefined ? '' : disconnectedWords[disconnected]] : []),
+    metadataText(how, lock.limit),
   ]);
   const head = ['POSITION', 'MODE', 'WAITER', 'NODE', 'SINCE', ...(hasRemarks ? ['REMARK'] : [])];
-  return `${held}\n\n${columns(head, waiters)}`;
+  return `${held}\n\n${withMetadata(head, waiters)}`;
 }
 
 const disconnectedWords = {
@@ -152,7 +162,7 @@ const inspectedMax = 200;
 async function showWaits(client: HoldfastClient, flags: LocksFlags): Promise<void> {
   const consistency = consistencyOf(flags);
   const awaited: Omit<LockSummary, 'kind'>[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let { after } = flags; ; ) {
     const { locks } = await client.list({ prefix: flags.prefix ?? '', limit: pageLocksMax, after, consistency });
     awaited.push(...locks.filter(({ waiting }) => waiting > 0));
     after = locks.at(-1)?.name;
@@ -171,12 +181,16 @@ async function showWaits(client: HoldfastClient, flags: LocksFlags): Promise<voi
     .sort((one, other) => one.since - other.since)
     .slice(0, flags.limit);
   if (flags.json === true) return printJson({ waits });
+  const limits = new Map(looked.map(({ name, limit }) => [name, limit]));
   const rows = waits.map(({ name, waiting, since, disconnected, holders }) => {
     const [holder] = holders;
     const others = holders.length > 1 ? ` and ${holders.length - 1} more` : '';
-    const held = holder === undefined ? ['nobody', ''] : [`${holderText(holder)}${others}`, ago(holder.since)];
+    const held =
+      holder === undefined
+        ? ['nobody', '']
+        : [`${holderText(holder)}${others}`, ago(holder.since), metadataText(holder, limits.get(name) ?? null)];
     return [name, `${ago(since)}${disconnected === undefined ? '' : ', disconnected'}`, String(waiting), ...held];
   });
-  const table = columns(['LOCK', 'FIRST WAITS SINCE', 'WAITING', 'HOLDER', 'HOLDS SINCE'], rows);
+  const table = withMetadata(['LOCK', 'FIRST WAITS SINCE', 'WAITING', 'HOLDER', 'HOLDS SINCE'], rows);
   printTable(table, { isEmpty: rows.length === 0, empty: 'nobody waits for a lock' });
 }

@@ -61,6 +61,7 @@ describe.skipIf(browserPath === undefined)(
       await page.getByRole('link', { name: markup }).waitFor();
       await page.getByRole('link', { name: 'invoice\\u{202e}7811' }).waitFor();
 
+      expect(await page.locator('.held .metadata').textContent()).toBe(markup);
       expect(await page.locator('img').count()).toBe(1);
       expect(problems).toEqual([]);
       await page.close();
