@@ -1,3 +1,5 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 import {
   FleetProvider,
   type GraceOptions,
@@ -11,7 +13,7 @@ import { leaveCluster, type NodeStatus } from './gateway/index.ts';
 import { type Host, HostInbox, type HostListener, measuredNode } from './host/contract/index.ts';
 import { type HostPlan, type Mode, modeOf, modes, notLoaded } from './host/modes/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
-import { fullPath, invariant, rethrow } from './platform/index.ts';
+import { fullPath, invariant, rethrow, warnOfSurplus } from './platform/index.ts';
 
 /** Options of `HoldfastNode.close`. */
 export interface CloseOptions extends GraceOptions {
@@ -110,9 +112,9 @@ export class HoldfastNode extends Provider {
    * the cluster would then survive fewer failures: that is logged, and the node stays a member.
    */
   override close(options: CloseOptions = {}): Promise<void> {
-    if (options.leave === true) this.#isLeaving = true;
+    if (options?.leave === true) this.#isLeaving = true;
     // During a grace period, clients still use the node.
-    if (this.allowsGrace(options)) this.#host.drain();
+    if (this.allowsGrace(options ?? {})) this.#host.drain();
     // A node that has left cannot serve its last clients.
     else this.#host.retire(this.#isLeaving ? 0 : this.#settings.closeTimeout);
     return super.close(options);
@@ -137,6 +139,7 @@ function open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode |
 async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
+  warnOfSurplus('open', arguments, 1, 'pass all options in one object');
   const mode = modeOf(options);
   return await openProvider<HoldfastNode | FleetProvider>(
     mode === 'embedded' ? HoldfastNode : FleetProvider,
@@ -146,6 +149,7 @@ async function open(
 }
 
 async function connect(options: ConnectOptions): Promise<HoldfastClient> {
+  warnOfSurplus('connect', arguments, 1, 'pass all options in one object');
   return await openProvider(HoldfastClient, 'client', options);
 }
 
@@ -160,7 +164,7 @@ async function openProvider<P extends Provider>(
   return await opening({ signal: settings.signal, what: mode === 'client' ? 'connect' : 'open' }, async () => {
     const inbox = new HostInbox();
     const host = await openHost(mode, plan, inbox).catch(rethrow);
-    return new Kind({ host, inbox, label, settings });
+    return new Kind({ host, inbox, label, sessionLabel: settings.label, settings });
   });
 }
 

@@ -27,6 +27,11 @@ export interface HoldfastOptions {
    */
   readonly nodeId?: string | undefined;
   /**
+   * Name of this process in views and events, at most 128 bytes without control characters. Each process of a shared node
+   * can have its own. Default: `nodeId`.
+   */
+  readonly label?: string | undefined;
+  /**
    * `host:port` or `[ipv6]:port` on which the node accepts peers and clients. Required with more than one member.
    * Without it, a single node does not listen. Port 0 selects a free port and is allowed for a single node only.
    */

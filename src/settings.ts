@@ -23,6 +23,8 @@ import { type CertificateStore, clientTlsOf, type NodeTls, nodeTlsOf } from './t
 /** Validated options of a node, with defaults. */
 export interface NodeSettings {
   readonly nodeId: string;
+  /** Of the sessions of this process. Undefined: the node id. */
+  readonly label?: string | undefined;
   /** A full path, like all others here, because the application may change its working directory. */
   readonly dataDir: string;
   /** For the log. */
@@ -155,6 +157,7 @@ const nodeOptions = z.strictObject({
   allowNetworkFileSystem: z.boolean().default(false),
   shared: z.boolean().default(false),
   nodeId: nodeId.default(defaultNodeId),
+  label: z.string().optional(),
   listen: z.string().optional(),
   advertise: z.string().optional(),
   members: z.record(z.string(), z.string()).optional(),
@@ -213,6 +216,7 @@ export const checkNodeOptions = (
   { mayChoosePort = false, inForce }: NodeCheck = {},
 ): NodeSettings => {
   const given = withFullPaths(readOptions(nodeOptions, options), inForce);
+  if (given.label !== undefined) checkLabel(given.label);
   const { heartbeatInterval, electionTimeout } = given;
   const timings: Timings = {
     heartbeatIntervalMs: heartbeatInterval,
@@ -274,8 +278,7 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   });
   const twice = endpoints.find((endpoint, at) => endpoints.indexOf(endpoint) !== at);
   if (twice !== undefined) throw wrongType(`endpoints: ${twice} is listed twice`);
-  const badLabel = validateText(given.label, labelBytesMax);
-  if (badLabel !== undefined) throw wrongType(`label is ${badLabel}`);
+  checkLabel(given.label);
   const { tls, clusterId } = given;
   // Files often end with a line feed. The message must not contain the token.
   const token = given.token?.trim();
@@ -286,6 +289,11 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   const store = tls === undefined || thread !== undefined ? undefined : withOptionErrors('tls', () => clientTlsOf(tls));
   return { ...given, endpoints, clusterId, token, tls: store, thread };
 };
+
+function checkLabel(label: string): void {
+  const fault = validateText(label, labelBytesMax);
+  if (fault !== undefined) throw wrongType(`label is ${fault}`);
+}
 
 function withFullPaths(given: z.infer<typeof nodeOptions>, inForce: NodeCheck['inForce']): z.infer<typeof nodeOptions> {
   const { dataDir, journal } = inForce ?? given;

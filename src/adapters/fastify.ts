@@ -6,6 +6,7 @@ import type { FleetProvider, HoldfastClient, HoldfastProvider } from '../api/pro
 import { LockError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
+import { warnOfUnknownOptions } from '../platform/index.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
@@ -63,7 +64,11 @@ interface RouteLocks {
   readonly running: Set<Promise<unknown>>;
 }
 
+/** The last three are Fastify's own. */
+const optionsWithProvider = ['provider', 'prefix', 'logLevel', 'logSerializers'];
+
 const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Promise<void> => {
+  if ('provider' in options) warnOfUnknownOptions('holdfastPlugin with a provider', options, optionsWithProvider);
   const running = new Set<Promise<unknown>>();
   // Fastify waits only for handlers whose client is connected.
   const beforeClose = (): Promise<void> => finishWork(running);

@@ -1,3 +1,5 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 /** Runs a job of node-cron in one process for each scheduled time: `holdfast/node-cron`. */
 
 import type { TaskContext } from 'node-cron';
@@ -10,6 +12,7 @@ import {
 } from '../api/locks/index.ts';
 import { ConnectionError, TimeoutError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
+import { warnOfSurplus } from '../platform/index.ts';
 import { checkJob } from './scheduled-job.ts';
 
 /**
@@ -55,6 +58,7 @@ export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
   /** Called by node-cron. Resolves to true in one process for each `key`. */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
 } {
+  warnOfSurplus('runCoordinator', arguments, 1, 'for options, use oncePerTick');
   return {
     async shouldRun(key, ttlMs) {
       const [, task, time] = /^(.+):(\d{4}-\d\d-\d\dT[\d:.]+Z)$/s.exec(key) ?? [];

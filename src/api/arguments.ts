@@ -2,17 +2,29 @@
 
 import { validateName } from '../commands/index.ts';
 import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
-import { isAbortSignal, reasonOf, rethrow, whenAborted } from '../platform/index.ts';
+import {
+  isAbortSignal,
+  isMeantAsOptions,
+  reasonOf,
+  rethrow,
+  warnOfBareValue,
+  warnOfUnknownOptions,
+  whenAborted,
+} from '../platform/index.ts';
 
 /** Throws a TypeError unless `options` is an object whose keys are all `known`. `call` names the call in the message. */
 export function checkKeys(options: unknown, known: readonly string[], call = 'this call'): void {
   if (typeof options !== 'object' || options === null) throw wrongType('options must be an object');
+  warnOfBareValue(call, options, known);
   for (const key of Object.keys(options)) {
     if (!known.includes(key)) {
-      throw wrongType(`unknown option ${JSON.stringify(key)}; ${call} takes ${known.join(', ')}`);
+      const hint = key === 'ttl' && known.includes('maxHold') ? ttlHint : '';
+      throw wrongType(`unknown option ${JSON.stringify(key)}${hint}; ${call} takes ${known.join(', ')}`);
     }
   }
 }
+
+const ttlHint = ': a lock ends with its process, so it needs none. To limit how long it is held, use maxHold';
 
 /** Returns a whole number of at least `min`. Throws a TypeError or RangeError for anything else. */
 export function checkWhole(value: unknown, what: string, min = 0): number {
@@ -39,10 +51,18 @@ export interface SignalOptions {
 }
 
 /**
- * Returns the option `signal` of a call that has no other, or throws a TypeError. Anything else is ignored: such calls
- * had no options at first, so programs pass them as callbacks, which get arguments of all kinds.
+ * Returns the option `signal` of a call that has no other, or throws a TypeError. Other options cause only a warning:
+ * programs pass such calls as callbacks, which get arguments of all kinds.
  */
-export const signalIn = (options: SignalOptions | undefined): AbortSignal | undefined => checkSignal(options?.signal);
+export function signalIn(options: SignalOptions | undefined, call: string): AbortSignal | undefined {
+  warnOfAllButSignal(options, call);
+  return checkSignal(options?.signal);
+}
+
+/** Gives only the warning of `signalIn`. */
+export function warnOfAllButSignal(options: SignalOptions | undefined, call: string): void {
+  if (isMeantAsOptions(options)) warnOfUnknownOptions(call, options, ['signal']);
+}
 
 /** Returns the option `signal`, or throws a TypeError. */
 export const checkSignal = (signal: unknown): AbortSignal | undefined => {

@@ -1,3 +1,5 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 /** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
 
 import { type SignalOptions, signalIn } from '../api/arguments.ts';
@@ -11,7 +13,7 @@ import {
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
-import { reasonOf, report, silentLogger, whenAborted } from '../platform/index.ts';
+import { reasonOf, report, silentLogger, warnOfSurplus, whenAborted } from '../platform/index.ts';
 
 /** Releases the mutex that `acquire` returned it for. Like `LockHandle.release`, a second call has no effect. */
 export interface Releaser {
@@ -45,6 +47,7 @@ export class Mutex {
    * @throws At once: {@link InvalidNameError} for an invalid name.
    */
   constructor(provider: LockProvider, name: string) {
+    warnOfSurplus('new Mutex', arguments, 2, 'pass options to acquire or runExclusive');
     this.#provider = provider;
     this.#lock = provider.createLock(name);
   }
@@ -107,7 +110,7 @@ export class Mutex {
    * it arrives.
    */
   async isLocked(options?: SignalOptions): Promise<boolean> {
-    return (await this.#provider.inspect(this.name, { signal: signalIn(options) })).holders.length > 0;
+    return (await this.#provider.inspect(this.name, { signal: signalIn(options, 'isLocked') })).holders.length > 0;
   }
 
   /**

@@ -4,7 +4,15 @@ import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/a
 import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
-import { isAbortOf, raceClock, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
+import {
+  isAbortOf,
+  raceClock,
+  reasonOf,
+  report,
+  silentLogger,
+  systemClock,
+  warnOfUnknownOptions,
+} from '../platform/index.ts';
 
 /** `exclusive`: one holder at a time. `shared`: several holders at the same time. */
 export type WebLockMode = 'exclusive' | 'shared';
@@ -119,7 +127,9 @@ export class WebLocks {
    *
    * @throws At once: a TypeError if `prefix` is not a string.
    */
-  constructor(provider: LockProvider, { prefix = '' }: WebLocksSettings = {}) {
+  constructor(provider: LockProvider, settings: WebLocksSettings = {}) {
+    warnOfUnknownOptions('new WebLocks', settings, ['prefix']);
+    const { prefix = '' } = settings ?? {};
     if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
     this.#provider = provider;
     this.#prefix = prefix;
@@ -178,7 +188,7 @@ export class WebLocks {
    * @throws Rejects like {@link LockProvider.list}.
    */
   async query(options?: SignalOptions): Promise<WebLocksSnapshot> {
-    const signal = signalIn(options);
+    const signal = signalIn(options, 'query');
     await cancellable({ signal, what: 'the query', outcome: 'not-applied' }, () => this.#whenArrived());
     const held: WebLockInfo[] = [];
     const pending: WebLockInfo[] = [];
@@ -288,6 +298,7 @@ const convertOptions = (options: unknown): ResolvedWebLockOptions => {
   if (options !== undefined && options !== null && typeof options !== 'object' && typeof options !== 'function') {
     throw wrongType(`options must be an object, not ${typeof options}`);
   }
+  warnOfUnknownOptions('request', options, ['mode', 'ifAvailable', 'steal', 'signal']);
   // The members are read one by one, as browsers do, so that inherited members and getters count. A copy of the object
   // would lose them.
   const given: Readonly<Record<string, unknown>> = Object(options ?? {});

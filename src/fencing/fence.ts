@@ -1,4 +1,5 @@
 import { FencedError, LimitExceededError, outOfRange, wrongType } from '../errors.ts';
+import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
 import { checkToken, checkTurn } from './token.ts';
 
 /** Options of a `Fence`. */
@@ -39,7 +40,9 @@ export class Fence {
    *
    * @throws At once: a TypeError or RangeError for wrong options.
    */
-  constructor({ seen = [], resourcesMax = 100_000 }: FenceOptions = {}) {
+  constructor(options: FenceOptions = {}) {
+    warnOfUnknownOptions('a fence', options, ['seen', 'resourcesMax']);
+    const { seen = [], resourcesMax = 100_000 } = options ?? {};
     if (typeof resourcesMax !== 'number') throw wrongType('resourcesMax must be a number');
     if (!Number.isInteger(resourcesMax) || resourcesMax < 1 || resourcesMax > mapRoom) {
       throw outOfRange(`resourcesMax must be a whole number from 1 to ${mapRoom}, not ${resourcesMax}`);

@@ -1,4 +1,5 @@
 import { FencedError, outOfRange, wrongType } from '../errors.ts';
+import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
 import { checkToken } from './token.ts';
 
 /** Determines placeholders and quotes. SQLite must be 3.24 or later. */
@@ -67,6 +68,7 @@ export interface FenceParts {
  */
 export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
   const { dialect, table, token, fenceColumn = 'fence', set, where } = update;
+  warnOfUnknownOptions('guardedUpdate', update, [...statementKeys, 'set', 'where']);
   const writer = new Writer(dialect);
   const { name } = writer;
   const changed = [...columnsOf(set, 'set'), [fenceColumn, checkToken(token)] as const];
@@ -94,6 +96,7 @@ export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
  */
 export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
   const { dialect, table, token, fenceColumn = 'fence', key, set } = upsert;
+  warnOfUnknownOptions('guardedUpsert', upsert, [...statementKeys, 'key', 'set']);
   const writer = new Writer(dialect);
   const { name } = writer;
   const keys = someOf(key, 'key');
@@ -125,9 +128,11 @@ export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
  * @throws At once: a TypeError or RangeError for an invalid dialect, name, token or placeholder.
  */
 export const fenceParts = (
-  { dialect, token, fenceColumn = 'fence' }: Pick<GuardedStatement, 'dialect' | 'token' | 'fenceColumn'>,
+  statement: Pick<GuardedStatement, 'dialect' | 'token' | 'fenceColumn'>,
   placeholders: readonly [number, number] = [1, 2],
 ): FenceParts => {
+  const { dialect, token, fenceColumn = 'fence' } = statement;
+  warnOfUnknownOptions('fenceParts', statement, statementKeys);
   const { name } = new Writer(dialect);
   const place = (number: number): string => {
     if (!Number.isInteger(number) || number < 1 || number > 65_535) {
@@ -160,6 +165,8 @@ export const assertAdmitted = (rowsChanged: number, { token }: { readonly token:
   if (rowsChanged > 0) return;
   throw new FencedError(`nothing was changed with token ${token}: a higher one was there already`, { token });
 };
+
+const statementKeys = ['dialect', 'table', 'token', 'fenceColumn'];
 
 /** PostgreSQL silently truncates longer names, so that two different names could become the same. */
 const nameBytesMax = 63;

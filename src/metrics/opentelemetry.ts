@@ -1,5 +1,6 @@
 import type { Meter, Tracer } from '@opentelemetry/api';
 import { wrongType } from '../errors.ts';
+import { warnOfUnknownOptions } from '../platform/index.ts';
 import { exportMetrics } from './exported-metrics.ts';
 import { exportSpans } from './exported-spans.ts';
 import { liveSources, whenRemoved } from './live-sources.ts';
@@ -42,6 +43,7 @@ export function instrument(provider: MeasuredProvider, options: InstrumentOption
   if (meter === undefined && tracer === undefined) {
     throw wrongType('instrument(provider, options): options must have a meter, a tracer or both');
   }
+  warnOfUnknownOptions('instrument', options, ['meter', 'tracer']);
   const ends = [
     ...(meter === undefined ? [] : [exportMetrics(source, meter)]),
     ...(tracer === undefined ? [] : [exportSpans(provider, tracer)]),

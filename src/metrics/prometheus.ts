@@ -1,4 +1,7 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 import { wrongType } from '../errors.ts';
+import { warnOfSurplus } from '../platform/index.ts';
 import { catalogue, commonLabels, isOfCluster } from './catalogue.ts';
 import { bucketSeconds, type Histogram } from './histogram.ts';
 import { liveSources } from './live-sources.ts';
@@ -30,6 +33,7 @@ export function registerMetrics(register: MetricsRegister): void {
   if (typeof register?.registerMetric !== 'function' || typeof register.getSingleMetric !== 'function') {
     throw wrongType('registerMetrics(register): register must be a registry of prom-client, such as its "register"');
   }
+  warnOfSurplus('registerMetrics', arguments, 1, 'names are fixed; for labels, call setDefaultLabels of the registry');
   const missing = catalogue.filter(({ name }) => {
     const known = register.getSingleMetric(name);
     if (known === undefined || known instanceof RegisteredMetric) return known === undefined;

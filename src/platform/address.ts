@@ -27,6 +27,7 @@ export function parseAddress(text: string, rule: HostRule = 'strict'): ParsedAdd
   const port = Number(digits);
   if (!/^\d{1,5}$/.test(digits) || port > 65_535) return refused(text, 'has no port between 0 and 65535');
   const host = text.slice(0, colon);
+  if (/:\d+\s*[,;\s]/.test(host)) return refused(text, 'has several addresses: split the list');
   if (host.startsWith('[') && host.endsWith(']')) {
     const literal = host.slice(1, -1);
     if (!isLiteral(literal, rule)) return refused(text, 'has no IPv6 address between its brackets');

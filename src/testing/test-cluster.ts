@@ -1,9 +1,11 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 import { LockHandle } from '../api/locks/index.ts';
 import type { HoldfastClient, LockProvider } from '../api/provider/index.ts';
 import { knownLevels } from '../commands/index.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import { systemClock } from '../platform/index.ts';
+import { systemClock, warnOfSurplus } from '../platform/index.ts';
 import { awaitCondition } from './await-condition.ts';
 import { RealTimeControl } from './real-time.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -123,6 +125,7 @@ export class TestCluster implements AsyncDisposable {
    * `A-Z a-z 0-9 . _ -`.
    */
   client(name?: string): HoldfastClient {
+    warnOfSurplus('client', arguments, 1, 'pass options to createTestCluster');
     this.#assertOpen();
     const client = this.#hosts.client(name);
     const host = this.#hosts.names.at(-1);

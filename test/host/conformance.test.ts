@@ -97,7 +97,7 @@ beforeAll(async () => {
   const start = async ({ mode, thread, name, subject }: (typeof all)[number]): Promise<void> => {
     if (mode === 'joining') subject.peers = third.peers;
     if (mode === 'client') subject.peers = { endpoints: [server.listen] };
-    running.set(name, { subject, provider: await subject.open({ thread }) });
+    running.set(name, { subject, provider: await subject.open({ thread, label: `label of ${name}` }) });
   };
   await server.open();
   await Promise.all([third.open(), ...all.map(start)]);
@@ -181,6 +181,14 @@ describe.each(cases)('$mode, thread: $thread', ({ mode, thread, name }) => {
 
     expect(acquires()).toBe(before + 1);
     expect(provider.metrics().includes('holdfast_node_is_leader')).toBe(mode !== 'client');
+  });
+
+  it('shows its label beside its locks', async () => {
+    const { provider } = current();
+
+    const { holders } = await provider.createLock(name).use(() => provider.inspect(name));
+
+    expect(holders).toMatchObject([{ label: `label of ${name}` }]);
   });
 
   if (mode !== 'client') {

@@ -49,7 +49,7 @@ export const folders: readonly Folder[] = [
   // Settings need only the second file.
   folder('commands', { isPure: true, entries: ['index', 'node-id'] }),
   folder('errors.ts'),
-  folder('platform', { packages: ['jsonc-parser'], entries: ['index', 'files/index'] }),
+  folder('platform', { packages: ['jsonc-parser'], entries: ['index', 'files/index', 'ignored-input'] }),
   folder('access', { values: 'commands platform', packages: ['zod'] }),
   folder('table', { isPure: true, values: 'commands' }),
   folder('storage', { values: 'raft', packages: ['level', 'msgpackr'] }),
@@ -60,7 +60,7 @@ export const folders: readonly Folder[] = [
     // Messages can be read without loading gRPC.
     entries: ['index', 'codec/message-reader'],
   }),
-  folder('fencing', { values: 'errors.ts', entries: ['index', 'token'] }),
+  folder('fencing', { values: 'errors.ts platform', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),
   folder('diagnosis', { isPure: true, values: 'gateway' }),
   folder('backup', { values: 'errors.ts commands table' }),

@@ -8,6 +8,7 @@ import {
 } from '../../api/locks/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
+import { warnOfUnknownOptions } from '../../platform/index.ts';
 import { NameTemplate } from '../name-template.ts';
 import { checkJob, ManualCalls, manualCallText } from '../scheduled-job.ts';
 import { callValues } from './call-values.ts';
@@ -141,8 +142,9 @@ export interface OnLeaderOptions {
  * @throws Rejects the start of the application with a TypeError if the method also has a schedule. Errors of the method
  * are logged.
  */
-export function OnLeader(election: string, { value }: OnLeaderOptions = {}): MethodDecorator {
-  const metadata: LeaderMetadata = { election, value };
+export function OnLeader(election: string, options: OnLeaderOptions = {}): MethodDecorator {
+  warnOfUnknownOptions('OnLeader', options, ['value']);
+  const metadata: LeaderMetadata = { election, value: options?.value };
   return SetMetadata(leaderKey, metadata);
 }
 

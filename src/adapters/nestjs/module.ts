@@ -11,7 +11,7 @@ import {
 import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../../options.ts';
-import type { Logger as HoldfastLogger } from '../../platform/index.ts';
+import { type Logger as HoldfastLogger, warnOfUnknownOptions } from '../../platform/index.ts';
 import { openProvider } from '../open-provider.ts';
 import { HOLDFAST } from './decorators.ts';
 import { HoldfastRuntime } from './runtime.ts';
@@ -51,7 +51,9 @@ export class HoldfastModule {
   }
 
   /** For options that depend on other providers, such as `ConfigService`. */
-  static forRootAsync({ imports = [], inject = [], useFactory }: HoldfastModuleAsyncOptions): DynamicModule {
+  static forRootAsync(options: HoldfastModuleAsyncOptions): DynamicModule {
+    warnOfUnknownOptions('forRootAsync', options, ['imports', 'inject', 'useFactory']);
+    const { imports = [], inject = [], useFactory } = options;
     const open = async (...args: never[]): Promise<HoldfastProvider> => start(await useFactory(...args));
     return moduleWith({ provide: HOLDFAST, inject, useFactory: open }, imports);
   }

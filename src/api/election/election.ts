@@ -1,5 +1,5 @@
 import { outOfRange, wrongType } from '../../errors.ts';
-import { bindContext, type Clock, report, rethrow, whenAborted } from '../../platform/index.ts';
+import { bindContext, type Clock, report, rethrow, warnOfBareValue, whenAborted } from '../../platform/index.ts';
 import { cancellable, checkKeys, checkSignal, type SignalOptions, signalIn } from '../arguments.ts';
 import {
   type AcquireOptions,
@@ -96,6 +96,7 @@ export class Election {
    */
   campaign(value: string, options?: CampaignOptions): Promise<Leadership> {
     const checked = checkValue(value);
+    warnOfBareValue('campaign', options, ['timeout', 'signal']);
     const foreign = notOfCampaigns.find((key) => typeof options === 'object' && options !== null && key in options);
     if (foreign !== undefined) {
       throw wrongType(
@@ -203,7 +204,7 @@ export class Election {
    */
   async leader(options?: SignalOptions): Promise<ElectionView> {
     const watch = new LeaderWatch(this.name, this.#context.ask, this.#context.clock);
-    return await cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>
+    return await cancellable({ signal: signalIn(options, 'leader'), what: 'the read', outcome: 'not-applied' }, () =>
       this.#readLeader(watch),
     ).finally(() => watch.close());
   }

@@ -60,7 +60,7 @@ export class Leadership extends LockHandle {
    */
   proclaim(value: string, options?: SignalOptions): Promise<void> {
     const checked = checkValue(value);
-    const call = { signal: signalIn(options), what: 'proclaim', outcome: 'unknown' } as const;
+    const call = { signal: signalIn(options, 'proclaim'), what: 'proclaim', outcome: 'unknown' } as const;
     return cancellable(call, () => this.#proclaim(checked)).catch(rethrow);
   }
 

@@ -249,11 +249,7 @@ const checkMetadata = (metadata: unknown): string => {
 };
 
 /** Returns the option `maxHold`, or throws a TypeError or RangeError. See also `checkHoldMs`. */
-export const checkMaxHold = (maxHold: unknown): number => {
-  const ms = checkWhole(maxHold, 'maxHold');
-  if (ms >= holdMsMin) return ms;
-  throw outOfRange(`maxHold must be ${holdMsMin} milliseconds or more, not ${ms}`);
-};
+export const checkMaxHold = (maxHold: unknown): number => checkWhole(maxHold, 'maxHold', holdMsMin);
 
 /** Returns undefined for 0, which means no delay. */
 const checkLockDelay = (lockDelay: unknown): number | undefined => {

@@ -1,4 +1,4 @@
-import type { HoldName, Part } from '../../commands/index.ts';
+import { type HoldName, holdMsMin, type Part } from '../../commands/index.ts';
 import {
   CancelledError,
   type LockLostError,
@@ -171,9 +171,12 @@ const grant = <H>(
 
 /** Throws a RangeError if this `maxHold` is too short for the session TTL. */
 export function checkHoldMs(ms: number, ttlMs: number): void {
-  const min = 2 * maxHoldMargin(0, ttlMs);
+  const min = shortestHoldMs(ttlMs);
   if (ms < min) throw outOfRange(`maxHold must be ${min} milliseconds or more under this session TTL, not ${ms}`);
 }
+
+/** The lowest `maxHold` under a session TTL. */
+export const shortestHoldMs = (ttlMs: number): number => Math.max(holdMsMin, 2 * maxHoldMargin(0, ttlMs));
 
 const exclusive = (name: string): readonly Part[] => [{ name, mode: 'X', permits: 1, limit: 0 }];
 

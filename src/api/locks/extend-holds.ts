@@ -2,9 +2,8 @@ import { leasesLevel } from '../../commands/index.ts';
 import { LockLostError } from '../../errors.ts';
 import { rethrow } from '../../platform/index.ts';
 import { afterEffect, type Hold } from '../../session/index.ts';
-import { cancellable, checkKeys, type SignalOptions, signalIn } from '../arguments.ts';
-import { checkHoldMs } from './acquire.ts';
-import { checkMaxHold } from './acquire-options.ts';
+import { cancellable, checkKeys, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
+import { shortestHoldMs } from './acquire.ts';
 import type { Levels } from './level-requests.ts';
 
 export interface ExtendContext {
@@ -19,9 +18,9 @@ export async function extendHolds(
   ms: number,
   options: SignalOptions,
 ): Promise<void> {
-  checkHoldMs(checkMaxHold(ms), ttlMs);
+  checkWhole(ms, 'extend(ms): ms', shortestHoldMs(ttlMs));
   checkKeys(options, ['signal'], 'extend');
-  const call = { what: 'the extension', signal: signalIn(options) };
+  const call = { what: 'the extension', signal: signalIn(options, 'extend') };
   const refusal = firstOf(holds.map((hold) => hold.extensionRefusal()));
   if (refusal !== undefined) rethrow(refusal);
   if (!levels.has(leasesLevel)) await levels.reach(leasesLevel, { ...call, limitMs: ttlMs });

@@ -431,7 +431,7 @@ export function awaitRelease(
   const wait = new Promise<void>((resolve, reject) => {
     let forget: (() => void) | undefined;
     release.finally(() => forget?.()).then(resolve, reject);
-    const signal = signalIn(options);
+    const signal = signalIn(options, 'release');
     const abort = (): void =>
       reject(handle.loss ?? cancelledError({ signal, what: 'waiting for the release', outcome: 'unknown' }));
     if (signal?.aborted === true) abort();

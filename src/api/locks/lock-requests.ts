@@ -1,5 +1,6 @@
 import { kindOf, type Mode, type Part, partsMax } from '../../commands/index.ts';
 import { KindMismatchError, outOfRange, SemaphoreLimitError, wrongType } from '../../errors.ts';
+import { warnOnce } from '../../platform/index.ts';
 import { checkKeys, checkName } from '../arguments.ts';
 import { DistributedLock } from './lock.ts';
 import type { ReaderWriterMode } from './reader-writer-handle.ts';
@@ -46,6 +47,9 @@ function partOf(request: LockRequest): Part {
   checkKeys(request, ['lock', 'mode', 'semaphore', 'permits'], 'each lock of acquireAll');
   if ('semaphore' in request) return permitsOf(request);
   const { lock, mode } = request;
+  if (Reflect.get(request, 'permits') !== undefined) {
+    warnOnce('acquireAll ignores permits beside lock: pass { semaphore: createSemaphore(name, maxCount), permits }');
+  }
   const isReaderWriter =
     lock instanceof DistributedReaderWriterLock || (typeof lock === 'string' && mode !== undefined);
   if (!isReaderWriter && !(lock instanceof DistributedLock) && typeof lock !== 'string') {

@@ -29,7 +29,7 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
     if (isAsked) return;
     isAsked = true;
     const refresh = async (options?: SignalOptions): Promise<number | null> =>
-      cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>
+      cancellable({ signal: signalIn(options, 'refresh'), what: 'the read', outcome: 'not-applied' }, () =>
         queryPosition(ask).catch(rethrow),
       );
     const notify = (position: number | null): void => {

@@ -1,5 +1,5 @@
 import { NotHeldError, TimeoutError, wrongType } from '../../errors.ts';
-import { rethrow } from '../../platform/index.ts';
+import { rethrow, warnOnce } from '../../platform/index.ts';
 import type { ConversionOutcome, ConversionParams, Hold } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 import { awaitGrant, type LockContext } from './acquire.ts';
@@ -106,7 +106,7 @@ export class ReaderWriterHandle extends LockHandle {
     to: 'upgradeable' | 'read' = this.mode === 'write' ? 'upgradeable' : 'read',
     options?: SignalOptions,
   ): Promise<void> {
-    const signal = signalIn(options);
+    const signal = signalIn(options, 'downgrade');
     const isWeaker = this.mode === 'write' || (this.mode === 'upgradeable' && to === 'read');
     this.#check(isWeaker && (to === 'read' || to === 'upgradeable'), `cannot be downgraded to ${to}`);
     await cancellable({ signal, what: `the downgrade of ${this.#shown}`, outcome: 'unknown' }, () =>
@@ -143,6 +143,7 @@ export class ReaderWriterHandle extends LockHandle {
 const checkUpgradeOptions = (options: AcquireOptions | undefined): CheckedOptions => {
   const checked = checkAcquireOptions(options);
   const { owner, reentrant, hold, guard, onQueued, isTransferable } = checked;
+  if (checked.localHandOff) warnOnce('an upgrade ignores localHandOff, which is for exclusive locks: leave it out');
   const isBare = owner === undefined && !reentrant && hold === undefined && guard === undefined;
   if (isBare && onQueued === undefined && !isTransferable) return checked;
   throw wrongType('an upgrade takes timeout and signal; the hold keeps its other options');

@@ -1,5 +1,6 @@
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
+import { warnOfBareValue } from '../../platform/index.ts';
 import { errorForAnswer, type Hold, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 import {
@@ -132,6 +133,7 @@ export class DistributedSemaphore {
   } {
     // A value that is not an object is rejected with the other options.
     if (typeof options !== 'object' || options === null) return { permits: 1, rest: options };
+    warnOfBareValue('an acquire', options, ['permits', 'timeout', 'signal']);
     const { permits = 1, ...rest } = copyOptions(options, ['permits']);
     return { permits: checkPermits(permits, this), rest };
   }

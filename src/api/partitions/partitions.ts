@@ -122,7 +122,7 @@ export class Partitions {
    */
   async assignment(options?: SignalOptions): Promise<readonly PartitionOwner[]> {
     const { name, count } = this;
-    const [signal, prefix] = [signalIn(options), partitionPrefixOf(name)];
+    const [signal, prefix] = [signalIn(options, 'assignment'), partitionPrefixOf(name)];
     const { kind, limit } = await this.#context.inspect(name, { signal });
     const parts = [membershipOf(name, count)] as const;
     if (kind !== null && limit !== parts[0].limit) {

@@ -10,7 +10,7 @@ import {
 } from '../../gateway/index.ts';
 import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
 import { afterEffect, type SessionPool } from '../../session/index.ts';
-import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
+import { cancellable, checkSignal, type SignalOptions } from '../arguments.ts';
 import { LevelRequests } from '../locks/index.ts';
 import type { AsOf } from '../queries/index.ts';
 import { Administration } from './administration.ts';
@@ -89,7 +89,7 @@ export class ClusterCalls {
       });
     try {
       return await cancellable(
-        { signal: signalIn(options), what: 'the change of the cluster', outcome: 'unknown' },
+        { signal: checkSignal(options?.signal), what: 'the change of the cluster', outcome: 'unknown' },
         start,
       ).catch(rethrow);
     } finally {

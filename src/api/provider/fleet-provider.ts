@@ -39,7 +39,7 @@ export class FleetProvider extends Provider {
       shutDown: (leftMs) => host.shutDown(leftMs),
     });
     this.#host = host;
-    this.#label = label;
+    this.#label = deps.sessionLabel ?? label;
   }
 
   /** Whether this process hosts a node at the moment, or uses that of another process (`client`). */

@@ -348,3 +348,12 @@ export interface ProviderEvents {
   /** The node has stopped by itself, or the thread has ended. `HoldfastNode.whenFailed` resolves with the same reason. */
   readonly failed: readonly [reason: LockError | RangeError];
 }
+
+/** @internal */
+export const providerEvents: readonly (keyof ProviderEvents)[] = [
+  'connected',
+  'disconnected',
+  'nodeChanged',
+  'role',
+  'failed',
+];

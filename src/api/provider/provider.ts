@@ -1,3 +1,5 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
@@ -12,9 +14,9 @@ import {
 } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { inspected, type Logger, report } from '../../platform/index.ts';
+import { inspected, type Logger, warnOfSurplus } from '../../platform/index.ts';
 import { afterEffect, SessionPool } from '../../session/index.ts';
-import { checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
+import { checkKeys, checkName, type SignalOptions, signalIn, warnOfAllButSignal } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import {
@@ -96,8 +98,9 @@ import {
   type RemoveMemberOptions,
 } from './administration.ts';
 import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
+import { warnOfCloseOptions } from './close-options.ts';
 import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
-import type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
+import { type HoldfastProvider, type ProviderEvents, providerEvents } from './holdfast-provider.ts';
 import type { GraceOptions, LockProvider } from './lock-provider.ts';
 import { Shutdown } from './shutdown.ts';
 
@@ -107,6 +110,8 @@ export interface ProviderDeps {
   /** The listener of that host. */
   readonly inbox: HostInbox;
   readonly label: string;
+  /** What others see beside the locks, if that is not `label`. */
+  readonly sessionLabel?: string | undefined;
   readonly settings: { readonly logger: Logger; readonly sessionTtl: number; readonly closeTimeout: number };
 }
 
@@ -121,14 +126,6 @@ export interface ProviderKind
   /** Shuts the host down after the sessions have ended or their time limit has passed. Never rejects. */
   readonly shutDown: (leftMs: number) => Promise<void>;
 }
-
-const providerEvents: readonly (keyof ProviderEvents)[] = [
-  'connected',
-  'disconnected',
-  'nodeChanged',
-  'role',
-  'failed',
-];
 
 /**
  * The base class of nodes and clients: all their common calls, on top of a gateway. `LockProvider` and `HoldfastProvider`
@@ -152,7 +149,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   });
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
-  constructor({ host, inbox, label, settings }: ProviderDeps, kind: ProviderKind) {
+  constructor({ host, inbox, label: name, sessionLabel: label = name, settings }: ProviderDeps, kind: ProviderKind) {
     super();
     const { gateway, clock, random } = host;
     const { logger, sessionTtl: ttlMs, closeTimeout: closeTimeoutMs } = settings;
@@ -160,7 +157,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const [outage, stoppedBy] = [() => host.outage, () => host.stoppedBy];
     const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, logger, outage, stoppedBy });
     pool.metrics.provider = this;
-    const { source, remove } = addSource({ ...kind.measured, name: label, sessions: pool });
+    const { source, remove } = addSource({ ...kind.measured, name, sessions: pool });
     const shutDown = async (leftMs: number): Promise<void> => {
       await kind.shutDown(leftMs);
       remove();
@@ -178,16 +175,18 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const metrics: InboxReader['metrics'] = (format, type) => {
       if (type === source.type) return this.metrics(format);
       // The health port of a shared node belongs to the node, whichever process hosts it, and has its labels.
-      return host.node && metricsText({ ...measuredNode(host, label), sessions: pool }, format);
+      return host.node && metricsText({ ...measuredNode(host, name), sessions: pool }, format);
     };
     inbox.deliverTo({ ...kind, failed: (failure) => this.#fail(failure), metrics }, clock);
   }
 
   createLock(name: string): DistributedLock {
+    warnOfSurplus('createLock', arguments, 1, 'pass options to acquire or use');
     return new DistributedLock(checkName(name), this.#context);
   }
 
   acquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle> {
+    warnOfSurplus('acquireLock', arguments, 2, 'to run a function, call createLock(name).use(options, fn)');
     return acquireHandle(this.#context, exclusiveTarget(checkName(name), this.#context), options);
   }
 
@@ -196,6 +195,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createReaderWriterLock(name: string): DistributedReaderWriterLock {
+    warnOfSurplus('createReaderWriterLock', arguments, 1, 'pass options to each acquire');
     return new DistributedReaderWriterLock(checkName(name), this.#context);
   }
 
@@ -224,6 +224,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createSemaphore(name: string, maxCount: number): DistributedSemaphore {
+    warnOfSurplus('createSemaphore', arguments, 2, 'pass options to acquire or use');
     return new DistributedSemaphore(checkName(name), checkMaxCount(maxCount), this.#context);
   }
 
@@ -258,6 +259,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createLease(name: string, id: string): DistributedLease {
+    warnOfSurplus('createLease', arguments, 2, 'pass options to tryAcquire or extend');
     return new DistributedLease(checkName(name), id, {
       pool: this.#pool,
       clock: this.#host.clock,
@@ -268,6 +270,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createElection(name: string): Election {
+    warnOfSurplus('createElection', arguments, 1, 'pass options to campaign or run');
     const ask: QueryCluster = (query, done, signal) => {
       this.#calls.ask(query, signal).then(
         (answered) => done({ ok: true, ...answered }),
@@ -278,6 +281,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createPartitions(name: string, count: number): Partitions {
+    warnOfSurplus('createPartitions', arguments, 2, 'pass options to run');
     return new Partitions(name, count, {
       ...this.#context,
       clock: this.#host.clock,
@@ -306,6 +310,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createRegister(name: string): DistributedRegister {
+    warnOfSurplus('createRegister', arguments, 1, 'pass options to each read or write');
     const pool = this.#pool;
     return new DistributedRegister(checkName(name, 'register'), {
       pool,
@@ -405,6 +410,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   replace(nodeId: string, options?: SignalOptions): Promise<void> {
+    warnOfAllButSignal(options, 'replace');
     return this.#calls.administer(options, (requests) => requests.replace(nodeId));
   }
 
@@ -413,7 +419,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   async members(options?: SignalOptions): Promise<readonly ClusterMember[]> {
-    const { value } = await this.#calls.ask({ kind: 'status', prefersLeader: true }, signalIn(options));
+    const { value } = await this.#calls.ask({ kind: 'status', prefersLeader: true }, signalIn(options, 'members'));
     return membersIn(decodeStatus(value));
   }
 
@@ -426,19 +432,21 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void> {
+    warnOfAllButSignal(options, 'setMemberPolicy');
     return this.#calls.administer(options, (requests) => requests.setPolicy(policy));
   }
 
   resizeMembers(voters: number, options?: SignalOptions): Promise<void> {
+    warnOfAllButSignal(options, 'resizeMembers');
     return this.#calls.administer(options, (requests) => requests.resizeMembers(voters));
   }
 
   async holdLevel(options?: SignalOptions): Promise<void> {
-    await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal: signalIn(options) });
+    await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal: signalIn(options, 'holdLevel') });
   }
 
   async raiseLevel(options?: SignalOptions): Promise<void> {
-    const signal = signalIn(options);
+    const signal = signalIn(options, 'raiseLevel');
     const isHeld = isLevelHeld(await this.inspect(levelHold.name, { signal }));
     if (isHeld) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
     try {
@@ -449,14 +457,16 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {
+    warnOfAllButSignal(options, 'transferLeader');
     return this.#calls.administer(options, (requests) =>
-      requests.transferLeader(nodeId, () => this.askStatus(options)),
+      requests.transferLeader(nodeId, () => this.askStatus({ signal: options?.signal })),
     );
   }
 
   close(options: GraceOptions = {}): Promise<void> {
-    this.#warnOfIgnored(options);
-    return this.#shutdown.close(options);
+    // Callbacks pass null for "no error".
+    warnOfCloseOptions(options ?? {}, this.closeOptions, this.#context.logger);
+    return this.#shutdown.close(options ?? {});
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -548,7 +558,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    * @internal
    */
   async askCheckup(options?: SignalOptions): Promise<{ status: NodeStatus; checkup: Checkup | undefined }> {
-    const { value } = await this.#calls.ask({ kind: 'status' }, signalIn(options));
+    const { value } = await this.#calls.ask({ kind: 'status' }, signalIn(options, 'status'));
     return { status: decodeStatus(value), checkup: checkupIn(value) };
   }
 
@@ -557,7 +567,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    * @internal
    */
   protected async askStatus(options?: SignalOptions): Promise<NodeStatus> {
-    return decodeStatus((await this.#calls.ask({ kind: 'status' }, signalIn(options))).value);
+    return decodeStatus((await this.#calls.ask({ kind: 'status' }, signalIn(options, 'status'))).value);
   }
 
   /** The host can serve no locks any more: ends all calls, and tells the application. */
@@ -570,19 +580,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   #restorer(requests: Administration): Restorer {
     return new Restorer(requests, this.#host.clock, (query) => this.#calls.ask(query));
-  }
-
-  /**
-   * A misspelt grace period frees locks while their work is running. It is no error, because a provider must close in any
-   * case. Other values than objects come from events, such as the name of a process signal.
-   */
-  #warnOfIgnored(options: GraceOptions): void {
-    if (typeof options !== 'object') return;
-    const known = this.closeOptions;
-    const ignored = Object.keys(options).filter((key) => !known.includes(key));
-    if (ignored.length === 0) return;
-    const text = `close ignores the unknown option ${ignored.map((key) => JSON.stringify(key)).join(', ')}`;
-    report(this.#context.logger, { logLevel: 'warn', text, about: { known: known.join(', ') } });
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {

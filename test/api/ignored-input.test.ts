@@ -1,0 +1,95 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { Mutex } from '../../src/facades/mutex.ts';
+import { WebLocks } from '../../src/facades/web-locks.ts';
+import { createFence, guardedUpdate } from '../../src/fencing/index.ts';
+import type { HoldfastNode } from '../../src/index.ts';
+import { forgetWarnings } from '../../src/platform/ignored-input.ts';
+import { checkClientOptions, checkNodeOptions } from '../../src/settings.ts';
+import { start } from '../testing/start.ts';
+
+let warnings: unknown[];
+
+beforeEach(() => {
+  warnings = [];
+  forgetWarnings();
+  vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(text));
+});
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Calls a method as a program without types can. */
+const call = <T extends object>(target: T, method: keyof T, ...args: unknown[]): unknown =>
+  Reflect.apply(Object(target[method]), target, args);
+
+const timeout = { timeout: 200 };
+const { signal } = new AbortController();
+const update = { dialect: 'sqlite', table: 't', token: 1, set: {}, where: { id: 1 }, column: 'f' } as const;
+
+it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
+  ['createLock ignores its argument 2: pass options to acquire', (node) => call(node, 'createLock', 'x', timeout)],
+  ['createReaderWriterLock ignores', (node) => call(node, 'createReaderWriterLock', 'x', timeout)],
+  ['createSemaphore ignores its argument 3', (node) => call(node, 'createSemaphore', 'x', 1, timeout)],
+  ['createLease ignores', (node) => call(node, 'createLease', 'x', 'id', 5_000)],
+  ['createElection ignores', (node) => call(node, 'createElection', 'x', timeout)],
+  ['createPartitions ignores', (node) => call(node, 'createPartitions', 'x', 2, timeout)],
+  ['createRegister ignores', (node) => call(node, 'createRegister', 'x', timeout)],
+  ['call createLock(name).use', (node, name) => call(node, 'acquireLock', name, {}, () => undefined)],
+  ['an acquire ignores a signal', (node, name) => call(node, 'acquireLock', name, signal)],
+  ['an acquire ignores a date', (node, name) => call(node, 'acquireSemaphore', name, 1, new Date())],
+  ['ignores permits beside lock', (node, lock) => call(node, 'acquireAll', [{ lock, permits: 2 }])],
+  ['campaign ignores a number', (node, name) => call(node.createElection(name), 'campaign', 'v', 200)],
+  ['AbortSignal.timeout(ms)', async (node) => call(await node.acquireLock('x'), 'release', timeout)],
+  ['members ignores the option "timeout"', (node) => call(node, 'members', timeout)],
+  ['transferLeader ignores', (node) => call(node, 'transferLeader', 'a', timeout)],
+  ['close ignores a number', (node) => call(node, 'close', 5_000)],
+  ['close ignores this value of leave', (node) => call(node, 'close', { leave: 'true' })],
+  ['new Mutex ignores', (node) => Reflect.construct(Mutex, [node, 'x', timeout])],
+  ['new WebLocks ignores a string', (node) => Reflect.construct(WebLocks, [node, 'prefix/'])],
+  ['request ignores the option "timeout"', (node) => call(new WebLocks(node), 'request', 'x', timeout, () => 1)],
+  ['a fence ignores a collection', () => call({ createFence }, 'createFence', new Map([['x', 7]]))],
+  ['guardedUpdate ignores the option "column"', () => guardedUpdate(update)],
+])('a call succeeds twice, and warns once: %s', async (text, mistake) => {
+  const node = (await start({ nodes: 1 })).node('a');
+
+  for (const name of ['one', 'two']) await mistake(node, name);
+
+  expect(warnings).toEqual([expect.stringContaining(text)]);
+});
+
+it('what a call gets as a callback causes no warning', async () => {
+  const node = (await start({ nodes: 1 })).node('a');
+
+  expect(Array.from({ length: 300 }, () => 'x').map(node.createLock, node)).toHaveLength(300);
+  for (const given of [null, 1, 'SIGTERM', new Error('failed'), new Event('abort')]) {
+    await call(await node.acquireLock('x'), 'release', given);
+  }
+
+  expect(warnings).toEqual([]);
+});
+
+it('close(null) closes a client and a node', async () => {
+  const cluster = await start({ nodes: 1 });
+  for (const provider of [cluster.client(), cluster.node('a')]) {
+    await call(provider, 'close', null);
+    await expect(provider.inspect('x')).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
+  }
+});
+
+it('an error names what is right', async () => {
+  const node = (await start({ nodes: 1 })).node('a');
+  const handle = await node.acquireLock('x', { maxHold: 60_000 });
+
+  await expect(handle.extend(-1)).rejects.toThrow('at least 2000, not -1');
+  expect(() => call(node, 'acquireLock', 'x', { ttl: 5_000 })).toThrow('use maxHold');
+  expect(() => checkClientOptions({ endpoints: ['a:1,b:2'] })).toThrow('split the list');
+  expect(() => checkNodeOptions({ dataDir: 'data', label: 'a\nb' })).toThrow(/^label is /);
+});
+
+it('the release of a lease before any connection names its whole timeout', async () => {
+  const cluster = await start({ nodes: 1, time: 'virtual' });
+  cluster.isolate('a');
+
+  await expect(cluster.settle(cluster.client().createLease('x', 'id').release(timeout))).rejects.toThrow(
+    'within 200 ms',
+  );
+});
