@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { recoveredVariables } from '../config/index.ts';
 import { packageVersion } from '../platform/index.ts';
 import {
   addBackup,
@@ -13,6 +14,7 @@ import {
   addWipe,
 } from './admin/declarations.ts';
 import { type End, examples } from './common/flags.ts';
+import { inheritFlags, watchRepeatedFlags } from './common/ignored-flags.ts';
 import { warnOfMisspeltVariables } from './common/misspelt-variables.ts';
 import { addCompletion } from './completion/declarations.ts';
 import { addDemo } from './demo/declarations.ts';
@@ -69,8 +71,12 @@ export function program(end: End): Command {
     .enablePositionalOptions()
     .showHelpAfterError('(holdfast --help, or holdfast COMMAND --help)')
     .hook('preAction', (_root, command) => {
-      // `serve` writes such warnings to its log.
-      if (command.name() !== 'serve') warnOfMisspeltVariables(process.env);
+      inheritFlags(command);
+      // `serve` recovers fewer variables, and writes the warnings to its log.
+      if (command.name() === 'serve') return;
+      Object.assign(process.env, recoveredVariables(process.env));
+      const flags = command.options.map((option) => option.attributeName());
+      warnOfMisspeltVariables(process.env, flags);
     })
     .addHelpText('after', exitCodeHelp)
     .addHelpText(
@@ -81,6 +87,7 @@ export function program(end: End): Command {
       ),
     );
   for (const add of commands) add(root, end);
+  watchRepeatedFlags(root);
   return root;
 }
 

@@ -3,16 +3,19 @@
 import { wrongType } from '../errors.ts';
 import type { HoldfastOptions, JoiningOptions } from '../options.ts';
 import { formatAddress, messageOf } from '../platform/index.ts';
+import { recoveredVariables, writtenName } from './env-file-faults.ts';
 import { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 import { asVariable } from './setting-names.ts';
-import { configFileOf, givenNodeSettings, type Settings } from './sources.ts';
+import { type SettingKey, settingKeys, settingOf } from './setting-table.ts';
+import { cutMembers, settingWarnings } from './setting-warnings.ts';
+import { configFileOf, givenAs, givenNodeSettings, type Settings, type Sources } from './sources.ts';
 import { unknownVariables } from './unknown-variables.ts';
-import { type Environment, variableIn } from './variables.ts';
+import type { Environment } from './variables.ts';
 
 /**
  * Returns the options for `Holdfast.open` from the `HOLDFAST_` variables of `holdfast serve`, and from the file that
  * `HOLDFAST_CONFIG` names. Settings that are not given are left out, so the defaults of `open` apply, not those of `serve`.
- * Those that only `serve` uses, such as `HOLDFAST_UI`, are ignored. An unknown `HOLDFAST_` variable causes a process warning.
+ * Those that only `serve` uses, such as `HOLDFAST_UI`, and unknown `HOLDFAST_` variables cause a process warning.
  *
  * @example
  * ```ts
@@ -29,14 +32,16 @@ import { type Environment, variableIn } from './variables.ts';
 export function optionsFromEnv(
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): HoldfastOptions | JoiningOptions {
-  const environment = ownVariables(env);
+  const environment = variablesIn(env);
   const ignored = unknownVariables(environment).map(({ warning }) => warning);
   try {
     const file = configFileOf({}, environment);
-    const options = optionsOf(givenNodeSettings({ flags: {}, environment, file }));
-    if (/^[^,]+,$/.test(variableIn(environment, 'members', 'members') ?? '')) throw wrongType(cutMembers);
-    if (file?.repetition !== undefined) warn(`${file.repetition}, and only the last one counts`);
-    for (const warning of ignored) warn(warning);
+    const sources = { flags: {}, environment, file };
+    const settings = givenNodeSettings(sources);
+    const options = optionsOf(settings);
+    const cut = cutMembers({ ...sources, file: undefined });
+    if (cut !== undefined) throw wrongType(cut);
+    for (const warning of [...settingWarnings(settings, sources), ...onlyForServe(sources), ...ignored]) warn(warning);
     return options;
   } catch (error) {
     // A setting may be missing because its variable is misspelt, and the process may end before it prints a warning.
@@ -77,11 +82,6 @@ const noMembers =
   'List all nodes, as in a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400; a single node lists itself. ' +
   'For a fleet, set HOLDFAST_JOIN=auto and HOLDFAST_FOUNDERS instead';
 
-/** What `${SELF},${PEERS}` becomes without peers. */
-const cutMembers =
-  'HOLDFAST_MEMBERS has a comma after its only member. Add the others, or each copy would be a cluster of its own; ' +
-  'for a single node, remove the comma';
-
 const noDataDir =
   'HOLDFAST_DATA_DIR is not set: name a directory for this node alone that survives restarts and deployments';
 
@@ -89,19 +89,32 @@ const noListen = 'HOLDFAST_LISTEN is not set: give the host:port on which this n
 
 const warn = (text: string): void => process.emitWarning(text, { type: 'HoldfastWarning' });
 
-/**
- * The `HOLDFAST_` variables. Some versions of `node --env-file` take a line of blanks or a byte order mark for the start of
- * the next name. `serve` only warns of such a name, because its node may have data in the default directory by now.
- */
-function ownVariables(env: unknown): Environment {
+const remedies: Readonly<Partial<Record<SettingKey, string>>> = {
+  drain: 'call drain() some time before close()',
+  leaveOnStop: 'call close({ leave: true })',
+  logLevel: 'set the level of the logger that you pass to open',
+  ui: 'call serveUi of holdfast/dashboard',
+  uiTokenFile: 'pass token to serveUi',
+  uiOperate: 'pass operate to serveUi',
+};
+
+const onlyForServe = (sources: Sources): readonly string[] =>
+  settingKeys
+    .filter((key) => settingOf(key).to === 'serve' && givenAs(key, sources) !== undefined)
+    .map(
+      (key) => `${givenAs(key, sources)} is only for "holdfast serve", and is ignored: ${remedies[key] ?? 'remove it'}`,
+    );
+
+function variablesIn(env: unknown): Environment {
   if (typeof env !== 'object' || env === null)
     throw wrongType('env must be an object of variables, such as process.env');
   const found = new Map<string, string>();
   for (const [given, value] of Object.entries(env)) {
-    const name = given.trim();
-    if (!/^HOLDFAST_/i.test(name) || value === undefined) continue;
-    if (typeof value !== 'string') throw wrongType(`${name} must be a string, as in process.env`);
-    if (name === given || !found.has(name)) found.set(name, value);
+    const name = writtenName(given);
+    if (typeof value === 'string') found.set(given, value);
+    else if (value !== undefined && /^HOLDFAST_/i.test(name))
+      throw wrongType(`${name} must be a string, as in process.env`);
   }
-  return Object.fromEntries(found);
+  const environment = Object.fromEntries(found);
+  return { ...environment, ...recoveredVariables(environment) };
 }

@@ -5,11 +5,13 @@
 
 export type { ConfigFile } from './config-file.ts';
 export { durationMs } from './duration.ts';
+export { recoveredVariables } from './env-file-faults.ts';
 export { homePath, shellPath, tildeFolderWarning } from './home-path.ts';
 export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 export { asFlag, flagName, logLevels, variableName } from './setting-names.ts';
 export { isSettingKey, type SettingKey, settingKeys, settingOf } from './setting-table.ts';
-export { configFileOf, givenAs, type Settings, settingsWithDefaults } from './sources.ts';
+export { settingWarnings } from './setting-warnings.ts';
+export { configFileOf, givenAs, givenText, type Settings, settingsWithDefaults } from './sources.ts';
 export { type TlsSettings, tlsFiles } from './tls-files.ts';
 export { quoted, quotedAddress, switchIn } from './typed-text.ts';
 export { unknownVariables } from './unknown-variables.ts';

@@ -39,6 +39,12 @@ export function givenAs(key: SettingKey, sources: Sources): string | undefined {
   return value === undefined ? undefined : where;
 }
 
+/** Returns a setting unchecked, if the user has given it as text. */
+export function givenText(key: SettingKey, sources: Sources): string | undefined {
+  const { value } = layerOf(key, sources);
+  return typeof value === 'string' ? value : undefined;
+}
+
 /** Reads the configuration file, if one is named. It may be a pipe, which can be read only once. */
 export function configFileOf(
   flags: { readonly config?: string | boolean },

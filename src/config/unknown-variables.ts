@@ -1,10 +1,11 @@
-import { variableName } from './setting-names.ts';
+import { swallowedSettings, writtenName } from './env-file-faults.ts';
+import { flagName, variableName } from './setting-names.ts';
 import { settingKeys } from './setting-table.ts';
 import type { Environment } from './variables.ts';
 
 /** A variable that begins with `HOLDFAST_`, and that no command reads. */
 export interface UnknownVariable {
-  /** A known variable has almost this name. Otherwise it may belong to the user's own program. */
+  /** A setting or flag has this name, or almost. Otherwise it may belong to the user's own program. */
   readonly isMisspelt: boolean;
   /** It never contains the value, which may be a secret. */
   readonly warning: string;
@@ -16,20 +17,36 @@ const settings = [...settingKeys, 'config', 'endpoints', 'token', 'tokenFile'].m
 /** Variables that `lock` and `elect` set for their program, which may call holdfast again. */
 const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionValue', 'job'].map(variableName);
 
-/** Finds the variables that look like settings, but have no effect. */
-export function unknownVariables(environment: Environment): readonly UnknownVariable[] {
-  return Object.entries(environment)
-    .filter(([name]) => /^\s*HOLDFAST_/i.test(name) && !settings.includes(name) && !exported.includes(name))
-    .filter(([name, value = '']) => !isServiceLink(name, value))
-    .map(([name]) => {
-      const meant = closestTo(name.trim().toUpperCase());
-      const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
-      return { isMisspelt: meant !== undefined, warning: `${shown(name)} is not a setting, and is ignored: ${advice}` };
-    });
+/** Finds the variables that look like settings, but have no effect. `flags`: the keys of those of the running command. */
+export function unknownVariables(environment: Environment, flags: readonly string[] = []): readonly UnknownVariable[] {
+  const unknown = Object.entries(environment).flatMap(([given, value = '']) => {
+    const name = writtenName(given);
+    if (!/^HOLDFAST_/i.test(name) || exported.includes(name) || isServiceLink(name, value)) return [];
+    if (name === given) return settings.includes(name) ? [] : [unknownName(name, flags)];
+    return environment[name] === value ? [] : [garbledName(name, environment)];
+  });
+  return [...unknown, ...swallowedSettings(environment, settings).map((warning) => ({ isMisspelt: true, warning }))];
 }
 
-const shown = (name: string): string =>
-  name === name.trim() ? name : `${name.trim()} with a blank, line break or byte order mark beside its name`;
+function unknownName(name: string, flags: readonly string[]): UnknownVariable {
+  const flag = flags.find((key) => variableName(key) === name);
+  const meant = flag === undefined ? closestTo(firstWord(name).toUpperCase()) : flagName(flag);
+  const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
+  const shown = firstWord(name) === name ? name : `${firstWord(name)} with more text before its "="`;
+  return { isMisspelt: meant !== undefined, warning: `${shown} is not a setting, and is ignored: ${advice}` };
+}
+
+function garbledName(name: string, environment: Environment): UnknownVariable {
+  const text =
+    environment[name] === undefined
+      ? 'with a comment, blank or byte order mark in its name is ignored, because it could select other data: ' +
+        'check that it fits the data of this node, and remove indented comments and blanks before it in the env file'
+      : 'is set twice, and the value after an indented comment or a blank in the env file is ignored: set it once';
+  return { isMisspelt: true, warning: `${firstWord(name)} ${text}` };
+}
+
+/** What follows may be a secret, as in the line `HOLDFAST_TOKEN: c2VjcmV0=`. */
+const firstWord = (name: string): string => name.replace(/[\s:].*/s, '');
 
 /**
  * Kubernetes tells each pod the addresses of the services in its namespace. For services named `holdfast` and

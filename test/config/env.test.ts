@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { nodeOptions, serveSettings } from '../../src/cli/serve/settings.ts';
 import { optionsFromEnv } from '../../src/config/env.ts';
 import { type Environment, settingKeys, settingOf, variableName } from '../../src/config/index.ts';
@@ -66,6 +66,7 @@ describe('optionsFromEnv', () => {
   });
 
   it('ignores what only serve uses, even if serve would refuse it', () => {
+    vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const ofServe = { HOLDFAST_LOG_LEVEL: 'trace', HOLDFAST_UI_OPERATE: 'true', HOLDFAST_DRAIN: '5s' };
 
     expect(optionsFromEnv({ ...three, ...ofServe })).toStrictEqual(optionsFromEnv(three));
@@ -83,7 +84,10 @@ describe('optionsFromEnv', () => {
     writeFileSync(path, '{ "auth": "old", "auth": "rules.json", "nodeId": "c", "join": true, "ui": true }');
     const env = { ...three, HOLDFAST_CONFIG: path };
 
-    expect(warningsFor(env)).toEqual([expect.stringContaining('"auth" is there twice')]);
+    expect(warningsFor(env)).toEqual([
+      expect.stringContaining('"auth" is there twice'),
+      expect.stringContaining('ui is only for'),
+    ]);
     expect(optionsFromEnv(env)).toStrictEqual({ ...optionsFromEnv(three), auth: 'rules.json', join: true });
   });
 
@@ -112,6 +116,7 @@ describe('optionsFromEnv', () => {
   });
 
   it('finds a variable after a byte order mark or a line of blanks, unless it is also set plainly', () => {
+    vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const env = { ...three, '\uFEFFHOLDFAST_AUTH': 'rules.json', ' \nHOLDFAST_NODE_ID': 'c' };
 
     expect(optionsFromEnv(env)).toMatchObject({ auth: 'rules.json', nodeId: 'b' });
@@ -162,6 +167,8 @@ describe.each([
 });
 
 describe('for random environments', () => {
+  beforeEach(() => void vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined));
+
   const switches = ['true', 'FALSE', '0', 'false'];
   const addresses = ['h:1', '[::1]:7400', '0.0.0.0:7'];
   const texts: Readonly<Record<SettingKind, readonly string[]>> = {

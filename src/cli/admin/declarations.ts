@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { homePath } from '../../config/index.ts';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, addJson, count, durationOption, examples } from '../common/flags.ts';
+import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
 import type { BackupFlags, RestoreFlags, UnsealFlags } from './backup.ts';
 import type { CertificateFlags } from './cert.ts';
 import type { LevelFlags, TokensFlags } from './level.ts';
@@ -180,6 +181,8 @@ export function addBackup(root: Command): void {
       ),
     )
     .action(async (file: string, flags: BackupFlags) => {
+      const ofCluster = Object.keys(flags).filter((key) => key !== 'dataDir' && key !== 'json');
+      if (flags.dataDir !== undefined) warnOfIgnoredFlags(backup, ofCluster, 'with --data-dir');
       const { backUp } = await import('./backup.ts');
       await backUp(file, flags);
     });

@@ -6,6 +6,7 @@ import {
   quoted,
   switchIn,
   type TlsSettings,
+  unwrapped,
   variableIn,
   variableName,
 } from '../../config/index.ts';
@@ -134,7 +135,7 @@ const tlsSettings = (flags: ClientFlags, environment: NodeJS.ProcessEnv): TlsSet
 /** A token on the command line would be visible to all users of the machine. */
 function tokenFrom({ tokenFile }: ClientFlags, environment: NodeJS.ProcessEnv): string | undefined {
   const path = tokenFile ?? variableIn(environment, 'tokenFile', 'path');
-  if (path === undefined) return environment['HOLDFAST_TOKEN'];
+  if (path === undefined) return environment['HOLDFAST_TOKEN'] && unwrapped(environment['HOLDFAST_TOKEN']);
   const where = tokenFile === undefined ? 'HOLDFAST_TOKEN_FILE' : '--token-file';
   return tokenIn(homePath(path), where);
 }

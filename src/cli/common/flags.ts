@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { printError } from '../output/output.ts';
 import { durationFlag } from './duration.ts';
 import { endpointsDefault } from './endpoints.ts';
 
@@ -20,7 +21,15 @@ export function addClientFlags(command: Command, connectTimeoutMs: number = conn
     .addOption(
       durationOption('--connect-timeout', 'how long to search for a node that knows a leader', connectTimeoutMs),
     )
-    .optionsGroup('Options:');
+    .optionsGroup('Options:')
+    .hook('preAction', (hooked, running) => {
+      if (hooked === running && running.getOptionValue('tokenFile') === undefined) warnOfTwoTokens(process.env);
+    });
+}
+
+function warnOfTwoTokens({ HOLDFAST_TOKEN: token = '', HOLDFAST_TOKEN_FILE: file }: NodeJS.ProcessEnv): void {
+  if (token !== '' && file !== undefined)
+    printError('HOLDFAST_TOKEN is ignored beside HOLDFAST_TOKEN_FILE: set only one');
 }
 
 export const durationOption = (flag: string, description: string, defaultMs: number): Option =>

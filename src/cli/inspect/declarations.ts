@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { ClientFlags } from '../common/connect.ts';
 import { addClientFlags, addJson, count, type End, examples } from '../common/flags.ts';
+import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
 import type { LocksFlags } from './locks.ts';
 import type { OperatorFlags, ReleaseFlags } from './release.ts';
 import type { UiFlags } from './ui.ts';
@@ -71,6 +72,7 @@ export function addLocks(root: Command): void {
       ),
     )
     .action(async (name: string | undefined, flags: LocksFlags) => {
+      if (name !== undefined) warnOfIgnoredFlags(command, ['waiting', 'prefix', 'after', 'limit'], 'with a name');
       const { showLocks } = await import('./locks.ts');
       await showLocks(name, flags);
     });
@@ -96,9 +98,11 @@ export function addSessions(root: Command, end: End): void {
     )
     .action(async ({ close, ...flags }: LocksFlags & OperatorFlags & { readonly close?: number }) => {
       if (close !== undefined) {
+        warnOfIgnoredFlags(command, ['local'], 'with --close');
         const { closeSession } = await import('./release.ts');
         return end(await closeSession(close, flags));
       }
+      warnOfIgnoredFlags(command, ['actor', 'reason'], 'without --close');
       const { showSessions } = await import('./locks.ts');
       await showSessions(flags);
     });

@@ -1,6 +1,8 @@
 import { type Command, Option } from 'commander';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, count, durationOption, type End, examples } from '../common/flags.ts';
+import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
+import { printError } from '../output/output.ts';
 import type { ElectFlags } from './elect.ts';
 import type { LockFlags } from './lock.ts';
 
@@ -54,6 +56,18 @@ export function addLock(root: Command, end: End): void {
       end(await runUnderLock(names, guarded, flags));
     });
   addClientFlags(command);
+  adviseDashes(command, process.argv);
+}
+
+/** Without `--`, the flags of the program are taken for those of holdfast. */
+function adviseDashes(command: Command, argv: readonly string[]): void {
+  if (argv.includes('--')) return;
+  command.showHelpAfterError(`(put -- before the program, and see holdfast ${command.name()} --help)`);
+  command.hook('preAction', () => {
+    const program = command.args.slice(1);
+    if (program.every((word, at) => word === argv.at(at - program.length))) return;
+    printError('flags after the program were taken for those of holdfast: put -- before the program');
+  });
 }
 
 const lockHelp = `
@@ -106,10 +120,14 @@ export function addElect(root: Command, end: End): void {
       ),
     )
     .action(async (name: string, words: readonly string[], flags: ElectFlags) => {
+      if (flags.observe === true) {
+        warnOfIgnoredFlags(command, ['value', 'once', 'ttl', 'grace', 'retryDelay'], 'with --observe');
+      }
       const { elect } = await import('./elect.ts');
       end(await elect(name, words, flags));
     });
   addClientFlags(command);
+  adviseDashes(command, process.argv);
 }
 
 const electHelp = `

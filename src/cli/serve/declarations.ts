@@ -79,10 +79,11 @@ Every flag but --json has a variable, such as HOLDFAST_NODE_ID for --node-id. Fl
 variables, and these override the file of --config.`;
 
 async function run(flags: ServeFlags): Promise<number> {
-  const { configFileOf, serveSettings, serveWarnings, typedNames } = await import('./settings.ts');
+  const { configFileOf, recoveredForServe, serveSettings, serveWarnings, typedNames } = await import('./settings.ts');
+  Object.assign(process.env, recoveredForServe(flags, process.env));
   const file = configFileOf(flags, process.env);
   const settings = namingMisspeltVariables(() => serveSettings(flags, process.env, file));
-  const warnings = serveWarnings(settings, file, process.env);
+  const warnings = serveWarnings(settings, file, process.env, flags);
   const { serve } = await import('./serve.ts');
   return await serve(settings, { json: flags.json === true, nameOf: typedNames(flags, process.env, file), warnings });
 }

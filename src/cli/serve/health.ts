@@ -1,8 +1,9 @@
+import { statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { quotedAddress, variableIn } from '../../config/index.ts';
+import { type ConfigFile, configFileOf, givenText, homePath, quotedAddress, variableIn } from '../../config/index.ts';
 import { type Address, messageOf, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
-import { print } from '../output/output.ts';
+import { print, printError } from '../output/output.ts';
 import { askHealth, type HealthCheck, type HealthReply, healthUrl } from './health-request.ts';
 
 export interface HealthFlags {
@@ -71,10 +72,26 @@ async function answerOf(address: Address, check: HealthCheck, timeoutMs: number)
  * Returns the address from the flag, or else from the environment of the node, which is the same inside its container.
  */
 function healthAddressFrom(flag: string | undefined, environment: NodeJS.ProcessEnv): Address {
-  const given = flag ?? variableIn(environment, 'healthListen', 'addressOrOff');
-  const listen = variableIn(environment, 'listen', 'hostAndPort') ?? '127.0.0.1:7400';
+  const own = flag ?? variableIn(environment, 'healthListen', 'addressOrOff');
+  const sources = { flags: {}, environment, file: own === undefined ? nodeConfig(environment) : undefined };
+  const given = own ?? givenText('healthListen', sources);
+  const listen = givenText('listen', sources) ?? '127.0.0.1:7400';
   const { address } = parseAddress(given ?? listen, 'lenient');
   if (address === undefined)
     throw usageFailure(`expected host:port of a health port, got ${quotedAddress(given ?? listen)}`);
   return given === undefined ? { host: address.host, port: address.port + 1_000 } : address;
+}
+
+/** The file of `HOLDFAST_CONFIG`. The check goes on without it, because it may run as another user than the node. */
+function nodeConfig(environment: NodeJS.ProcessEnv): ConfigFile | undefined {
+  const path = variableIn(environment, 'config', 'path');
+  if (path === undefined) return undefined;
+  try {
+    // The content of a pipe is for the node.
+    if (statSync(homePath(path)).isFile()) return configFileOf({}, environment);
+  } catch {
+    // The error is not shown, because it could quote a secret that was given in place of the path.
+  }
+  printError('HOLDFAST_CONFIG is ignored, because it names no valid file that this user can read: pass --address');
+  return undefined;
 }

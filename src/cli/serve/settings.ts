@@ -3,17 +3,21 @@ import {
   type ConfigFile,
   clusterOptions,
   configFileOf,
+  type Environment,
   flagName,
   givenAs,
   isSettingKey,
   nodeIdOf,
   passedTo,
+  recoveredVariables,
   type SettingKey,
   type Settings,
   settingsWithDefaults,
+  settingWarnings,
   tildeFolderWarning,
   tlsOptions,
   unknownVariables,
+  variableName,
 } from '../../config/index.ts';
 import type { HoldfastOptions, JoiningOptions, TlsOptions } from '../../options.ts';
 import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
@@ -62,6 +66,18 @@ export function serveSettings(
   return completed(settingsWithDefaults({ flags, environment, file }));
 }
 
+/**
+ * The variables with garbled names that `serve` applies. Those that select the data directory or the node id only get a
+ * warning: earlier releases ignored them, so the node may have its data under the defaults.
+ */
+export function recoveredForServe(flags: ServeFlags, environment: NodeJS.ProcessEnv): Environment {
+  const hasId = givenAs('nodeId', { flags, environment, file: undefined }) !== undefined;
+  const ignored = ['config', 'dataDir', 'nodeId', ...(hasId ? [] : ['members'])].map(variableName);
+  return Object.fromEntries(
+    Object.entries(recoveredVariables(environment)).filter(([name]) => !ignored.includes(name)),
+  );
+}
+
 /** Returns the name by which the user has given a setting, or its flag if it has its default. */
 export function typedNames(
   flags: ServeFlags,
@@ -86,10 +102,10 @@ export function serveWarnings(
   settings: ServeSettings,
   file: ConfigFile | undefined,
   environment: NodeJS.ProcessEnv,
+  flags: ServeFlags = {},
 ): readonly string[] {
-  const repetition = file?.repetition;
   return [
-    repetition === undefined ? undefined : `${repetition}, and only the last one counts`,
+    ...settingWarnings(settings, { flags, environment, file }),
     ...unknownVariables(environment).map(({ warning }) => warning),
     tildeFolderWarning(settings.dataDir),
     dashboardWarning(settings),

@@ -56,7 +56,7 @@ async function writeToLog(endpoints: string): Promise<void> {
 function endpointsBeside({ host, port }: Address, environment: NodeJS.ProcessEnv): string {
   const own = variableIn(environment, 'advertise', 'address') ?? variableIn(environment, 'listen', 'hostAndPort');
   const address = parseAddress(own ?? '', 'lenient').address ?? { host, port: port - 1_000 };
-  return environment['HOLDFAST_ENDPOINTS'] ?? formatAddress(reachableAt(address));
+  return variableIn(environment, 'endpoints', 'names') ?? formatAddress(reachableAt(address));
 }
 
 const healthBody = z.object({ nodeId: z.string(), endpoint: z.string().optional() });
