@@ -12,13 +12,13 @@ import { type Consistency, errorFor, type OutageSource, withOutage } from '../..
 import { type Clock, type Logger, reasonOf, rethrow, sleep, whenAborted } from '../../platform/index.ts';
 import { afterEffect, answerMs } from '../../session/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
-import type { LockInspection } from '../queries/index.ts';
+import { decodeFlag, decodeRegister, type LockInspection, type ReadQueue } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
 import { awaitCleanUp } from './clean-up.ts';
 import type { LockHandle } from './handle.ts';
 import type { DistributedLock } from './lock.ts';
-import type { DistributedRegister } from './register.ts';
+import type { DistributedRegister, RegisterDeps } from './register.ts';
 
 /** Options of `oncePerTick`. */
 export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {
@@ -62,6 +62,8 @@ export interface TickParts extends TickWaitDeps {
   /** See `SlotRecord`. */
   readonly register: DistributedRegister;
   readonly inspectLock: (signal: AbortSignal) => Promise<LockInspection>;
+  readonly ask: RegisterDeps['ask'];
+  readonly reads: ReadQueue;
   readonly logger: Logger;
 }
 
@@ -195,8 +197,8 @@ async function awaitTurn(tick: Tick): Promise<Turn | undefined> {
 
 async function acquireIfNeeded(tick: Tick): Promise<LockHandle | undefined> {
   const { lock, clock, wait, signal, skips, due } = tick;
-  if (await wait.limit(() => isNeedless(tick, 'local'))) return undefined;
-  const waiting = waitUnless(() => isNeedless(tick, 'linearizable'), clock, signal);
+  if (await wait.limit(() => checkInTurn(tick, 'local'))) return undefined;
+  const waiting = waitUnless(() => checkInTurn(tick, 'linearizable'), clock, signal);
   try {
     const metadata = skips ? metadataOf(due) : undefined;
     return await lock.acquire({ timeout: wait.leftMs, signal: waiting.signal, metadata });
@@ -212,7 +214,7 @@ async function acquireIfNeeded(tick: Tick): Promise<LockHandle | undefined> {
 async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undefined> {
   const { wait, due } = tick;
   try {
-    const record = await wait.limit(() => readRecord(tick, 'linearizable'));
+    const record = await wait.limit(() => readUnderLock(tick, handle));
     if (record.has(due)) {
       await giveBack(tick, handle);
       return undefined;
@@ -223,6 +225,20 @@ async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undef
     await giveBack(tick, handle);
     throw error;
   }
+}
+
+/**
+ * Former holders wrote the record before this hold was granted. So a table that has the hold has their writes, and no quorum
+ * is needed. One is asked only if the node lacks the hold, as after a client has moved to a node that lags.
+ */
+async function readUnderLock(tick: Tick, { name, fencingToken: token }: LockHandle): Promise<SlotRecord> {
+  const { ask, wait } = tick;
+  const [hold, record] = await Promise.all([
+    ask({ kind: 'verify', name, token, consistency: 'local' }, wait.ended),
+    ask({ kind: 'register', name, consistency: 'local' }, wait.ended),
+  ]);
+  const isCurrent = decodeFlag(hold.value) && record.appliedIndex >= hold.appliedIndex;
+  return isCurrent ? new SlotRecord(name, decodeRegister(record.value)?.value) : readRecord(tick, 'linearizable');
 }
 
 /** Releases a lock under which no work has run. After the deadline or the signal, it waits only a moment for that. */
@@ -238,6 +254,12 @@ async function giveBack({ wait, clock }: Tick, handle: LockHandle): Promise<void
 async function restInDoubt({ loss }: LockHandle, clock: Clock): Promise<void> {
   if (loss !== undefined) throw loss;
   await sleep(clock, doubtPollMs);
+}
+
+/** Like `isNeedless`, but waits in the queue of reads. That has no time limit, so a call that must not wait goes past it. */
+function checkInTurn(tick: Tick, consistency: Consistency): Promise<boolean> {
+  const check = (): Promise<boolean> => isNeedless(tick, consistency);
+  return tick.wait.leftMs === 0 ? check() : tick.reads.run(check, tick.wait.ended);
 }
 
 /**

@@ -12,7 +12,7 @@ import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
 import { afterEffect, type SessionPool } from '../../session/index.ts';
 import { cancellable, checkSignal, type SignalOptions } from '../arguments.ts';
 import { LevelRequests } from '../locks/index.ts';
-import type { AsOf } from '../queries/index.ts';
+import { type AsOf, ReadQueue } from '../queries/index.ts';
 import { Administration } from './administration.ts';
 
 export interface ClusterCallsDeps {
@@ -30,6 +30,8 @@ export type Answered = { readonly value: unknown } & AsOf;
 /** The calls of a provider that need no session: reads, and changes of the cluster itself. None outlives the provider. */
 export class ClusterCalls {
   readonly levels: LevelRequests;
+  /** What single flights and scheduled jobs read with. */
+  readonly reading: { readonly ask: ClusterCalls['ask']; readonly reads: ReadQueue };
   readonly #deps: ClusterCallsDeps;
   /** Ends each read that has no answer yet. */
   readonly #reads = new Set<(outcome: QueryOutcome) => void>();
@@ -40,6 +42,7 @@ export class ClusterCalls {
 
   constructor(deps: ClusterCallsDeps) {
     this.#deps = deps;
+    this.reading = { ask: (query, signal) => this.ask(query, signal), reads: new ReadQueue(deps.clock) };
     this.levels = new LevelRequests({
       clock: deps.clock,
       pool: deps.pool,

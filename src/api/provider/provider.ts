@@ -297,11 +297,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     work: (handle: LockHandle) => T | Promise<T>,
     options?: SingleFlightOptions,
   ): Promise<SingleFlightResult<T>> {
-    this.#flights ??= new Flights({
-      ...this.#context,
-      clock: this.#host.clock,
-      ask: (query, signal) => this.#calls.ask(query, signal),
-    });
+    this.#flights ??= new Flights({ ...this.#context, ...this.#calls.reading, clock: this.#host.clock });
     return this.#flights.call(checkName(key), work, options);
   }
 
@@ -326,7 +322,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   ): Promise<TickResult<T>> {
     const named = { lock: this.createLock(name), register: this.createRegister(name) };
     const inspectLock = (signal: AbortSignal): Promise<LockInspection> => this.inspect(name, { signal });
-    const parts = { ...this.#context, ...named, clock: this.#host.clock, inspectLock };
+    const parts = { ...this.#context, ...this.#calls.reading, ...named, clock: this.#host.clock, inspectLock };
     return oncePerTick(parts, slot, work, options);
   }
 

@@ -12,9 +12,8 @@ import {
   type LockContext,
   type LockHandle,
 } from '../locks/index.ts';
-import { decodeResult } from '../queries/index.ts';
+import { decodeResult, type ReadQueue } from '../queries/index.ts';
 import { type Call, Caller, type Ending } from './caller.ts';
-import type { ReadQueue } from './read-queue.ts';
 import { textOf, valueIn } from './result-text.ts';
 
 /** The components that a flight uses. Its `scope` has no owner, because its request serves several callers. */

@@ -5,7 +5,6 @@ import { cancelledError, checkKeys, checkSignal, checkWhole, type SignalOptions 
 import { checkHoldMs, checkMaxHold, checkTimeout, type LockHandle, OwnerScope } from '../locks/index.ts';
 import type { Call, SingleFlightResult } from './caller.ts';
 import { Flight, type FlightContext } from './flight.ts';
-import { ReadQueue } from './read-queue.ts';
 import { SelfWaits } from './self-waits.ts';
 
 /** Options of `singleFlight`. Neither `timeout` nor `signal` ends a call whose own `work` has begun. */
@@ -34,7 +33,7 @@ export interface SingleFlightOptions extends SignalOptions {
 }
 
 /** The components that the flights of a node or client use. */
-export type FlightsDeps = Omit<FlightContext, 'reachLevel' | 'notKept' | 'reads'>;
+export type FlightsDeps = Omit<FlightContext, 'reachLevel' | 'notKept'>;
 
 /** The shortest time between two warnings that the quota is used up, in milliseconds. */
 const warningMs = 60_000;
@@ -53,7 +52,6 @@ export class Flights {
     this.#deps = deps;
     this.#context = {
       ...deps,
-      reads: new ReadQueue(),
       scope: new OwnerScope(),
       reachLevel: () => this.#reachLevel(),
       notKept: (key) => this.#warn(key),

@@ -1,13 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { codeOf, start } from '../../testing/start.ts';
+import { codeOf } from '../../testing/start.ts';
+import { startAtLevel } from '../../testing/start-at-level.ts';
+
+/** A node of this level gets only 32 reads at a time, so the others wait in the client. */
+const start = () => startAtLevel(5, { nodes: 1, networkDelay: 100 });
 
 describe('flights with maxHold at a distant client', () => {
   const options = { maxHold: 2_000 };
 
   it('each run under their first hold, although their polls wait for longer than that lasts', async () => {
-    const cluster = await start({ nodes: 1, networkDelay: 100 });
+    const { cluster } = await start();
     const client = cluster.client();
-    await cluster.settle(client.raiseLevel());
 
     const calls = Array.from({ length: 400 }, (_, key) =>
       client.singleFlight(`k${key}`, ({ fencingToken }) => fencingToken, options),
@@ -18,9 +21,8 @@ describe('flights with maxHold at a distant client', () => {
   });
 
   it('do not wait for the reads of their application, or for a poll that is behind those', async () => {
-    const cluster = await start({ nodes: 1, networkDelay: 100 });
+    const { cluster } = await start();
     const client = cluster.client();
-    await cluster.settle(client.raiseLevel());
     const former = await cluster.settle(cluster.node('a').acquireLock('k'));
     const call = client.singleFlight('k', () => 1, options);
     await cluster.advance(900);
@@ -34,7 +36,7 @@ describe('flights with maxHold at a distant client', () => {
 });
 
 it('flights settle even if a client cannot send all their reads within the time limit of a read', async () => {
-  const cluster = await start({ nodes: 1, networkDelay: 100 });
+  const { cluster } = await start();
   const client = cluster.client();
 
   const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));

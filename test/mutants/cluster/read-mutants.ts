@@ -1,0 +1,56 @@
+import type { Mutant } from '../mutant.ts';
+
+const queue = { tests: ['test/server/client-reads.test.ts'] };
+const jobs = { tests: ['test/client/job-reads.test.ts'] };
+
+/** Bugs of reads that have no round to the quorum of their own. */
+export const readMutants: readonly Mutant[] = [
+  {
+    id: 'read-uses-round-before-it',
+    guard: 'a queued read uses only a round that began after it arrived',
+    in: 'ClientReads',
+    find: 'Math.max(this.#confirmed, arrivedBefore)',
+    plant: 'Math.max(this.#arrivals, arrivedBefore)',
+    killer: queue,
+  },
+  {
+    id: 'read-uses-failed-round',
+    guard: 'a round that fails confirms no queued read',
+    in: 'ClientReads',
+    find: 'asksQuorum && outcome.ok',
+    plant: 'asksQuorum',
+    killer: queue,
+  },
+  {
+    id: 'read-confirmed-by-local-read',
+    guard: 'only a read that asks a quorum confirms others',
+    in: 'ClientReads',
+    find: 'isLinearizable && !isConfirmed',
+    plant: 'isLinearizable',
+    killer: queue,
+  },
+  {
+    id: 'read-of-follower-without-quorum',
+    guard: "a follower's read skips the round only if it is a quorum with the leader",
+    in: 'Leader',
+    find: ' && peers.isQuorumWith(id)',
+    plant: '',
+    killer: { tests: ['test/raft/read-index.test.ts'] },
+  },
+  {
+    id: 'tick-record-without-hold',
+    guard: 'a scheduled job trusts only a table that has its hold',
+    in: 'readUnderLock',
+    find: 'decodeFlag(hold.value) && ',
+    plant: 'decodeFlag(true) && ',
+    killer: jobs,
+  },
+  {
+    id: 'tick-record-before-hold',
+    guard: 'the record of a scheduled job is as new as its hold',
+    in: 'readUnderLock',
+    find: ' && record.appliedIndex >= hold.appliedIndex',
+    plant: '',
+    killer: jobs,
+  },
+];
