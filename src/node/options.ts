@@ -24,10 +24,12 @@ export interface NodeLimits {
   readonly batchBytesMax: number;
   /** The most unanswered requests of all sessions of this node. More are refused with `OVERLOADED`. */
   readonly openRequestsMax: number;
-  /** How many requests of one connection may be on their way through the log. More wait; see `RequestLanes`. */
+  /** How many requests of one connection may be on their way through the log, however long they take; see `RequestLanes`. */
   readonly inProgressMax: number;
   /** The same while nobody else uses the cluster. */
   readonly aloneInProgressMax: number;
+  /** More are sent while requests take at most so many times as long as without a burst; see `BurstWindow`. */
+  readonly burstSlowdownMax: number;
   /** For how many milliseconds expensive queries may occupy the node before others get a turn; see `QuerySlices`. */
   readonly querySliceMs: number;
   /** A checkpoint is taken after this many changed rows. */
@@ -56,6 +58,7 @@ export const defaultNodeLimits: NodeLimits = {
   openRequestsMax: 50_000,
   inProgressMax: 256,
   aloneInProgressMax: 2_048,
+  burstSlowdownMax: 3,
   querySliceMs: 5,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,

@@ -398,9 +398,10 @@ export class Runtime implements Gateway {
     return this.#pendingRequests.hasRoom;
   }
 
-  /** How many requests and expensive queries wait for their turn. */
-  get backlog(): { readonly requests: number; readonly queries: number } {
-    return { requests: this.#pendingRequests.backlog, queries: this.#slices.backlog };
+  /** How many requests and expensive queries wait for their turn. See also `RequestLanes.sentByWindow`. */
+  get backlog(): { readonly requests: number; readonly queries: number; readonly sentByWindow: number } {
+    const { backlog: requests, sentByWindow } = this.#pendingRequests;
+    return { requests, queries: this.#slices.backlog, sentByWindow };
   }
 
   /** Whether this node's table has an answer to the request already, including `queued`. */

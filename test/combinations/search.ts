@@ -85,6 +85,7 @@ export const coverage: Coverage = {
     ...each('loss in a block:', 'forced', 'deadline', 'session'),
     ...absenceEvents,
     'views with other messages',
+    'requests beyond the fixed bound',
     'heartbeats beside a backlog',
     'closes behind a backlog',
     'streams that a crowded node ends',

@@ -3,6 +3,7 @@ import { RandomStream } from '../../src/testing/index.ts';
 
 export type BacklogEvent =
   | 'requests that wait in a lane'
+  | 'requests beyond the fixed bound'
   | 'heartbeats beside a backlog'
   | 'closes behind a backlog'
   | 'connections that end with a backlog'
@@ -30,7 +31,9 @@ export function countBacklogEvents(runtime: Runtime, count: (event: BacklogEvent
   runtime.end = counting(runtime.end, 'closes behind a backlog', -1);
   runtime.detach = counting(runtime.detach, 'connections that end with a backlog', -1);
   const [beat, query] = [runtime.beat.bind(runtime), runtime.query.bind(runtime)];
+  let counted = 0;
   runtime.beat = (session, counter) => {
+    for (; counted < runtime.backlog.sentByWindow; counted += 1) count('requests beyond the fixed bound');
     if (runtime.backlog.requests > 0) count('heartbeats beside a backlog');
     beat(session, counter);
   };

@@ -34,11 +34,13 @@ export interface PendingRequest {
    */
   due: number;
   attempts: number;
+  /** Whether its sender may have submitted it before, here or at another node. */
+  mayBeRepeated?: boolean;
 }
 
 export interface PendingRequestsDeps {
   readonly clock: Clock;
-  readonly limits: Pick<NodeLimits, 'openRequestsMax' | 'inProgressMax' | 'aloneInProgressMax'>;
+  readonly limits: Pick<NodeLimits, 'openRequestsMax' | 'inProgressMax' | 'aloneInProgressMax' | 'burstSlowdownMax'>;
   /** The feature level in this node's table. */
   readonly level: () => number;
   /** Requests a turn, in which `takeOutbox` is called. */
@@ -51,6 +53,8 @@ interface Attachment {
   readonly open: ChurnMap<Sequence, PendingRequest>;
   /** The lane of all open requests. Undefined before the first one. */
   lane: Lane<PendingRequest> | undefined;
+  /** True until the first answer here: a session that comes from another node begins by repeating its open requests. */
+  isResuming: boolean;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
   /** The counter of the last heartbeat until it is acknowledged, and when that heartbeat arrived. */
@@ -65,6 +69,7 @@ interface SessionOpener {
 
 interface Opening {
   readonly pending: PendingRequest;
+  readonly beganAt: number;
   /** In the order of the calls of `open`, which can differ from the order in which a client sent the requests. */
   readonly openers: readonly SessionOpener[];
 }
@@ -114,6 +119,8 @@ export class PendingRequests {
       wake,
       inProgressMax: limits.inProgressMax,
       aloneInProgressMax: limits.aloneInProgressMax,
+      burstSlowdownMax: limits.burstSlowdownMax,
+      mayBeRepeated: ({ mayBeRepeated }) => mayBeRepeated === true,
       weightOf: ({ command }) => locksIn(command),
       send: (pending) => this.#resend(pending),
     });
@@ -122,6 +129,11 @@ export class PendingRequests {
   /** How many requests wait in lanes. */
   get backlog(): number {
     return this.#lanes.backlog;
+  }
+
+  /** See `RequestLanes.sentByWindow`. */
+  get sentByWindow(): number {
+    return this.#lanes.sentByWindow;
   }
 
   /** Whether a session at any node has recently made a request. */
@@ -159,7 +171,7 @@ export class PendingRequests {
     if (known === undefined) {
       const open = new ChurnMap<Sequence, PendingRequest>();
       const unused = { lane: undefined, closeRequest: undefined, beat: undefined, beatAt: 0 };
-      this.#attached.set(session, { nonce, listener, open, ...unused });
+      this.#attached.set(session, { nonce, listener, open, isResuming: true, ...unused });
       return;
     }
     const former = known.listener;
@@ -184,7 +196,12 @@ export class PendingRequests {
 
   open(command: OpenSession, listener: SessionListener, done: (outcome: OpenOutcome) => void): void {
     const before = this.#openings.get(command.nonce)?.openers ?? [];
-    this.#openings.set(command.nonce, { pending: this.#issue(command), openers: [...before, { listener, done }] });
+    const beganAt = this.#openings.get(command.nonce)?.beganAt ?? this.#clock.now();
+    this.#openings.set(command.nonce, {
+      pending: this.#issue(command),
+      beganAt,
+      openers: [...before, { listener, done }],
+    });
   }
 
   /** `sender`: the same object for all requests of one connection. A repeated request keeps its place in the lane. */
@@ -196,6 +213,7 @@ export class PendingRequests {
     const known = attachment.open.get(request.sequence);
     if (known !== undefined) return this.#repeat(known, request, attachment.lane);
     const pending: PendingRequest = { command: request, due: Number.POSITIVE_INFINITY, attempts: 0 };
+    if (attachment.isResuming) pending.mayBeRepeated = true;
     this.#openCount += 1;
     attachment.open.set(request.sequence, pending);
     attachment.lane.add(pending);
@@ -384,6 +402,7 @@ export class PendingRequests {
   #repeat(pending: PendingRequest, request: SessionRequest, lane: Lane<PendingRequest>): void {
     pending.command = request;
     pending.attempts = 0;
+    pending.mayBeRepeated = true;
     if (lane.isInProgress(pending)) this.#resend(pending);
     else if (!lane.isWaiting(pending)) lane.add(pending);
   }
@@ -409,9 +428,10 @@ export class PendingRequests {
 
   #answered(session: SessionId, sequence: Sequence, answer: Answer): void {
     const attachment = this.#attached.get(session);
-    this.#lanes.served(attachment?.lane);
     const pending = attachment?.open.get(sequence);
+    this.#lanes.served(attachment?.lane, pending);
     if (attachment === undefined || pending === undefined) return;
+    attachment.isResuming = false;
     // Also if it is only queued: the release that it waits for may be behind it in the lane.
     attachment.lane?.remove(pending);
     if (answer.kind === 'queued') {
@@ -424,6 +444,9 @@ export class PendingRequests {
   }
 
   #opened(nonce: string, session: SessionId): void {
+    const opening = this.#openings.get(nonce);
+    // So the base time is known even if the first requests at this node are a burst.
+    if (opening !== undefined) this.#lanes.timed(this.#clock.now() - opening.beganAt);
     for (const { listener, done } of this.#takeOpeners(nonce)) {
       this.attach(session, nonce, listener);
       done({ ok: true, session });

@@ -1,12 +1,17 @@
 import { ChurnMap } from '../../commands/index.ts';
 import type { Clock } from '../../platform/index.ts';
+import { BurstWindow } from './burst-window.ts';
 
 export interface RequestLanesDeps<T> {
   readonly clock: Clock;
-  /** The bound: with this many requests in progress, a lane begins to have a backlog. */
+  /** The fixed bound: with this many requests in progress, a lane begins to have a backlog. */
   readonly inProgressMax: number;
-  /** The bound of a lane while nobody else uses the cluster. */
+  /** The fixed bound of a lane while nobody else uses the cluster. */
   readonly aloneInProgressMax: number;
+  /** See `BurstWindow`. */
+  readonly burstSlowdownMax: number;
+  /** Whether a copy of the request may be ahead of it, so that its answer can come sooner than the log allows. */
+  readonly mayBeRepeated: (request: T) => boolean;
   /** As how many requests this one counts. */
   readonly weightOf: (request: T) => number;
   /** It is the turn of this request. */
@@ -33,13 +38,21 @@ interface LaneState<T> {
   inProgressWeight: number;
 }
 
+/** The request whose time is being measured. It was the last one of its turn. */
+interface Probe<T> {
+  readonly request: T;
+  readonly sentAt: number;
+  /** What the lanes with a backlog had in progress then. */
+  readonly burstWeight: number;
+}
+
 /** After this many milliseconds in its lane, a request is sent although there is no room. */
 const waitMsMax = 3_000;
 
 /** A sender counts as using the cluster for this many milliseconds after its last answer. */
 const activeMs = 1_000;
 
-/** Many lanes with a backlog each get at least this part of the bound. */
+/** Many lanes with a backlog each get at least this part of the fixed bound. */
 const sharesMax = 16;
 
 /**
@@ -48,14 +61,17 @@ const sharesMax = 16;
  * The log is first in, first out, so a request waits for all that were sent before it. Therefore each sender, which is a
  * connection or the node's own process, has a lane. A lane has only a bounded number of requests *in progress*: sent, and
  * without a first answer of the table. The rest wait here in order, and answers let the next ones go. If A submits 9,000
- * requests and B then submits one, B's request is behind at most 256 in the log, and not behind 9,000. As each node does that,
+ * requests and B then submits one, B's request is behind only those in progress, and not behind 9,000. As each node does that,
  * it does not matter where A and B are connected.
  *
- * - Lanes with a backlog get equal shares of the bound, so they advance in turn. One share is left for everybody else.
+ * The bound follows from the delay that the requests cause: see `BurstWindow`. A fixed bound applies where it is higher, which
+ * is at the start of a burst, and on a network so fast that the window would make batches too small to be efficient.
+ *
+ * - Lanes with a backlog get equal shares, so they advance in turn. One share of the fixed bound is left for everybody else.
  * - A request that waits for a lock has had its first answer, and does not count. Heartbeats and queries use no lane.
  * - A lane does not depend on answers. After three seconds, a request is sent in any case, and does not count. So a slow cluster
  *   does not multiply the time of a burst, and a release gets past acquires that a leader with a full disk refuses.
- * - Larger batches are cheaper, so the bound is higher while nobody else uses the cluster.
+ * - Larger batches are cheaper, so the fixed bound is higher while nobody else uses the cluster.
  *
  * Nothing is refused here. The limits on open requests bound the memory.
  */
@@ -69,14 +85,25 @@ export class RequestLanes<T> {
   #servedAt = Number.NEGATIVE_INFINITY;
   /** When the table last answered a sender other than `#served`. */
   #otherServedAt = Number.NEGATIVE_INFINITY;
+  readonly #window: BurstWindow;
+  /** The last request that was sent since `advance`. */
+  #lastSent: T | undefined;
+  #probe: Probe<T> | undefined;
+  #sentByWindow = 0;
 
   constructor(deps: RequestLanesDeps<T>) {
     this.#deps = deps;
+    this.#window = new BurstWindow(deps.clock, deps.burstSlowdownMax);
   }
 
   /** How many requests wait in all lanes. */
   get backlog(): number {
     return [...this.#backlogged.keys()].reduce((sum, { waiting }) => sum + waiting.size, 0);
+  }
+
+  /** How many requests the window has let pass beyond the fixed bound. */
+  get sentByWindow(): number {
+    return this.#sentByWindow;
   }
 
   /** Whether the table has answered anybody in the last second. */
@@ -92,23 +119,56 @@ export class RequestLanes<T> {
     return lane;
   }
 
-  /** Call it for each answer of the table. `lane` is undefined if the request came through another node. */
-  served(lane: Lane<T> | undefined): void {
+  /** Call it for each answer of the table, before `remove`. Both are undefined if the request came through another node. */
+  served(lane: Lane<T> | undefined, request: T | undefined): void {
     if (lane !== this.#served) this.#otherServedAt = this.#servedAt;
     this.#served = lane;
     this.#servedAt = this.#deps.clock.now();
+    const probe = this.#probe;
+    if (probe === undefined || probe.request !== request) return;
+    const tookMs = this.#servedAt - probe.sentAt;
+    if (!this.#deps.mayBeRepeated(probe.request)) this.timed(tookMs);
+    if (probe.burstWeight > 0) this.#window.resize(probe.burstWeight, tookMs);
+  }
+
+  /** A command took so long from this node through the log. It need not have used a lane. */
+  timed(tookMs: number): void {
+    this.#window.timed(tookMs, this.#backlogged.size > 0 || (this.#probe?.burstWeight ?? 0) > 0);
   }
 
   /** Sends the waiting requests for which there is room, and the overdue ones. Call it in each turn. */
   advance(): void {
-    if (this.#backlogged.size === 0) return;
+    const burstWeight = this.#backlogged.size === 0 ? 0 : this.#fillAll();
+    if (this.#lastSent !== undefined) this.#offerProbe(this.#lastSent, burstWeight);
+    this.#lastSent = undefined;
+  }
+
+  /** One request is timed at a time. It gives way to the start of a burst, and if it gets no answer. */
+  #offerProbe(request: T, burstWeight: number): void {
+    const probe = this.#probe;
+    const sentAt = this.#deps.clock.now();
+    if (probe === undefined || (probe.burstWeight === 0 && burstWeight > 0) || sentAt - probe.sentAt >= waitMsMax) {
+      this.#probe = { request, sentAt, burstWeight };
+    }
+  }
+
+  /** Returns what the lanes that had a backlog have in progress afterwards. */
+  #fillAll(): number {
     const { clock, inProgressMax, aloneInProgressMax } = this.#deps;
     const now = clock.now();
     const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size + 1, sharesMax));
+    const windowShare = Math.floor(this.#window.size / this.#backlogged.size);
+    let weight = 0;
     for (const [state, lane] of this.#backlogged) {
       const otherServedAt = lane === this.#served ? this.#otherServedAt : this.#servedAt;
-      this.#fill(state, now - otherServedAt >= activeMs ? aloneInProgressMax : share, now);
+      const fixedBound = now - otherServedAt >= activeMs ? aloneInProgressMax : share;
+      this.#fill(state, fixedBound, now);
+      const waiting = state.waiting.size;
+      this.#fill(state, windowShare, now);
+      this.#sentByWindow += waiting - state.waiting.size;
+      weight += state.inProgressWeight;
     }
+    return weight;
   }
 
   #newLane(): Lane<T> {
@@ -132,6 +192,8 @@ export class RequestLanes<T> {
   }
 
   #remove(request: T, state: LaneState<T>): void {
+    if (request === this.#probe?.request) this.#probe = undefined;
+    if (request === this.#lastSent) this.#lastSent = undefined;
     const weight = state.inProgress.get(request);
     if (weight === undefined) {
       if (state.waiting.delete(request)) this.#reviewBacklog(state);
@@ -146,6 +208,7 @@ export class RequestLanes<T> {
     const weight = this.#deps.weightOf(request);
     state.inProgress.set(request, weight);
     state.inProgressWeight += weight;
+    this.#lastSent = request;
     this.#deps.send(request);
   }
 

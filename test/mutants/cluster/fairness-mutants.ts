@@ -78,6 +78,22 @@ export const fairnessMutants: readonly Mutant[] = [
     killer: bursts,
   },
   {
+    id: 'window-never-shrinks',
+    guard: 'late answers shrink the window of a burst',
+    in: 'BurstWindow',
+    find: 'fitting < count ? fitting : Math.max(fitting, this.size)',
+    plant: 'Math.max(fitting, this.size)',
+    killer: lanes,
+  },
+  {
+    id: 'window-feeds-itself',
+    guard: 'the delay that a burst causes does not become the base time',
+    in: 'BurstWindow',
+    find: ' && !isBesideBurst && this.size === 0',
+    plant: '',
+    killer: lanes,
+  },
+  {
     id: 'slice-wait-times-out',
     guard: 'a query does not time out while it waits for its turn',
     in: 'Queries',

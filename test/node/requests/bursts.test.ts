@@ -8,7 +8,8 @@ import { acquireParams } from '../../acquire-params.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 import { grantedTo, openOn, readyCluster, TestClient, three } from '../client.ts';
 
-const limits = { inProgressMax: 4, aloneInProgressMax: 4 };
+/** Simulated requests cost no time, so only a fixed bound makes a backlog last. */
+const limits = { inProgressMax: 4, aloneInProgressMax: 4, burstSlowdownMax: 0 };
 
 /** A remote client with a session. It is at the leader, where busy clients go. */
 function remoteClient(cluster: SimulatedCluster, n: number): TestClient {
@@ -69,14 +70,17 @@ describe('a burst', () => {
     ['is sent away by its node', (cluster: SimulatedCluster, node: string) => cluster.retire(node)],
     ['loses its node', (cluster: SimulatedCluster, node: string) => cluster.kill(node)],
   ])('is granted completely and in order if its client %s', (_, disturb) => {
-    const { cluster, leader } = readyCluster({ limits });
-    const sender = remoteClient(cluster, 1);
-    const sequences = burstOf(cluster, sender);
+    for (const burstSlowdownMax of [0, 3]) {
+      const { cluster, leader } = readyCluster({ limits: { ...limits, burstSlowdownMax } });
+      const sender = remoteClient(cluster, 1);
+      const sequences = burstOf(cluster, sender);
+      if (burstSlowdownMax > 0) cluster.time.until(() => backlogOf(cluster) < 150, 1_000, 'the window has grown');
 
-    disturb(cluster, leader);
-    cluster.time.until(() => sender.answers.size === sequences.length, 9_000, 'all are answered');
+      disturb(cluster, leader);
+      cluster.time.until(() => sender.answers.size === sequences.length, 9_000, 'all are answered');
 
-    expect(sequences.map((sequence) => sender.token(sequence))).toEqual(sequences);
+      expect(sequences.map((sequence) => sender.token(sequence))).toEqual(sequences);
+    }
   });
 });
 

@@ -23,10 +23,10 @@ class Node {
   readonly #connections = [{}, {}, {}, {}];
   wakes = 0;
 
-  constructor(inProgressMax: number, aloneInProgressMax: number = Math.ceil(inProgressMax / 2)) {
+  constructor(inProgressMax: number, aloneInProgressMax: number = Math.ceil(inProgressMax / 2), burstSlowdownMax = 0) {
     this.requests = new PendingRequests({
       clock: this.clock,
-      limits: { openRequestsMax: 1_000, inProgressMax, aloneInProgressMax },
+      limits: { openRequestsMax: 1_000, inProgressMax, aloneInProgressMax, burstSlowdownMax },
       level: () => knownLevels.max,
       wake: () => {
         this.wakes += 1;
@@ -208,5 +208,90 @@ describe('beside a connection with a backlog', () => {
     for (const session of [1, 2]) node.answer(session, [1, 2, 3, 4, 5, 6]);
 
     expect(node.turn()).toEqual(['1.7', '1.8', '2.7', '2.8']);
+  });
+});
+
+describe('the window of a burst', () => {
+  /** Sends what there is room for, and answers it after `ms`. Returns how many requests that were. */
+  function round(node: Node, ms: number): number {
+    const sent = node.turn();
+    node.clock.pass(ms);
+    for (const each of sent) {
+      const [session = 0, sequence = 0] = each.split('.').map(Number);
+      node.answer(session, [sequence]);
+    }
+    return sent.length;
+  }
+
+  /** A node at which a single request takes 20 ms. */
+  function distantNode(): Node {
+    const node = new Node(4, 2, 3);
+    for (const sequence of [1, 2]) {
+      node.acquire(3, sequence);
+      round(node, 20);
+    }
+    return node;
+  }
+
+  it('grows while answers take less than three times the base time, and shrinks down to the fixed bound', () => {
+    const node = distantNode();
+    node.acquire(1, 1, 500);
+
+    expect([20, 20, 40, 80, 2_000, 20].map((ms) => round(node, ms))).toEqual([4, 12, 36, 54, 40, 2]);
+  });
+
+  it('is shared equally', () => {
+    const node = distantNode();
+    for (const session of [1, 2]) node.acquire(session, 1, 100);
+    round(node, 20);
+
+    const sent = node.turn();
+
+    expect(['1.', '2.'].map((session) => sent.filter((each) => each.startsWith(session)).length)).toEqual([12, 12]);
+  });
+
+  it('is forgotten after a pause', () => {
+    const node = distantNode();
+    node.acquire(1, 1, 16);
+    for (const ms of [20, 20, 1_000]) round(node, ms);
+
+    node.acquire(1, 17, 100);
+
+    expect(node.turn()).toHaveLength(4);
+  });
+
+  it('does not take the delay of a long burst for the base time', () => {
+    const node = distantNode();
+    node.acquire(1, 1, 20);
+    let next = 21;
+    let sent = 0;
+
+    for (let n = 0; n < 400; n += 1) {
+      sent = round(node, 100);
+      node.acquire(1, next, next + sent - 1);
+      next += sent;
+    }
+
+    expect(sent).toBe(2);
+  });
+
+  it('follows a network that has become slower', () => {
+    const node = distantNode();
+    for (let sequence = 3; sequence < 300; sequence += 1) {
+      node.acquire(3, sequence);
+      round(node, 100);
+    }
+    node.acquire(1, 1, 100);
+
+    expect([100, 100].map((ms) => round(node, ms))).toEqual([4, 12]);
+  });
+
+  it('ignores the early answer to a request that another node has sent before', () => {
+    const node = distantNode();
+    node.acquire(2, 1);
+    round(node, 1);
+    node.acquire(1, 1, 100);
+
+    expect([20, 20].map((ms) => round(node, ms))).toEqual([4, 12]);
   });
 });
