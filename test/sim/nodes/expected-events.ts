@@ -77,6 +77,7 @@ export const expectedEvents: readonly CountedEvent[] = [
   'blocked applications',
   'sick leaders',
   'requests that wait in a lane',
+  'requests beyond the fixed bound',
   'heartbeats beside a backlog',
   'queries that wait for a slice',
 ];
