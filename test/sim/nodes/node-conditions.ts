@@ -266,6 +266,8 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
       ...drawLimits(stream, faults.includes('compaction')),
       openRequestsMax: drawOpenRequestsMax(seed),
       ...(hasBacklogs ? smallBounds : {}),
+      // Without a window, backlogs last longer and meet more faults.
+      ...(hasBacklogs && new RandomStream(seed, 'window').chance(0.5) ? { burstSlowdownMax: 0 } : {}),
     },
     ...drawEnvironment(stream, electionTimeoutMs, { faults, appendReplyDelay }),
     ...drawFaultTimes(stream, electionTimeoutMs, faults),
