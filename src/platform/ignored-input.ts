@@ -24,7 +24,7 @@ export function warnOfUnknownOptions(call: string, options: unknown, known: read
 export function warnOfBareValue(call: string, options: unknown, known: readonly string[]): void {
   const kind = bareKindOf(options);
   if (kind === undefined) return;
-  const wanted = options instanceof AbortSignal && known.includes('signal') ? 'signal' : known.join(', ');
+  const wanted = isBuiltIn(options, 'AbortSignal') && known.includes('signal') ? 'signal' : known.join(', ');
   warnOnce(`${call} ignores ${kind} in place of its options: pass an object, { ${wanted} }`);
 }
 
@@ -42,7 +42,7 @@ export function warnOfSurplus(call: string, given: ArrayLike<unknown>, declared:
  * has written: an event, an error, the name of a process signal, or an exit code.
  */
 export const isMeantAsOptions = (value: unknown): boolean =>
-  isLiteral(value) || value instanceof AbortSignal || (typeof value === 'number' && value > exitCodeMax);
+  isLiteral(value) || isBuiltIn(value, 'AbortSignal') || (typeof value === 'number' && value > exitCodeMax);
 
 /** For tests that share a process. */
 export const forgetWarnings = (): void => emitted.clear();
@@ -67,8 +67,11 @@ function isLiteral(value: unknown): value is Readonly<Record<string, unknown>> {
 function bareKindOf(value: unknown): string | undefined {
   if (value === undefined || value === null || isLiteral(value)) return undefined;
   if (typeof value !== 'object') return `a ${typeof value}`;
-  if (value instanceof AbortSignal) return 'a signal';
-  if (value instanceof Promise) return 'a promise';
-  if (value instanceof Date) return 'a date';
+  if (isBuiltIn(value, 'AbortSignal')) return 'a signal';
+  if (isBuiltIn(value, 'Promise')) return 'a promise';
+  if (isBuiltIn(value, 'Date')) return 'a date';
   return Symbol.iterator in value ? 'a collection' : undefined;
 }
+
+const isBuiltIn = (value: unknown, name: string): boolean =>
+  typeof value === 'object' && Object.prototype.toString.call(value) === `[object ${name}]`;
