@@ -1,32 +1,46 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
-/** For versions 1 and 2 of cgroups: the line in /proc/self/cgroup, where they are mounted, and the files of the limits. */
-const versions = [
-  { line: /:memory:(.*)/, root: '/sys/fs/cgroup/memory', soft: 'soft_limit_in_bytes', hard: 'limit_in_bytes' },
-  { line: /^0::(.*)/m, root: '/sys/fs/cgroup', soft: 'high', hard: 'max' },
-] as const;
-
 /** The memory by which Node.js sizes its heap: the lowest limit of the container, or else that of the machine. */
 export const availableBytes = (): number => belowMachine(process.constrainedMemory?.()) ?? totalmem();
 
 /**
  * The memory at which this process's container is killed. Undefined if there is no such limit below the memory of the machine.
  * Node.js reports a soft limit if that is lower, such as Docker's `--memory-reservation` or systemd's `MemoryHigh`, although
- * a process may stay above it.
+ * a process may stay above it. It also misses the limits of parent groups, such as a slice of systemd.
  */
 export function containerLimitBytes(read: (path: string) => string = textOf): number | undefined {
-  const reported = belowMachine(process.constrainedMemory?.());
-  if (reported === undefined) return undefined;
   const groups = read('/proc/self/cgroup');
-  for (const { line, root, soft, hard } of versions) {
-    // A container may have its own group mounted as the root.
-    for (const directory of [`${root}${line.exec(groups)?.[1] ?? ''}`, root]) {
-      const bytesIn = (file: string): number => Number(read(`${directory}/memory.${file}`));
-      if (bytesIn(soft) === reported) return belowMachine(bytesIn(hard));
-    }
-  }
-  return reported;
+  const limits = [...limitsOfVersion1(groups, read), ...limitsOfVersion2(groups, read)];
+  const reported = process.constrainedMemory?.();
+  const isSoft = limits.some(({ soft }) => soft === reported);
+  const candidates = [...limits.flatMap(({ hard }) => hard), isSoft ? undefined : reported];
+  return belowMachine(Math.min(...candidates.flatMap((bytes) => belowMachine(bytes) ?? [])));
+}
+
+/** The limits of one control group, in bytes. */
+interface GroupLimits {
+  readonly soft: number;
+  readonly hard: readonly number[];
+}
+
+/** A container may have its own group mounted as the root. The statistics tell the limit of the parents even then. */
+function limitsOfVersion1(groups: string, read: (path: string) => string): readonly GroupLimits[] {
+  const own = /:memory:(.*)/.exec(groups)?.[1];
+  return (own === undefined ? [] : [own, '']).map((group) => {
+    const file = (name: string): string => read(`/sys/fs/cgroup/memory${group}/memory.${name}`);
+    const inherited = /^hierarchical_memory_limit (\d+)/m.exec(file('stat'))?.[1];
+    return { soft: Number(file('soft_limit_in_bytes')), hard: [Number(file('limit_in_bytes')), Number(inherited)] };
+  });
+}
+
+/** The group of this process, and all parents that it can see. */
+function limitsOfVersion2(groups: string, read: (path: string) => string): readonly GroupLimits[] {
+  const names = (/^0::(.*)/m.exec(groups)?.[1] ?? '').split('/');
+  return names.map((_, depth) => {
+    const directory = `/sys/fs/cgroup${names.slice(0, depth + 1).join('/')}`;
+    return { soft: Number(read(`${directory}/memory.high`)), hard: [Number(read(`${directory}/memory.max`))] };
+  });
 }
 
 /** No limit is undefined, 0, not a number or about 2^64, depending on the version and the system. */

@@ -43,9 +43,12 @@ type Sample = Readonly<Record<'used_heap_size' | 'external_memory', number>>;
 
 const nothing: Sample = { used_heap_size: 0, external_memory: 0 };
 
+/** The limit of a container can be changed while it runs, so it is read again after this time. */
+const limitAgeMsMax = 10_000;
+
 class MemoryGauge {
   readonly #oldSpaceBytes = oldSpaceBytes(heapSettings());
-  readonly #containerBytes = containerLimitBytes();
+  #container = { limitBytes: containerLimitBytes(), readAt: performance.now() };
   /** Only a full collection finalizes an object, so this reports each one, and costs nothing in between. */
   readonly #collections = new FinalizationRegistry<undefined>(() => this.#onCollection());
   /** Two, because a busy program can make much new garbage between a collection and its report. */
@@ -67,6 +70,13 @@ class MemoryGauge {
       heap: { ...heap, limitBytes: Math.min(this.#oldSpaceBytes, limitBytes) },
       container: { usedBytes, liveBytes: usedBytes - Math.max(0, Math.min(usedBytes, garbageBytes)), limitBytes },
     };
+  }
+
+  get #containerBytes(): number | undefined {
+    if (performance.now() - this.#container.readAt >= limitAgeMsMax) {
+      this.#container = { limitBytes: containerLimitBytes(), readAt: performance.now() };
+    }
+    return this.#container.limitBytes;
   }
 
   #onCollection(): void {

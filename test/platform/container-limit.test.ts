@@ -32,6 +32,13 @@ it('the limit that Node.js reports counts if no file shows it to be soft', () =>
   expect(limitWith(totalmem(), {})).toBeUndefined();
 });
 
+it.each([
+  ['v1', { ...v1('', unlimited), '/sys/fs/cgroup/memory/memory.stat': `rss 1\nhierarchical_memory_limit ${hard}` }],
+  ['v2', { ...v2('max', 2 * hard), '/sys/fs/cgroup/memory.max': hard }],
+])('the lower limit of a parent group counts, although Node.js reports none: cgroup %s', (_version, files) => {
+  expect(limitWith(0, files)).toBe(hard);
+});
+
 function limitWith(reported: number, files: Readonly<Record<string, number | string>>): number | undefined {
   const spy = vi.spyOn(process, 'constrainedMemory').mockReturnValue(reported);
   onTestFinished(() => spy.mockRestore());

@@ -8,6 +8,12 @@ import { VirtualClock } from '../api/virtual-clock.ts';
 
 const mib = 2 ** 20;
 
+// The control groups of the machine that runs the tests must not count.
+vi.mock(import('../../src/platform/container-limit.ts'), async (importOriginal) => {
+  const original = await importOriginal();
+  return { ...original, containerLimitBytes: () => original.containerLimitBytes(() => '') };
+});
+
 async function gaugeIn(containerBytes: number): Promise<() => Memory> {
   const limit = vi.spyOn(process, 'constrainedMemory').mockReturnValue(containerBytes);
   onTestFinished(() => limit.mockRestore());
@@ -19,6 +25,18 @@ it('the limit of a container counts if it is below the old space', async () => {
   const { heap, container } = (await gaugeIn(200 * mib))();
 
   expect([heap.limitBytes, container?.limitBytes]).toEqual([200 * mib, 200 * mib]);
+});
+
+it('a limit that is changed while the process runs counts after ten seconds', async () => {
+  const measure = await gaugeIn(200 * mib);
+  measure();
+
+  vi.mocked(process.constrainedMemory).mockReturnValue(300 * mib);
+  const later = performance.now() + 10_001;
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(later);
+  onTestFinished(() => clock.mockRestore());
+
+  expect(measure().container?.limitBytes).toBe(300 * mib);
 });
 
 it.each([0, totalmem(), 2 ** 64])('a process whose memory is constrained to %i has no container', async (bytes) => {
