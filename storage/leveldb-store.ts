@@ -213,6 +213,10 @@ export class LevelDbStore implements Store {
     return this.#space.free();
   }
 
+  inodesFree(): number | undefined {
+    return this.#space.freeInodes;
+  }
+
   quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = new StorageError('CORRUPT_STORAGE', reason);

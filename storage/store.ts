@@ -143,6 +143,8 @@ export interface Store {
   rows(): RowReader;
   /** Free bytes for the files of this store; undefined if unknown. */
   bytesFree(): number | undefined;
+  /** How many more files fit, measured along with `bytesFree`; undefined if unknown. Only for stores with files. */
+  inodesFree?(): number | undefined;
   /**
    * Marks the data as unusable, even if its checksums are correct: every later `open` reports a quarantine with
    * `reason`. Durable when `done` reports success. From the call on, the store refuses everything except `close`.

@@ -74,8 +74,15 @@ const diagnoses: readonly Diagnosis[] = [
   {
     fits: lacksSpace,
     code: 'BACKEND',
-    finding: 'is on a full disk',
-    advice: 'free some space outside of the data directory, then start this process again',
+    finding: 'is on a full disk, or has run out of inodes or quota',
+    advice:
+      'see which with "df" and "df -i", free some space outside of the data directory, then start this process again',
+  },
+  {
+    fits: (symptoms) => has('EFBIG')(symptoms) || ends('file too large')(symptoms),
+    code: 'BACKEND',
+    finding: 'needs a larger file than this process may write',
+    advice: 'raise the limit ("ulimit -f"), then start this process again',
   },
   {
     fits: (symptoms) =>
@@ -132,6 +139,12 @@ export function toStorageError(error: unknown, path: string): StorageError {
   const { codes, text } = symptomsOf(error);
   if (codes.includes('LEVEL_CORRUPTION') || handleOutsideFile.test(text)) {
     return corrupt(`LevelDB finds ${path} damaged (${text})`, error);
+  }
+  const denial = causesOf(error).find((cause) => codeOf(cause) === 'ERR_ACCESS_DENIED');
+  if (denial !== undefined) {
+    const what = ('resource' in denial && denial.resource) || 'a call';
+    const finding = `the permission model of Node.js denies ${what} to the store at ${path}`;
+    return new StorageError('BACKEND', `${finding} (${text}): see what to allow in docs/platforms.md`, error);
   }
   const found = diagnoses.find(({ fits }) => fits({ codes, text }));
   if (found === undefined) {

@@ -22,6 +22,7 @@ export class DiskSpace {
   readonly #path: string;
   readonly #source: SpaceSource;
   #bytes: number | undefined;
+  #inodes: number | undefined;
   #unit: number | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
   #unitAskedAt = Number.NEGATIVE_INFINITY;
@@ -49,10 +50,16 @@ export class DiskSpace {
     return this.#bytes;
   }
 
+  /** Free inodes as of the last query. Undefined if the file system has no fixed number of them, like Btrfs. */
+  get freeInodes(): number | undefined {
+    return this.#inodes;
+  }
+
   /** Queries the free bytes at once; undefined if the number is unknown. */
   async measure(): Promise<number | undefined> {
     try {
       const found = await this.#source.blocks(this.#path);
+      this.#inodes = (found.files ?? 0) > 0 ? found.ffree : undefined;
       this.#unit ??= unitOf(found) ?? (await this.#unitFrom(found.blocks));
       return this.#unit === undefined ? undefined : found.bavail * this.#unit;
     } catch {
@@ -77,6 +84,9 @@ export interface FileSystemBlocks {
   readonly frsize?: number;
   readonly blocks: number;
   readonly bavail: number;
+  /** All inodes, and the free ones. */
+  readonly files?: number;
+  readonly ffree?: number;
 }
 
 /** Size in bytes of the blocks in which the system counts free space. */

@@ -56,8 +56,8 @@ function serveFileCalls(fs: typeof FileSystem, threads: typeof WorkerThreads): n
     rename: fs.renameSync,
     unlink: fs.unlinkSync,
     statfs(path) {
-      const { type, bsize, frsize = 0, blocks, bavail }: FileSystemBlocks = fs.statfsSync(path);
-      return { type, bsize, frsize, blocks, bavail };
+      const { type, bsize, frsize = 0, blocks, bavail, files = 0, ffree = 0 }: FileSystemBlocks = fs.statfsSync(path);
+      return { type, bsize, frsize, blocks, bavail, files, ffree };
     },
   };
   const execute = (): FileReply => {

@@ -28,6 +28,8 @@ describe('a failure to lock a data directory', () => {
     ['LEVEL_IO_ERROR', `${lock}: Read-only file system`, 'DATA_DIR_NOT_WRITABLE', 'on a read-only file system'],
     ['LEVEL_IO_ERROR', `${lock}: Too many open files`, 'BACKEND', 'too many open files'],
     ['LEVEL_IO_ERROR', `${lock}: No space left on device`, 'BACKEND', 'free some space outside of the data directory'],
+    ['LEVEL_IO_ERROR', `${lock}: No space left on device`, 'BACKEND', 'inodes'],
+    ['LEVEL_IO_ERROR', `${lock}: File too large`, 'BACKEND', 'ulimit -f'],
   ])('%s, %s: says %s, "%s"', (code, message, expected, words) => {
     const error = levelError(code, message);
 
@@ -49,4 +51,13 @@ test('an error with a circular cause chain is converted without looping', () => 
   error.cause = error;
 
   expect(toStorageError(error, '/data').code).toBe('BACKEND');
+});
+
+test('a denial by the permission model names the path, and does not blame the disk', () => {
+  const denial = Object.assign(new Error('restricted'), { code: 'ERR_ACCESS_DENIED', resource: '/proc/self/fd' });
+
+  const { message } = toStorageError(denial, '/data');
+
+  expect(message).toContain('the permission model of Node.js denies /proc/self/fd');
+  expect(message).not.toContain('disk');
 });

@@ -79,7 +79,10 @@ export function modeOf(options: { readonly join?: unknown; readonly shared?: unk
 
 /** For a failed `import()` of the modules of a node. The usual cause is the native module of LevelDB. */
 export const notLoaded = (cause: unknown): never => {
-  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });
+  const { code, permission, resource } = Object(cause);
+  const isDenied = code === 'ERR_ACCESS_DENIED' && permission === 'FileSystemRead';
+  const remedy = isDenied ? `: under the permission model of Node.js, add --allow-fs-read=${resource}` : '';
+  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}${remedy}`, { cause });
 };
 
 function planOfNode(

@@ -101,3 +101,14 @@ test('free space is reported again after one failure to determine the unit', asy
     vi.useRealTimers();
   }
 });
+
+test.each([
+  [1_000, 0],
+  [0, undefined],
+])('a file system with %i inodes, none of them free, has %s left', async (files, expected) => {
+  const space = new DiskSpace('/anywhere', answers({ ...largeTransfers, files, ffree: 0 }));
+
+  await space.measure();
+
+  expect(space.freeInodes).toBe(expected);
+});
