@@ -39,6 +39,7 @@ export class AccessControl {
   readonly #permissions = new BoundedMap<string | undefined, Permissions>(identitiesMax);
   #reloading: Promise<void> = Promise.resolve();
   readonly #loggedErrors = new LoggedReasons();
+  #refusal: string | undefined;
   #reviewedRules: AccessRules | undefined;
 
   /** `source`: the path of a file with `AccessRules` as JSON, or the rules. Throws an Error if they are wrong. */
@@ -46,6 +47,11 @@ export class AccessControl {
     this.#path = typeof source === 'string' ? source : undefined;
     if (typeof source === 'string') this.#take(secretBytesAt(source, jsonBytesMax), source);
     else if (source !== undefined) this.#rules = checked(source, placeInOption);
+  }
+
+  /** Why the file on the disk is not in force; undefined if it is. */
+  get refusal(): string | undefined {
+    return this.#refusal;
   }
 
   get hasRules(): boolean {
@@ -103,8 +109,10 @@ export class AccessControl {
       if (bytes !== undefined && this.#take(bytes, this.#path)) logger.info({}, 'other permissions are in force');
       this.#review(logger);
       this.#loggedErrors.clear();
+      this.#refusal = undefined;
     } catch (error) {
       const text = messageOf(error);
+      this.#refusal = text;
       if (this.#loggedErrors.admit(text))
         logger.error({ reason: text }, 'the permissions are wrong: the former ones stay in force');
     }

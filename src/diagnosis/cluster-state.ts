@@ -1,4 +1,10 @@
-import { type NodeStatus, silentMsMax } from '../gateway/index.ts';
+import {
+  type NodeStatus,
+  type PeerRefusal,
+  type SicknessCause,
+  sicknessCauseIn,
+  silentMsMax,
+} from '../gateway/index.ts';
 import { checkupOf, type Observation, type Reply, repliesIn, type Silence, silencesIn } from './observation.ts';
 
 type ListedMember = NodeStatus['members'][number];
@@ -15,6 +21,13 @@ export interface ClusterState extends Observation {
   readonly leader: MemberState | undefined;
   /** A fleet admits new nodes and replaces lost ones by itself. */
   readonly isFleet: boolean;
+  /** Refused handshakes between members, unless the state of one side explains them. */
+  readonly refusals: readonly Refusal[];
+}
+
+export interface Refusal extends PeerRefusal {
+  /** The node that has told of it. */
+  readonly reporter: string;
 }
 
 export interface MemberState {
@@ -25,11 +38,13 @@ export interface MemberState {
    * - `stalled`: it is connected, but does not store new entries in time.
    * - `cut-off`: it answers the observer, but the leader does not hear it.
    * - `returning`: it has lost its data, and gets them again.
-   * - `blank`: it has lost its data.
+   * - `reverted`: it lacks entries that it has acknowledged to the leader.
+   * - `blank`: it runs without its data.
    * - `halted`: it answers, but is quarantined, has failed or is closed.
+   * - `down`: nobody hears it. It may still run, even in a majority that the observer cannot see.
    */
-  readonly state: 'running' | 'stalled' | 'cut-off' | 'returning' | 'blank' | 'halted' | 'down';
-  /** Why it is `stalled`, as a phrase that follows its name. */
+  readonly state: 'running' | 'stalled' | 'cut-off' | 'returning' | 'reverted' | 'blank' | 'halted' | 'down';
+  /** Why it is `stalled`, or `down` although it is connected, as a phrase that follows its name. */
   readonly fault?: string;
   readonly reply: Reply | undefined;
   /** Set if it has no reply although it was asked at its address. */
@@ -47,12 +62,34 @@ export function stateOf(observation: Observation): ClusterState {
   const known = { ...observation, replies, silences, clusters, isFleet };
   const informed = replies.filter(({ status }) => status.role !== 'blank' && status.members.length > 0);
   const [best] = informed.toSorted(byKnowledge);
-  if (best === undefined || clusters.length !== 1) return { ...known, members: [], leader: undefined };
+  if (best === undefined || clusters.length !== 1) return { ...known, members: [], leader: undefined, refusals: [] };
   const members = onePerNode(best).map((member) => withFault(memberState(member, best, known), member));
   const leader = members.find(
     ({ id, state }) => id === best.status.leader && (state === 'running' || state === 'stalled'),
   );
-  return { ...known, members, leader };
+  return { ...known, members, leader, refusals: refusalsAmong(members) };
+}
+
+/** A refusal that concerns this member, whichever side has told of it. */
+export const refusalOf = ({ id }: MemberState, { refusals }: ClusterState): Refusal | undefined =>
+  refusals.find(({ nodeId, reporter }) => nodeId === id || reporter === id);
+
+export const sicknessCauseOf = (reply: Reply): SicknessCause | undefined =>
+  checkupOf(reply)?.sicknessCause ?? sicknessCauseIn(reply.status.sickness);
+
+/** Whether a leader and a majority are seen to work. Only then can the disk of another member be given up. */
+export function hasWorkingMajority({ members, leader }: ClusterState): boolean {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  return leader !== undefined && 2 * voters.filter(({ state }) => state === 'running').length > voters.length;
+}
+
+function refusalsAmong(members: readonly MemberState[]): readonly Refusal[] {
+  const unexplained = members.filter(({ state }) => state !== 'blank' && state !== 'halted' && state !== 'returning');
+  return unexplained.flatMap(({ id: reporter, reply }) =>
+    ((reply && checkupOf(reply)?.refusals) ?? [])
+      .filter(({ nodeId }) => unexplained.some(({ id }) => id === nodeId))
+      .map((refusal) => ({ ...refusal, reporter })),
+  );
 }
 
 /** The leader hears of all members. Another node only knows to which of them it is connected, even if they hang. */
@@ -115,27 +152,35 @@ function memberState(
   const reply = named.find(({ status }) => status.clusterId !== undefined) ?? blank;
   const silence = reply === undefined ? silences.find(({ endpoint }) => endpoint === address) : undefined;
   const known = { id, address, isVoter, reply, silence, witness };
-  if (reply === undefined) {
-    // A follower names its leader for a moment after that has died.
-    const isFollowed = id === best.leader && (silence?.cause !== 'refused' || best.levels === undefined);
-    return { ...known, state: witness !== undefined || isFollowed ? 'running' : 'down' };
-  }
-  if (reply.status.role === 'blank') return { ...known, state: 'blank' };
-  if (isHalted(reply.status)) return { ...known, state: 'halted' };
-  if (isHeard || !hasLeaderView) return { ...known, state: 'running' };
+  if (reply?.status.role === 'blank') return { ...known, state: 'blank' };
+  if (reply !== undefined && isHalted(reply.status)) return { ...known, state: 'halted' };
   const hasSuccessor = best.members.filter((each) => each.id === id).length > 1;
+  if (!hasSuccessor && checkupOf(source)?.revertedMembers?.includes(id) === true)
+    return { ...known, state: 'reverted' };
+  if (reply === undefined) return { ...known, state: stateWithoutReply(known, best) };
+  if (isHeard || !hasLeaderView) return { ...known, state: 'running' };
   return { ...known, state: hasSuccessor ? 'returning' : 'cut-off' };
+}
+
+function stateWithoutReply({ id, silence, witness }: Omit<MemberState, 'state'>, best: NodeStatus): 'running' | 'down' {
+  // Connections to a process that hangs stay open for a while.
+  if (best.leader === undefined && silence?.cause === 'timeout') return 'down';
+  // A follower names its leader for a moment after that has died.
+  const isFollowed = id === best.leader && (silence?.cause !== 'refused' || best.levels === undefined);
+  return witness !== undefined || isFollowed ? 'running' : 'down';
 }
 
 /** The nodes judge who works. What a member says of itself is more exact than what the leader sees of it. */
 function withFault(member: MemberState, listed: ListedMember): MemberState {
-  const fault = (member.reply && ownFault(member.reply.status)) ?? listed.fault;
-  return member.state === 'running' && fault !== undefined ? { ...member, state: 'stalled', fault } : member;
+  const fault = (member.reply && ownFault(member.reply)) ?? listed.fault;
+  if (fault === undefined) return member;
+  if (member.state === 'running') return { ...member, state: 'stalled', fault };
+  return member.state === 'down' && listed.levels !== undefined ? { ...member, fault } : member;
 }
 
-function ownFault({ nodeId, members, sickness }: NodeStatus): string | undefined {
-  // Release 0.4.0 reports a hanging disk only in these words.
-  if (sickness?.startsWith('waits for its disk') === true) return sickness;
+function ownFault(reply: Reply): string | undefined {
+  const { nodeId, members, sickness } = reply.status;
+  if (sicknessCauseOf(reply) === 'hanging-disk') return sickness;
   return members.find(({ id, levels }) => id === nodeId && levels !== undefined)?.fault;
 }
 

@@ -7,8 +7,10 @@ import { separateClusters } from './rules/clusters.ts';
 import { configuration } from './rules/configuration.ts';
 import { endpoints } from './rules/endpoints.ts';
 import { hiddenChecks } from './rules/hidden-checks.ts';
+import { links } from './rules/links.ts';
 import { losses } from './rules/losses.ts';
 import { members } from './rules/members.ts';
+import { refusedFiles } from './rules/refused-files.ts';
 import { releases } from './rules/releases.ts';
 import { resources } from './rules/resources.ts';
 import { stuckHolds } from './rules/stuck-holds.ts';
@@ -19,6 +21,8 @@ const rules: readonly ((state: ClusterState) => readonly Finding[])[] = [
   separateClusters,
   availability,
   certificates,
+  refusedFiles,
+  links,
   members,
   resources,
   clocks,

@@ -7,6 +7,7 @@ export const checks = [
   'majority',
   'grants',
   'certificate',
+  'link',
   'member',
   'spare',
   'snapshots',

@@ -6,6 +6,17 @@ export const listOf = (names: readonly string[]): string =>
 export const mendCredentials = (nodes: string): string =>
   `check the TLS files, tokens and permissions of ${nodes}. With TLS, each side needs a valid certificate from an authority in the ca of the other`;
 
+/** The remedy for nodes at whose address nobody listens. */
+export const startAgain = (nodes: string): string =>
+  `start ${nodes} again. The log of a node says why it has ended; if it runs, check its listen address and the firewall`;
+
+/** The remedy for nodes that give no sign at all. */
+export const lookAt = (nodes: string): string =>
+  `check the machine, the process and the network of ${nodes}: from here, a node that has ended looks like one that hangs or is cut off`;
+
+/** A blank node may only have been started in the wrong place. */
+export const findData = (nodes: string): string => `check the path and the volume of the data directory of ${nodes}`;
+
 export const numberWord = (count: number): string =>
   ['none', 'one', 'two', 'three', 'four', 'five'][count] ?? String(count);
 

@@ -9,6 +9,14 @@ export interface Checkup {
   readonly electionTimeoutMs: number;
   /** Absent if the system does not tell. With less free space than the reserve, the node accepts no new locks. */
   readonly disk?: { readonly freeBytes: number; readonly reserveBytes: number } | undefined;
+  /** How many more files its file system can hold. Absent if that sets no limit, and before 0.5.0. */
+  readonly freeInodes?: number | undefined;
+  /** The cause of the `sickness` in its status. Absent if it is healthy, and before 0.5.0. */
+  readonly sicknessCause?: SicknessCause | undefined;
+  /** The members that lack entries which they have acknowledged to this leader. Absent before 0.5.0. */
+  readonly revertedMembers?: readonly string[] | undefined;
+  /** The peers whose latest handshake with this node was refused. Absent for a simulated node, and before 0.5.0. */
+  readonly refusals?: readonly PeerRefusal[] | undefined;
   /** The members to which this leader keeps failing to send its snapshot. */
   readonly failedSnapshots: readonly FailedSnapshots[];
   /**
@@ -23,7 +31,19 @@ export interface Checkup {
 }
 
 /** The part that only the host of a node knows. */
-export type HostCheckup = Pick<Checkup, 'process' | 'configuration'>;
+export type HostCheckup = Pick<Checkup, 'process' | 'configuration' | 'refusals'>;
+
+const sicknessCauses = ['disk', 'loop', 'links', 'hanging-disk', 'full-disk', 'unreachable-leader'] as const;
+
+export type SicknessCause = (typeof sicknessCauses)[number];
+
+export interface PeerRefusal {
+  readonly nodeId: string;
+  readonly by: 'peer' | 'us';
+  /** A `RefusalCode` of the transport. Later releases may add some. */
+  readonly code: string;
+  readonly text: string;
+}
 
 export interface FailedSnapshots {
   readonly nodeId: string;
@@ -53,6 +73,10 @@ export interface ConfigurationCheckup {
   readonly tls: 'off' | 'optional' | 'required';
   /** Negative once the certificate has expired. Absent without TLS. */
   readonly certificateLeftMs?: number | undefined;
+  /** Why the TLS files on its disk are not in force. Absent if they are, and before 0.5.0. */
+  readonly refusedTls?: string | undefined;
+  /** The same for its file of permissions. */
+  readonly refusedAuth?: string | undefined;
   /** With an empty data directory, the options of the node would let it found a cluster that grants locks. */
   readonly mayFound: boolean;
 }
@@ -74,6 +98,12 @@ const answerSchema = z.object({
   checkup: z.object({
     electionTimeoutMs: z.number(),
     disk: z.object({ freeBytes: z.number(), reserveBytes: z.number() }).optional(),
+    freeInodes: z.number().optional(),
+    sicknessCause: z.enum(sicknessCauses).optional().catch(undefined),
+    revertedMembers: z.array(z.string()).optional(),
+    refusals: z
+      .array(z.object({ nodeId: z.string(), by: z.enum(['peer', 'us']), code: z.string(), text: z.string() }))
+      .optional(),
     failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
     stuckHolds: z.object({ count: z.number(), names: z.array(z.string()) }).optional(),
     process: z
@@ -91,6 +121,8 @@ const answerSchema = z.object({
         exposedAt: z.string().optional(),
         tls: z.enum(['off', 'optional', 'required']),
         certificateLeftMs: z.number().optional(),
+        refusedTls: z.string().optional(),
+        refusedAuth: z.string().optional(),
         mayFound: z.boolean(),
       })
       .optional(),

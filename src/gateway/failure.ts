@@ -56,11 +56,10 @@ export const failureCodes = [
 
 export type FailureCode = (typeof failureCodes)[number];
 
-/** What to do about a fleet that cannot get its majority back. */
-export const lostFleetRemedy: string =
-  'If most voters have lost their disks for good, first make sure that their processes have ended and are not only cut ' +
-  'off. Then stop, back up and wipe the other members, start all founders with sealed (--sealed) and without founded ' +
-  '(--founded), and run "holdfast restore": see "The majority is lost" in docs/backup.md';
+/** Follows the advice to start missing voters. One process cannot tell whether they have ended. */
+export const mayBeCutOff: string =
+  'If only this process is cut off, they still grant locks. So keep all disks, and see "Most nodes are down" in ' +
+  'docs/troubleshooting.md, which also says what to do if disks are lost';
 
 /** Why a session was not opened, by the reason in the event of the lock table. */
 export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'session-refused' })['reason'], Failure>> = {

@@ -68,6 +68,12 @@ export const waitsForAdmission = (command: 'replace' | 'members add', nodeId: st
 export const withoutAdmissionCommands = (text: string): string =>
   text.replace(/: run "holdfast (?:replace|members add) [^"]*"/g, '');
 
+/** How the `sickness` of a status begins for these causes. Release 0.4.0 sends no cause beside it. */
+export const sicknessTexts = { 'hanging-disk': 'waits for its disk', links: 'has slow links' } as const;
+
+export const sicknessCauseIn = (sickness = ''): keyof typeof sicknessTexts | undefined =>
+  (['hanging-disk', 'links'] as const).find((cause) => sickness.startsWith(sicknessTexts[cause]));
+
 /** What the program of a thread throws if another release has started it. */
 export const otherPackageVersion =
   'the installed package is of another version than the one that this process has loaded or bundled';

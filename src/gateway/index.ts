@@ -32,7 +32,9 @@ export {
   checkupIn,
   type FailedSnapshots,
   type HostCheckup,
+  type PeerRefusal,
   type ProcessCheckup,
+  type SicknessCause,
   withoutConfiguration,
 } from './checkup.ts';
 export {
@@ -53,7 +55,7 @@ export {
   type FailureCode,
   type FailureKind,
   failureCodes,
-  lostFleetRemedy,
+  mayBeCutOff,
   openFailures,
   withdrawnQuery,
 } from './failure.ts';
@@ -67,6 +69,8 @@ export {
   leaderChanged,
   otherPackageVersion,
   type PeerRefusalKind,
+  sicknessCauseIn,
+  sicknessTexts,
   waitsForAdmission,
   waitsForAgreement,
   withoutAdmissionCommands,

@@ -39,6 +39,7 @@ import { PendingRequests } from './requests/pending-requests.ts';
 import { Queries } from './requests/queries.ts';
 import { QuerySlices } from './requests/query-slices.ts';
 import { digestOf } from './state/row-codec.ts';
+import { describeUnfitness } from './fitness/unfitness.ts';
 import { checkupOf } from './status/checkup.ts';
 import { isDiskLow } from './status/disk-watch.ts';
 import { hasPlace, sicknessField, statusOf } from './status/node-status.ts';
@@ -147,7 +148,8 @@ export class Runtime implements Gateway {
     const leader = replica?.status.leader;
     if (replica === undefined || leader === undefined) return undefined;
     const { canServe, sickness } = replica.fitness;
-    if (!canServe) return { code: 'CONNECTION', text: `node ${this.#options.nodeId} ${sickness}` };
+    if (!canServe)
+      return { code: 'CONNECTION', text: `node ${this.#options.nodeId} ${sickness && describeUnfitness(sickness)}` };
     return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : undefined;
   }
 
@@ -214,7 +216,8 @@ export class Runtime implements Gateway {
       now: this.#options.clock.now(),
     });
     const { accessRules } = this.#options;
-    const known = { ...status, isDiskLow: this.isDiskLow, ...sicknessField(fitness?.sickness) };
+    const sickness = fitness?.sickness;
+    const known = { ...status, isDiskLow: this.isDiskLow, ...sicknessField(sickness && describeUnfitness(sickness)) };
     const full = accessRules === undefined ? known : { ...known, accessRules: accessRules() };
     if (table === undefined) return full;
     const founders = table.founders ?? this.#lifecycle.logged?.founders;
@@ -328,11 +331,7 @@ export class Runtime implements Gateway {
 
   query(query: Query, done: (outcome: QueryOutcome) => void): void {
     if (query.kind === 'status') {
-      const checkup = checkupOf(
-        this.#options,
-        this.#replica?.failedSnapshots,
-        this.#replica?.views.locksWithStuckHolds(),
-      );
+      const checkup = checkupOf(this.#options, this.#replica);
       const status = { ...this.status(), time: this.#options.clock.wall(), fleetTtlMs: this.fleetTtlMs, checkup };
       return this.#soon(() => done({ ok: true, value: status, appliedIndex: status.appliedIndex }));
     }

@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runDoctor } from '../../src/cli/inspect/doctor.ts';
@@ -93,6 +94,23 @@ describe('a single node', () => {
     ];
     expect(short).toEqual([...hidden.map((check) => `unknown ${check}`), 'warning spare']);
     expect(code).toBe(0);
+  });
+
+  it('is warned for as long as it refuses its file of permissions', async () => {
+    const directory = temporaryDirectory();
+    onTestFinished(() => directory.remove());
+    const auth = join(directory.path, 'auth.json');
+    const rules = JSON.stringify({ rules: [{ who: '*', admin: true }] });
+    writeFileSync(auth, rules, { mode: 0o600 });
+    const { node, endpoint } = await single({ auth });
+    const findingsWith = async (text: string): Promise<readonly string[]> => {
+      writeFileSync(auth, text);
+      await node.reload();
+      return (await doctor([endpoint])).short;
+    };
+
+    expect(await findingsWith('{')).toContain('warning permissions node');
+    expect(await findingsWith(rules)).not.toContain('warning permissions node');
   });
 
   it('reports lost locks, whose names stay text', async () => {

@@ -107,7 +107,7 @@ it('explains why a quarantined node has no data', () => {
 });
 
 it.each<readonly [string, NodeStatus, string]>([
-  ['a majority is gone', statusOf({ gone: ['a', 'c'] }), 'Start a and c again'],
+  ['a majority is gone', statusOf({ gone: ['a', 'c'] }), 'the process and the network of a and c'],
   ['no leader is elected', statusOf({}), 'Check the network'],
   ['the node is blank', { ...statusOf({}), role: 'blank' }, 'holdfast status'],
   ['the cluster is sealed', { ...statusOf({ leader: 'b' }), isSealed: true }, 'holdfast unseal'],

@@ -39,17 +39,17 @@ it.each([
   [
     'one has lost its data',
     [answerOf('a', 'leader', 'a'), answerOf('b', 'follower', 'a'), answerOf('c', 'blank')],
-    /^the data of c is lost; run "holdfast replace c"\nno failure to spare/,
+    /^c runs without its data; check the path and the volume.*run "holdfast replace c"\nno failure to spare/,
   ],
   [
     'two are down',
     [answerOf('a', 'candidate'), answerOf('b', 'down'), answerOf('c', 'down')],
-    /^nothing is granted: 1 of 3 voters run, and 2 are needed; start b and c again.*If too many disks are lost for that, make sure that the lost nodes have ended.*begin a new/,
+    /^nothing is granted: 1 of 3 voters run, and 2 are needed; start b and c again.*Keep all disks/,
   ],
   [
     'two have lost their data',
     [answerOf('a', 'candidate'), answerOf('b', 'blank'), answerOf('c', 'blank')],
-    /^nothing is granted: .*the data of b and c is lost, and "holdfast replace" needs a majority.*begin a new cluster/,
+    /^nothing is granted: .*the data directory of b and c. "holdfast replace" needs a majority.*begin a new cluster/,
   ],
   [
     'a majority elects a leader',
@@ -123,10 +123,10 @@ it.each(['blank', 'down'] as const)('a fleet is not told to replace a node that 
   expect(adviceFor([leader, answerOf('b', 'follower', 'a'), answerOf('c', state)])).not.toContain('holdfast replace');
 });
 
-it.each(['blank', 'down'] as const)('a fleet whose majority is %s is told of founded and the restore', (state) => {
+it('a fleet whose majority is blank is told of founded and the restore', () => {
   const survivor = withStatus(answerOf('a', 'candidate'), { founders: ['a', 'b', 'c'] });
 
-  const advice = adviceFor([survivor, answerOf('b', state), answerOf('c', state)]);
+  const advice = adviceFor([survivor, answerOf('b', 'blank'), answerOf('c', 'blank')]);
 
   expect(advice).toMatch(/^nothing is granted.*without founded.*"holdfast restore".*docs\/backup\.md/);
   expect(advice).toMatch(/make sure that their processes have ended.*wipe/);
@@ -136,7 +136,7 @@ it.each(['blank', 'down'] as const)('a fleet whose majority is %s is told of fou
 it('if no endpoint listens, the advice names founded as a possible reason', () => {
   const answers = [answerOf('a', 'down'), answerOf('b', 'down')];
 
-  expect(adviceFor(answers)).toMatch(/founded.*restore/);
+  expect(adviceFor(answers)).toMatch(/option founded/);
 });
 
 it('a follower that still names a leader which has just ended does not count as proof of grants', () => {
@@ -157,7 +157,7 @@ it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
     const advice = adviceFor([left, successor, answerOf('b', 'down')]);
 
     expect(advice).toContain('make sure that the new cluster is meant to replace that of c at c:7400');
-    expect(advice).toMatch(/holdfast backup .* "holdfast wipe"/);
+    expect(advice).toMatch(/stop those nodes, keep their disks/);
     expect(advice).toContain('if they are meant to be separate');
     expect(advice).not.toMatch(/start \w again/);
   },
@@ -177,11 +177,11 @@ it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
   expect(adviceFor([inUse, other])).not.toContain('meant to replace');
 });
 
-it('before separate clusters are united, holders stop, data is saved and tokens are raised', () => {
+it('before separate clusters are united, holders stop and data is saved', () => {
   const other = withStatus(answerOf('a', 'leader', 'a'), { clusterId: 'y' });
 
   expect(adviceFor([answerOf('c', 'leader', 'c'), other])).toMatch(
-    /stop the applications.*"holdfast backup".*"holdfast tokens raise".*"holdfast wipe"/,
+    /stop the applications.*"holdfast backup".*"Two clusters"/,
   );
 });
 
@@ -205,8 +205,43 @@ it.each(['denied', 'expired'] as const)('a member whose handshake fails (%s) is 
     /c listens at c:7400, but the handshake fails: .*check the TLS files, tokens and permissions of c/,
   );
   expect(withLeader).not.toMatch(/start c again|mend the network|holdfast replace/);
-  expect(withoutMajority).toContain(
-    'start b again, or mend the network; check the TLS files, tokens and permissions of c',
-  );
+  expect(withoutMajority).toMatch(/start b again.*; check the TLS files, tokens and permissions of c/);
   expect(withoutMajority).not.toContain('c again');
+});
+
+it.each(['timeout', 'denied', undefined] as const)(
+  'a majority that cannot be checked (%s) is not called down',
+  (cause) => {
+    const unseen = ['b', 'c'].map((id) => ({ endpoint: `${id}:7400`, error: 'it fails', cause }));
+
+    const advice = adviceFor([answerOf('a', 'candidate'), ...unseen]);
+
+    expect(advice).toMatch(/^cannot tell whether locks are granted/);
+    expect(advice).not.toMatch(/start .* again/);
+  },
+);
+
+it('voters that hang do not count as running, and the survivor is not blamed for their silence', () => {
+  const survivor = withStatus(answerOf('a', 'candidate'), { ...connected(), sickness: 'has slow links' });
+  const hanging = ['b', 'c'].map((id) => ({ endpoint: `${id}:7400`, error: 'it fails', cause: 'timeout' as const }));
+
+  expect(adviceFor([survivor, ...hanging])).toContain('the process and the network of b and c');
+  expect(adviceFor([survivor, ...hanging])).not.toContain('slow links');
+});
+
+it.each([
+  ['UNAUTHENTICATED', 'check the TLS files'],
+  ['WRONG_CLUSTER', 'a node of another cluster'],
+  ['WRONG_NODE', 'check the node ids'],
+])('a member that refuses the leader with %s is neither called down nor cut off by the network', (code, remedy) => {
+  const refusals = [{ nodeId: 'c', by: 'peer', code, text: 'its reason' } as const];
+  const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], refusals };
+  const leader = { ...withStatus(answerOf('a', 'leader', 'a'), connected(60_000)), checkup };
+
+  for (const role of ['candidate', 'down'] as const) {
+    const advice = adviceFor([leader, answerOf('c', role)]);
+
+    expect(advice).toMatch(new RegExp(`^c refuses a: its reason; .*${remedy}`));
+    expect(advice).not.toMatch(/start c again|network|holdfast replace/);
+  }
 });

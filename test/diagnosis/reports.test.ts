@@ -92,3 +92,11 @@ it('without a leader, the command that shows losses is one that needs none', () 
   expect(lossFinding(61)?.remedy).toContain('"holdfast locks NAME"');
   expect(lossFinding(61, { role: 'candidate', leader: undefined })?.remedy).toContain('"holdfast locks NAME --local"');
 });
+
+it('a disk with space but without inodes is a warning', () => {
+  const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], freeInodes: 0 };
+
+  expect(findingsWith(({ status }) => (status.nodeId === 'a' ? { checkup } : {}))).toMatchObject([
+    { check: 'disk', message: expect.stringContaining('0 inodes left') },
+  ]);
+});

@@ -148,7 +148,7 @@ it('tells a member that has lost its disk how to get its place back', () => {
   cluster.time.advance(5_000);
 
   expect(findingsOf(cluster)).toMatchObject([
-    { nodeId: lost, remedy: `run "holdfast replace ${lost}"` },
+    { nodeId: lost, remedy: expect.stringContaining(`run "holdfast replace ${lost}"`) },
     { check: 'spare' },
   ]);
 });
@@ -290,4 +290,53 @@ it('tells only administrators the names of stuck holds', () => {
   const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], stuckHolds: { count: 1, names: ['payroll'] } };
 
   expect(checkupIn(withoutConfiguration({ checkup }))?.stuckHolds).toEqual({ count: 1, names: [] });
+});
+
+it('says in the log and in a finding that a follower has lost acknowledged entries', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const [reverted] = followers;
+  const client = openOn(cluster, leader, 1, { ttlMs: 60_000 });
+  const lines: string[] = [];
+  cluster.logged = (_nodeId, text) => void lines.push(text);
+  const disk = cluster.disks.get(reverted) ?? expect.unreachable();
+  const { image } = disk;
+  grantedTo(cluster, client, 'before');
+  cluster.time.advance(500);
+
+  cluster.kill(reverted);
+  disk.restore(image);
+  cluster.start(reverted);
+  grantedTo(cluster, client, 'after');
+  cluster.time.advance(10_000);
+
+  expect(findingsOf(cluster)).toMatchObject([
+    { nodeId: reverted, message: expect.stringContaining('old copy'), remedy: expect.stringContaining('replace') },
+    { check: 'spare' },
+  ]);
+  expect(lines.join('\n')).toContain('old copy');
+  expect(lines.join('\n')).not.toContain('start it again');
+});
+
+it('does not call a node sick whose peers have faltered and then ended', () => {
+  const { cluster, leader, followers } = readyCluster();
+  cluster.linkMs = () => 150;
+  cluster.time.until(() => cluster.runtime(leader).status().sickness !== undefined, 20_000, 'its links are slow');
+
+  for (const id of followers) cluster.kill(id);
+  cluster.time.advance(15_000);
+
+  expect(cluster.runtime(leader).status().sickness).toBeUndefined();
+  expect(findingsOf(cluster).filter(({ nodeId }) => nodeId === leader)).toEqual([]);
+});
+
+it('warns of followers that reach the leader but not each other', () => {
+  const { cluster, followers } = readyCluster();
+  const [one, other] = followers;
+
+  cluster.cut(one, other);
+  cluster.breakLink(one, other);
+  cluster.breakLink(other, one);
+  cluster.time.advance(10_000);
+
+  expect(shortly(findingsOf(cluster))).toEqual(['warning link']);
 });

@@ -61,3 +61,10 @@ it('the question whether a member serves all sessions travels as a raise of the 
   expect(peerRequestOf(['tokens', 1])).toEqual(servesAllQuestion);
   expect(peerRequestOf(['tokens', 2])).toEqual({ kind: 'tokens', above: 2 });
 });
+
+it.each([
+  ['waits for its disk (a write began 1200 ms ago)', 'hanging-disk'],
+  ['has slow links (a majority takes 300 ms or more to answer)', 'links'],
+])('the sickness "%s" of release 0.4.0 has the cause %s', (text, cause) => {
+  expect(frozen.sicknessCauseIn(text)).toBe(cause);
+});

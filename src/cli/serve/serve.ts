@@ -228,7 +228,7 @@ function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput):
 const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? exitCodes.dataDir : exitCodeFor(error));
 
 function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
-  const steps = `the rest of the cluster goes on without this node. To bring it back: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
+  const steps = `keep this disk unless "holdfast status" shows that the other nodes have a leader. If they do: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
   // A fleet replaces a blank member by itself.
   return join === 'auto' ? steps : `${steps},\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
 }

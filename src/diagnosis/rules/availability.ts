@@ -1,9 +1,9 @@
-import { lostFleetRemedy } from '../../gateway/index.ts';
-import { type ClusterState, isHalted, type MemberState } from '../cluster-state.ts';
+import { type ClusterState, isHalted, type MemberState, refusalOf } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
 import { isDistrust, type Reply } from '../observation.ts';
-import { listOf, mendCredentials, numberWord } from '../wording.ts';
+import { findData, listOf, lookAt, mendCredentials, numberWord, startAgain } from '../wording.ts';
 import { unseenFounders } from './endpoints.ts';
+import { refusalRemedy } from './links.ts';
 
 /** An election takes one or two seconds. If there is no leader for longer, members cannot reach each other. */
 const electionMsMax = 5_000;
@@ -14,8 +14,8 @@ export function availability(state: ClusterState): readonly Finding[] {
   if (replies.length === 0 || clusters.length > 1) return [];
   if (members.length === 0) return [withoutMembers(replies)];
   const votes = votesIn(state);
-  if (votes.spare < 0) return [withoutMajority(votes, state.isFleet)];
-  if (leader === undefined) return [withoutLeader(votes, state.leaderlessMs)];
+  if (votes.spare < 0) return [withoutMajority(votes, state)];
+  if (leader === undefined) return [withoutLeader(votes, state)];
   const isSealed = replies.some(({ status }) => status.isSealed === true && status.leader === leader.id);
   return [
     ...(isSealed ? [sealed] : []),
@@ -62,16 +62,18 @@ const isStalled = ({ state }: MemberState): boolean => state === 'stalled';
 
 const idsOf = (members: readonly MemberState[]): string => listOf(members.map(({ id }) => id));
 
-function withoutMajority(votes: Votes, isFleet: boolean): Finding {
+function withoutMajority(votes: Votes, state: ClusterState): Finding {
   const { voters, missing, needed, spare } = votes;
   const [run, answer] = missing.some(isStalled) ? ['work', 'work'] : ['run', 'answer'];
   const count = `${voters.length - missing.length} of ${voters.length} voters ${run}, and ${needed} are needed`;
   const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not ${answer}`;
+  const unseen = missing.filter((member) => member.state === 'down' && member.silence?.cause !== 'refused');
+  const doubt = `cannot tell whether locks are granted, because ${idsOf(unseen)} cannot be checked. As seen from here,`;
   return {
     check: 'majority',
     severity: 'error',
-    message: `nothing is granted: ${count}`,
-    remedy: majorityRemedy(votes, isFleet),
+    message: `${unseen.length >= needed ? doubt : 'nothing is granted:'} ${count}`,
+    remedy: majorityRemedy(votes, state),
     brief: `${silent}: nothing is granted until ${backAgain(missing.length, -spare)}`,
   };
 }
@@ -82,36 +84,55 @@ function backAgain(missing: number, needed: number): string {
   return `${numberWord(needed)} of them ${needed === 1 ? 'is' : 'are'} back`;
 }
 
-function majorityRemedy({ voters, missing, needed }: Votes, isFleet: boolean): string {
-  const lost = missing.filter(({ state, reply }) => state === 'blank' || reply?.status.role === 'quarantined');
-  const start = stepsToReturn(missing.filter((member) => !lost.includes(member)));
-  const loss = `the data of ${idsOf(lost)} is lost`;
-  const isLost = voters.length - lost.length < needed;
-  if (isFleet) return `${isLost ? loss : `${start}. ${unseenFounders}`}. ${lostFleetRemedy}`;
-  return isLost
-    ? `${loss}, and "holdfast replace" needs a majority. If no disk comes back, ${beginAnew}`
-    : `${start}. If too many disks are lost for that, ${beginAnew}`;
+/**
+ * A new cluster beside a running majority would grant the same locks. Silence does not rule that out, and neither does a
+ * refused connection, which may come from a firewall. So only the voters' own word that their data is gone counts.
+ */
+function majorityRemedy({ voters, missing, needed }: Votes, state: ClusterState): string {
+  const lost = missing.filter(hasNoData);
+  const isLed = state.replies.some(({ status }) => status.leader !== undefined);
+  if (isLed || voters.length - lost.length >= needed) {
+    const steps = `${stepsToReturn(missing, state)}${state.isFleet ? `. ${unseenFounders}` : ''}`;
+    return `${steps}. Keep all disks, and see "Most nodes are down" in docs/troubleshooting.md`;
+  }
+  const search = `too few voters have their data: ${findData(idsOf(lost))}`;
+  if (state.isFleet) return `${search}. ${lostFleetRemedy}`;
+  return `${search}. "holdfast replace" needs a majority. If no disk comes back, ${beginAnew}`;
 }
 
-function stepsToReturn(members: readonly MemberState[]): string {
-  const distrusted = members.filter(({ silence }) => isDistrust(silence));
-  const stalled = members.filter(isStalled);
-  const down = members.filter((member) => !distrusted.includes(member) && !isStalled(member));
-  return [
-    ...(stalled.length > 0 ? [`check the disks and links of ${idsOf(stalled)}`] : []),
-    ...(down.length > 0 ? [`start ${idsOf(down)} again, or mend the network`] : []),
-    ...(distrusted.length > 0 ? [mendCredentials(idsOf(distrusted))] : []),
-  ].join('; ');
+/** A node that answers at another address may only have the same name as the member. */
+const hasNoData = ({ reply, address }: MemberState): boolean =>
+  reply?.endpoint === address && (reply.status.role === 'blank' || reply.status.role === 'quarantined');
+
+function stepsToReturn(members: readonly MemberState[], state: ClusterState): string {
+  const steps = members.map((member) => stepFor(member, state));
+  return [...new Set(steps)].map((step) => step(idsOf(members.filter((_, at) => steps[at] === step)))).join('; ');
 }
+
+function stepFor(member: MemberState, state: ClusterState): (nodes: string) => string {
+  if (isStalled(member)) return checkDisks;
+  if (member.state === 'blank') return findData;
+  if (isDistrust(member.silence)) return mendCredentials;
+  if (member.state !== 'down' || refusalOf(member, state) !== undefined) return seeFindings;
+  return member.silence?.cause === 'refused' ? startAgain : lookAt;
+}
+
+const checkDisks = (nodes: string): string => `check the disks and links of ${nodes}`;
+const seeFindings = (nodes: string): string => `see the findings on ${nodes}`;
+
+const lostFleetRemedy =
+  'If most voters have lost their disks for good, first make sure that their processes have ended and are not only cut ' +
+  'off. Then stop, back up and wipe the other members, start all founders with sealed (--sealed) and without founded ' +
+  '(--founded), and run "holdfast restore": see "The majority is lost" in docs/backup.md';
 
 const beginAnew =
   'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +
   'left: see "The majority is lost" in docs/backup.md';
 
-function withoutLeader({ voters, needed, noun }: Votes, leaderlessMs: number | undefined): Finding {
+function withoutLeader({ voters, needed, noun }: Votes, { leaderlessMs, refusals: [refusal] }: ClusterState): Finding {
   const message = 'nothing is granted at the moment: a majority runs, but has no leader';
   const found = { check: 'grants', severity: 'error', message } as const;
-  const remedy = 'check the network between the nodes, and their logs';
+  const remedy = refusal !== undefined ? refusalRemedy(refusal) : 'check the network between the nodes, and their logs';
   if (leaderlessMs === undefined || leaderlessMs <= electionMsMax) {
     const brief = `the ${noun}s elect a leader: nothing is granted until then`;
     return { ...found, brief, remedy: `elections usually take one or two seconds. If it lasts, ${remedy}` };
@@ -124,7 +145,8 @@ const sealed: Finding = {
   check: 'grants',
   severity: 'error',
   message: 'nothing is granted, because the cluster is sealed',
-  remedy: 'run "holdfast restore" to fill it from a backup, or "holdfast unseal" to begin empty',
+  remedy:
+    'make sure that no former cluster still serves the same applications. Then run "holdfast restore" to fill it from a backup, or "holdfast unseal" to begin empty',
   brief: 'the cluster is sealed: nothing is granted until it is opened',
 };
 
@@ -164,7 +186,7 @@ function withoutMembers(replies: readonly Reply[]): Finding {
     message: `no member of a cluster answers: ${states.join('; ')}`,
     remedy: isAnyHalted
       ? 'run "holdfast status" with the address of another node'
-      : 'new clusters begin when all their first members run without --join and reach each other. If the cluster exists, run "holdfast status" with the address of a member',
+      : 'a blank node cannot tell whether a cluster runs elsewhere: run "holdfast status" with the addresses of all members. If it had data, check the path and the volume of its data directory',
     brief: `node ${replies[0]?.status.nodeId} ${isAnyHalted ? 'takes no part in its cluster' : 'belongs to no cluster yet'}`,
   };
 }

@@ -21,7 +21,7 @@ export function separateClusters({ clusters }: ClusterState): readonly Finding[]
     (cluster) => !hasLeader(cluster) && clusters.some((other) => succeeds(other, cluster)),
   );
   const steps = former.length === clusters.length - 1 ? retire(former.flat()) : unite;
-  const remedy = `if they are meant to be separate, ask one at a time. Otherwise ${steps}`;
+  const remedy = `if they are meant to be separate, ask one at a time. Otherwise ${steps}. Then see "Two clusters" in docs/troubleshooting.md`;
   return [{ check: 'clusters', severity: 'error', message, remedy }];
 }
 
@@ -43,11 +43,9 @@ function isSuccessor(later: NodeStatus, { clusterId, founders, firstToken }: Nod
 
 const retire = (former: Cluster): string =>
   `make sure that the new cluster is meant to replace that of ${nodesOf(former)}, and is not a trial of its backup. If so, ` +
-  'stop those nodes, and start no other node of the former cluster. It may have newer registers, so save each node with ' +
-  '"holdfast backup FILE --data-dir DIR". Then run "holdfast wipe" on their data directories, and let them join the new one';
+  'stop those nodes, keep their disks, and start no other node of the former cluster';
 
+/** Which data can be given up is for a person to decide. */
 const unite =
-  'keep one cluster. First stop the applications that use the others, and save each of those with "holdfast backup": ' +
-  'their registers are not carried over. Run "holdfast tokens raise" in the one that you keep, above every token that a ' +
-  'resource has seen. Then stop the other nodes, run "holdfast wipe" on their data directories, start them with join ' +
-  '(--join) and the members of the one that you keep, and admit them with "holdfast members add"';
+  'check that each node has the right address and data directory. If so, choose one cluster, stop the applications that ' +
+  'use the others, and save each with "holdfast backup"';

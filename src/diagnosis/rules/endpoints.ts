@@ -1,6 +1,7 @@
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
-import { reasonOf, type Silence } from '../observation.ts';
+import { isDistrust, reasonOf, type Silence } from '../observation.ts';
+import { lookAt, mendCredentials } from '../wording.ts';
 
 export const unseenFounders =
   'With the option founded, a process that runs without data does not listen until there is a leader';
@@ -11,12 +12,22 @@ export function endpoints(state: ClusterState): readonly Finding[] {
   if (silences.length === 0) return [];
   if (state.replies.length === 0) {
     const reasons = silences.map((silence) => `${silence.endpoint}: ${reasonOf(silence)}`);
-    const message = `no node answers, so nothing can be checked (${reasons.join('; ')})`;
+    const found = silences.some(isDistrust) ? 'a node listens, but the handshake fails' : 'no node answers';
+    const message = `${found}, so nothing can be checked (${reasons.join('; ')})`;
     return [{ check: 'endpoint', severity: 'error', message, remedy: remedyWithoutReplies(silences, state) }];
   }
   const isOfMember = (silence: Silence): boolean => state.members.some(({ address }) => address === silence.endpoint);
-  return silences.filter((silence) => !isOfMember(silence)).map((silence) => strayEndpoint(silence, state));
+  return silences
+    .filter((silence) => !isOfMember(silence))
+    .map((silence) => (isDistrust(silence) ? failedHandshake(silence) : strayEndpoint(silence, state)));
 }
+
+const failedHandshake = (silence: Silence): Finding => ({
+  check: 'endpoint',
+  severity: 'warning',
+  message: `a process listens at ${silence.endpoint}, but the handshake fails: ${reasonOf(silence)}`,
+  remedy: mendCredentials('that process and of this command'),
+});
 
 const strayEndpoint = (silence: Silence, { isFleet }: ClusterState): Finding => ({
   check: 'endpoint',
@@ -29,16 +40,16 @@ const strayEndpoint = (silence: Silence, { isFleet }: ClusterState): Finding => 
 
 function remedyWithoutReplies(silences: readonly Silence[], { defaultEndpoint }: ClusterState): string {
   if (silences.some(({ cause }) => cause === 'denied')) {
-    return 'this client has no access: check --tls-dir and --token-file, or their variables';
+    return 'this client has no access: check --tls-dir and --token-file, or their variables, and that these are the addresses of the right cluster. It may be working';
   }
   if (defaultEndpoint !== undefined) {
     return `${defaultEndpoint} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS. ${needsListen}`;
   }
   if (silences.some(({ cause }) => cause === 'timeout')) {
-    return 'if the nodes are far away or busy, raise --connect-timeout. Otherwise check them and the network';
+    return `if the nodes are far away or busy, raise --connect-timeout. Otherwise ${lookAt('each')}`;
   }
-  if (silences.length > 1 && silences.every(({ cause }) => cause === 'refused')) {
-    return `start the nodes. If they are a fleet and run already, see their logs. ${unseenFounders}; it may need a restore`;
+  if (silences.every(({ cause }) => cause === 'refused')) {
+    return `check the addresses, or name another node with --endpoints. Start the nodes that have ended, and see their logs. ${needsListen}. ${unseenFounders}`;
   }
   return `check the address and the TLS settings, or name another node with --endpoints. ${needsListen}`;
 }

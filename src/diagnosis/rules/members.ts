@@ -1,11 +1,33 @@
-import { type ClusterState, isHalted, type MemberState } from '../cluster-state.ts';
+import type { SicknessCause } from '../../gateway/index.ts';
+import {
+  type ClusterState,
+  hasWorkingMajority,
+  isHalted,
+  type MemberState,
+  refusalOf,
+  sicknessCauseOf,
+} from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
 import { isDistrust, type Reply, reasonOf } from '../observation.ts';
-import { mendCredentials } from '../wording.ts';
+import { findData, lookAt, mendCredentials, startAgain } from '../wording.ts';
+import { refusalRemedy } from './links.ts';
 
 const warning = { check: 'member', severity: 'warning' } as const;
 
-const checkMachine = 'check its machine and its links: see "A node is sick" in docs/troubleshooting.md';
+const sicknessRemedies: Readonly<Record<SicknessCause, string>> = {
+  disk: 'check its disk, and what else writes to it',
+  'hanging-disk': 'check its disk',
+  'full-disk': 'free space on its disk, outside of the data directory',
+  loop: 'check the load and the processor limit of its machine, and what blocks its process',
+  links: 'check the network and the other voters, because the delay can arise in either',
+  'unreachable-leader': 'check the address of the leader, the firewall and the certificates',
+};
+
+function sicknessRemedy(reply: Reply | undefined): string {
+  const cause = reply && sicknessCauseOf(reply);
+  const step = cause === undefined ? 'check its machine and its links' : sicknessRemedies[cause];
+  return `${step}: see "A node is sick" in docs/troubleshooting.md`;
+}
 
 /** Nodes that are down, sick, without their data, or out of the observer's reach. */
 export function members(state: ClusterState): readonly Finding[] {
@@ -13,7 +35,7 @@ export function members(state: ClusterState): readonly Finding[] {
   const outsiders = state.members.length === 0 ? [] : state.replies.filter((reply) => !isMember(reply));
   return [
     ...state.members.flatMap((member) => absence(member, state) ?? []),
-    ...state.replies.filter(({ status }) => isHalted(status)).map(halted),
+    ...state.replies.filter(({ status }) => isHalted(status)).map((reply) => halted(reply, state)),
     ...outsiders.filter(({ status }) => !isHalted(status)).map((reply) => outsider(reply, state)),
     ...sickNodes(state),
   ];
@@ -29,7 +51,7 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
       return {
         ...found,
         message: `${nodeId} ${member.fault}`,
-        remedy: checkMachine,
+        remedy: sicknessRemedy(reply),
         brief: `sick: it ${member.fault}`,
       };
     case 'down':
@@ -37,17 +59,25 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
     case 'blank':
       return {
         ...found,
-        message: `the data of ${nodeId} is lost`,
+        message: `${nodeId} runs without its data`,
         remedy: refill(nodeId, state),
-        brief: 'its data is lost',
+        brief: 'it runs without its data',
       };
+    case 'reverted': {
+      const message = `${nodeId} has lost entries that it had stored: it was started from an old copy, or its disk drops synced writes`;
+      return { ...found, message, remedy: replaceDisk(state), brief: 'its data is old' };
+    }
     case 'returning': {
       const message = `${nodeId} gets its data again, and does not vote yet`;
       return { ...found, message, remedy: 'wait, and restart no other node', brief: 'it is being replaced' };
     }
     case 'cut-off': {
       const message = `${nodeId} runs, but the leader does not hear it`;
-      const remedy = `check the network between the nodes, that they reach it at ${member.address}, and its log`;
+      const refusal = refusalOf(member, state);
+      const remedy =
+        refusal !== undefined
+          ? refusalRemedy(refusal)
+          : `check the network between the nodes, that they reach it at ${member.address}, and its log`;
       return { ...found, message, remedy, brief: 'the leader does not hear it' };
     }
     case 'halted':
@@ -57,26 +87,43 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
   }
 }
 
-function down({ id, silence }: MemberState, { isFleet, leader }: ClusterState): Finding {
+function down(member: MemberState, state: ClusterState): Finding {
+  const { id, silence, fault } = member;
+  const refusal = refusalOf(member, state);
+  if (refusal !== undefined) {
+    const message = `${id} takes no part, because its handshake with ${refusal.reporter} fails`;
+    return { ...warning, nodeId: id, message, remedy: refusalRemedy(refusal) };
+  }
   if (silence !== undefined && isDistrust(silence)) {
     const message = `${id} listens at ${silence.endpoint}, but the handshake fails: ${reasonOf(silence)}`;
     return { ...warning, nodeId: id, message, remedy: `${mendCredentials(id)}. Keep its disk` };
   }
-  const ifDiskIsLost = isFleet ? 'an empty disk will do' : 'if its disk is lost, see "holdfast replace --help"';
-  const start = `start ${id} again, or mend the network`;
+  if (fault !== undefined && silence === undefined) {
+    const remedy = 'see its log and that of the leader, and keep its disk';
+    return { ...warning, nodeId: id, message: `${id} ${fault}, although it is connected`, remedy };
+  }
+  const ifDiskIsLost = state.isFleet ? 'an empty one will do' : 'see "holdfast replace --help"';
+  const step = silence?.cause === 'refused' ? startAgain(id) : lookAt(id);
   return {
     ...warning,
     nodeId: id,
     message: `${id} does not answer${silence === undefined ? '' : ` at ${silence.endpoint}: ${reasonOf(silence)}`}`,
-    remedy: leader === undefined ? `${start}; keep its disk` : `${start}; ${ifDiskIsLost}`,
+    remedy: hasWorkingMajority(state) ? `${step}. If its disk is lost, ${ifDiskIsLost}` : `${step}. Keep its disk`,
   };
 }
 
 /** Without a leader, no node can be replaced, and the finding on the majority says what to do. */
-function refill(nodeId: string, { isFleet, leader }: ClusterState): string {
-  if (leader === undefined) return 'first bring back a majority of the voters';
-  return isFleet ? 'wait, because the fleet replaces such nodes by itself' : `run "holdfast replace ${nodeId}"`;
+function refill(nodeId: string, state: ClusterState): string {
+  if (!hasWorkingMajority(state))
+    return `${findData(nodeId)}. If the data is lost, first bring back a majority of the voters`;
+  if (state.isFleet) return 'wait, because the fleet replaces such nodes by itself';
+  return `${findData(nodeId)}. If the data is lost, run "holdfast replace ${nodeId}"`;
 }
+
+const replaceDisk = (state: ClusterState): string =>
+  hasWorkingMajority(state)
+    ? 'the other voters have all data, so replace this node: see "A disk is lost" in docs/backup.md'
+    : 'keep its disk until a majority of the voters is seen to work without it';
 
 /** That is no fault of the cluster, but nothing else can be checked of this node. */
 function outOfReach({ id, silence, witness }: MemberState): Finding | undefined {
@@ -89,19 +136,19 @@ function outOfReach({ id, silence, witness }: MemberState): Finding | undefined 
     message: `${id} ${evidence}, but it cannot be checked from here at ${silence.endpoint}: ${reasonOf(silence)}`,
     remedy: isDistrust(silence)
       ? mendCredentials(`${id} and of this command`)
-      : 'add an address that leads to it to --endpoints, or run this command in the network of the nodes',
+      : 'add an address that leads to it to --endpoints, or run this command in the network of the nodes. If that address should work, see its log',
     brief: `it ${evidence}, but from here: ${reasonOf(silence)}`,
   };
 }
 
-function halted(reply: Reply): Finding {
+function halted(reply: Reply, cluster: ClusterState): Finding {
   const { nodeId, role, reason } = reply.status;
   const state = role === 'quarantined' ? 'is in quarantine' : role === 'failed' ? 'has failed' : 'is closed';
   return {
     ...warning,
     ...about(reply),
     message: `${nodeId} ${state}${reason === undefined ? '' : `: ${reason}`}`,
-    remedy: role === 'quarantined' ? 'see "A disk is lost" in docs/backup.md' : 'see its log, and start it again',
+    remedy: role === 'quarantined' ? replaceDisk(cluster) : 'see its log, and start it again',
     brief: reason,
   };
 }
@@ -116,8 +163,13 @@ function outsider(reply: Reply, { isFleet, members: all }: ClusterState): Findin
 
 /** What a node says of itself, or else what the leader says of it. A full disk and an absence have findings of their own. */
 function sickNodes({ replies, members: all, leader }: ClusterState): readonly Finding[] {
+  const voters = all.filter(({ isVoter }) => isVoter);
+  const lacksMajority =
+    2 * voters.filter(({ state }) => state === 'running' || state === 'stalled').length <= voters.length;
   const ofItself = replies.flatMap((reply) => {
     const { nodeId, sickness, isDiskLow } = reply.status;
+    // It waits for voters that do not answer at all.
+    if (lacksMajority && sicknessCauseOf(reply) === 'links') return [];
     return sickness === undefined || isDiskLow === true ? [] : [{ nodeId, sickness, reply }];
   });
   const ofLeader = (leader?.reply?.status.members ?? []).flatMap(({ id: nodeId, sickness }) => {
@@ -127,9 +179,10 @@ function sickNodes({ replies, members: all, leader }: ClusterState): readonly Fi
   // If all nodes are slow, for example because they are far apart, none of them is to blame.
   const areAllSlow =
     leader !== undefined && replies.length > 1 && replies.every(({ status }) => status.sickness !== undefined);
-  const remedy = areAllSlow
-    ? 'all nodes are slow: relieve their machines, or raise electionTimeout if they are far apart'
-    : checkMachine;
+  const remedyFor = (reply: Reply | undefined): string =>
+    areAllSlow && reply !== undefined && sicknessCauseOf(reply) === 'links'
+      ? 'all nodes are slow: relieve their machines, or raise electionTimeout if they are far apart'
+      : sicknessRemedy(reply);
   const isAbsent = (nodeId: string): boolean => all.some(({ id, state }) => id === nodeId && state !== 'running');
   return [...ofItself, ...ofLeader]
     .filter(({ nodeId }) => !isAbsent(nodeId))
@@ -138,7 +191,7 @@ function sickNodes({ replies, members: all, leader }: ClusterState): readonly Fi
       nodeId,
       reply,
       message: `${nodeId} ${sickness}`,
-      remedy,
+      remedy: remedyFor(reply),
       brief: `${areAllSlow ? '' : 'sick: '}it ${sickness}`,
     }));
 }

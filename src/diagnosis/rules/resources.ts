@@ -6,7 +6,7 @@ import { mebibytes, timeSpan } from '../wording.ts';
 /** What a node is short of, and the snapshots that it cannot deliver. */
 export const resources = ({ replies }: ClusterState): readonly Finding[] =>
   replies.flatMap((reply) => [
-    ...[disk, heap, descriptors, eventLoop].flatMap((rule) => {
+    ...[disk, inodes, heap, descriptors, eventLoop].flatMap((rule) => {
       const found = rule(reply);
       return found === undefined ? [] : [{ ...about(reply), severity: 'warning', ...found } as const];
     }),
@@ -28,6 +28,20 @@ function disk(reply: Reply): Shortage | undefined {
   const left = `has ${mebibytes(space.freeBytes)} left`;
   const message = `the disk of ${nodeId} ${left}, and below ${mebibytes(space.reserveBytes)} the node refuses new locks`;
   return { ...found, message, brief: `the disk ${left}` };
+}
+
+/** A node needs new files for its log, its table and a snapshot. Fewer than this may be used up at any moment. */
+const freeInodesMin = 500;
+
+function inodes(reply: Reply): Shortage | undefined {
+  const free = checkupOf(reply)?.freeInodes;
+  if (free === undefined || free >= freeInodesMin) return undefined;
+  return {
+    check: 'disk',
+    message: `the disk of ${reply.status.nodeId} has ${free} inodes left, and the node stops when it cannot create a file`,
+    remedy: 'lower the number of files on its disk, outside of the data directory: see "df -i"',
+    brief: `the disk has ${free} inodes left`,
+  };
 }
 
 function heap(reply: Reply): Shortage | undefined {

@@ -1,5 +1,5 @@
 import type { FleetConnection } from '../../client/index.ts';
-import { type Failure, leaveCluster, lostFleetRemedy } from '../../gateway/index.ts';
+import { type Failure, leaveCluster, mayBeCutOff } from '../../gateway/index.ts';
 import {
   Backoff,
   type Clock,
@@ -41,7 +41,7 @@ export interface JoiningProcessDeps {
 }
 
 /** Continues a sentence which says that no cluster was found. */
-export const foundingIsForbidden: string = `the option founded (--founded) forbids a new one: start its members. ${lostFleetRemedy}`;
+export const foundingIsForbidden: string = `the option founded (--founded) forbids a new one: start its members. ${mayBeCutOff}`;
 
 /** When a process with `founded` first logs that it finds no cluster, and how often after that, in milliseconds. */
 const adviceMs = { first: 30_000, again: 60_000 } as const;

@@ -37,6 +37,6 @@ export function successorOfData(
 export function replacedBy({ clusterId, endpoints, hasLeader }: FleetCluster): string {
   const text = `this process has data of an earlier cluster, and cluster ${clusterId} at ${endpoints[0]} has taken its place`;
   if (hasLeader) return `${text}: to let it host a node again, start it with an empty data directory`;
-  const choice = `start its other members. If their disks are lost, empty the data directories of all nodes of one of the two`;
+  const choice = `start its other members. If their disks are lost, see "Two clusters" in docs/troubleshooting.md`;
   return `${text}, but has no leader: ${choice}`;
 }

@@ -73,6 +73,8 @@ export class HostCheckups {
       exposedAt: listen === undefined || isLoopback(listen.host) ? undefined : formatAddress(listen),
       tls: tls === undefined ? 'off' : encryption,
       certificateLeftMs: expiresAt === undefined ? undefined : Math.round(expiresAt - clock.wall()),
+      refusedTls: tls?.certificates.refusal,
+      refusedAuth: settings.access.refusal,
       // A founder of a fleet joins if it finds a cluster, and would found one at another start.
       mayFound: !sealed && (settings.founders === undefined ? !join : this.#isFounder && !isFounded),
     };

@@ -126,7 +126,7 @@ export class NodeHost implements Host {
       founders: settings.founders,
       onlyFoundersVote: settings.onlyFoundersVote,
       accessRules: () => settings.access.digest,
-      checkup: () => checkups.read(),
+      checkup: () => ({ ...checkups.read(), refusals: this.#peers.refusals }),
       // No peer can know an address that the system has just chosen.
       foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
       address: this.#address,

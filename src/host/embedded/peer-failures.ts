@@ -1,5 +1,5 @@
 import { nodeIdOf } from '../../../raft/index.ts';
-import type { Failure } from '../../gateway/index.ts';
+import type { Failure, PeerRefusal } from '../../gateway/index.ts';
 import type { PeerHandlers, Rejection } from '../../transport/index.ts';
 
 /** Failures of the connection to one peer since it was last established. */
@@ -15,6 +15,7 @@ interface PeerFailure {
 /** Records why peers are unreachable. A node that finds no leader reports this in its errors. */
 export class PeerFailures {
   readonly #failures = new Map<string, PeerFailure>();
+  readonly #refusals = new Map<string, PeerRefusal>();
   readonly #linked = new Set<string>();
 
   /** Wraps the handlers to record failures. */
@@ -26,11 +27,13 @@ export class PeerFailures {
       linkUp: (member, hello) => {
         this.#linked.add(nodeIdOf(member));
         this.#failures.delete(nodeIdOf(member));
+        this.#refusals.delete(nodeIdOf(member));
         handlers.linkUp(member, hello);
       },
       linkDown: (nodeId, member, wasRefused) => {
         this.#linked.delete(nodeId);
         this.#failures.set(nodeId, { ...this.#failures.get(nodeId), dial: wasRefused ? 'refused' : 'failed' });
+        this.#refusals.delete(nodeId);
         handlers.linkDown(nodeId, member, wasRefused);
       },
       refused: (nodeId, rejection) => {
@@ -40,7 +43,15 @@ export class PeerFailures {
     };
   }
 
-  #refused(nodeId: string, { by, text }: Rejection): void {
+  /** The peers without a connection whose latest handshake was refused. */
+  get refusals(): readonly PeerRefusal[] {
+    return [...this.#refusals.values()];
+  }
+
+  #refused(nodeId: string, { by, code, text }: Rejection): void {
+    // Nodes refuse each other like this whenever one starts or stops.
+    const isOrdinary = code === 'NOT_READY' || code === 'SHUTTING_DOWN';
+    if (!isOrdinary && !this.#linked.has(nodeId)) this.#refusals.set(nodeId, { nodeId, by, code, text });
     const { byPeer, byUs } = this.#failures.get(nodeId) ?? {};
     this.#failures.set(nodeId, by === 'peer' ? { byPeer: text, byUs } : { byPeer, byUs: text });
   }

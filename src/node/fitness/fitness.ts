@@ -3,6 +3,7 @@ import type { AdminOutcome, CutOffMember, Delay, LeadQuestion } from '../../gate
 import type { RuntimeOptions } from '../options.ts';
 import { isDiskLow } from '../status/disk-watch.ts';
 import { OwnDelays, type OwnDelaysDeps } from './own-delays.ts';
+import { describeUnfitness, type Rank, type Sickness, type Unfitness } from './unfitness.ts';
 
 export interface FitnessDeps extends Omit<OwnDelaysDeps, 'timings'> {
   readonly options: RuntimeOptions;
@@ -117,17 +118,26 @@ export class Fitness {
     return 2 * voters.filter(({ id }) => nodeIdOf(id) !== nodeId && this.#reaches(id)).length > voters.length;
   }
 
-  /** Says that the disk hangs; undefined if it does not. */
-  get stall(): string | undefined {
+  get rank(): Rank {
+    if (this.#isStopping || !this.reachesMajority || (this.stall ?? this.#lackOfSpace) !== undefined) return 'unable';
+    if (this.delays.slowness !== undefined) return 'slow';
+    return this.#deps.options.avoidsLeadership === true ? 'avoiding' : 'healthy';
+  }
+
+  /** Undefined unless the disk hangs. */
+  get stall(): Sickness | undefined {
     return this.writeAbove(this.#deps.options.timings.diskStallTimeoutMs);
   }
 
-  /** What is wrong with this node, as a phrase that follows its name; undefined if it is healthy. */
-  get sickness(): string | undefined {
+  /** Undefined if nothing is wrong with this node. */
+  get sickness(): Sickness | undefined {
     const { leader } = this.#deps.status();
-    if (leader !== undefined && !this.#reaches(leader)) return `cannot connect to the leader ${nodeIdOf(leader)}`;
+    if (leader !== undefined && !this.#reaches(leader))
+      return { cause: 'unreachable-leader', nodeId: nodeIdOf(leader) };
     const { slowness } = this.delays;
-    return this.stall ?? this.#lackOfSpace ?? (slowness && describe(slowness));
+    // Voters that are down never answer, which says nothing about the links of this node.
+    const isDueToOthers = slowness?.cause === 'links' && !this.reachesMajority;
+    return this.stall ?? this.#lackOfSpace ?? (isDueToOthers ? undefined : slowness);
   }
 
   /** What a leader sees of the sickness of another member. */
@@ -139,7 +149,8 @@ export class Fitness {
   /** Undefined if this node, as a leader, has no reason of its own to look for a successor. */
   get plan(): TransferPlan | undefined {
     const lackOfSpace = this.#lackOfSpace;
-    if (lackOfSpace !== undefined) return { kind: 'sick', reason: lackOfSpace, criteria: bestAvailable };
+    if (lackOfSpace !== undefined)
+      return { kind: 'sick', reason: describeUnfitness(lackOfSpace), criteria: bestAvailable };
     const avoids = this.#deps.options.avoidsLeadership === true;
     const slowness = this.delays.presentSlowness;
     if (slowness !== undefined && (avoids || !this.#isSlowFromLeading(slowness))) {
@@ -151,7 +162,7 @@ export class Fitness {
         { mayAvoid: false, delayMax: first },
         { mayAvoid: true, delayMax: faster },
       ];
-      return { kind: 'sick', reason: describe(slowness), criteria, isFinal: cause !== 'disk' };
+      return { kind: 'sick', reason: describeUnfitness(slowness), criteria, isFinal: cause !== 'disk' };
     }
     if (!avoids) return undefined;
     return { kind: 'avoiding', reason: 'avoids leadership', criteria: [{ mayAvoid: false, delayMax: 'steady' }] };
@@ -161,7 +172,8 @@ export class Fitness {
   get planOnRequest(): TransferPlan {
     if (this.#isStopping) return { kind: 'stopping', reason: 'is stopping', criteria: bestAvailable };
     const mayAvoid = this.#deps.options.avoidsLeadership === true;
-    const slowToo: readonly SuccessorCriteria[] = this.sickness === undefined ? [] : [{ mayAvoid }];
+    const { rank } = this;
+    const slowToo: readonly SuccessorCriteria[] = rank === 'slow' || rank === 'unable' ? [{ mayAvoid }] : [];
     return { kind: 'requested', reason: 'was asked to', criteria: [{ mayAvoid, delayMax: 'healthy' }, ...slowToo] };
   }
 
@@ -186,11 +198,11 @@ export class Fitness {
     const { nodeId, avoidsLeadership, clock } = this.#deps.options;
     const now = clock.now();
     const isUnwilling = avoidsLeadership === true && !mayAvoid;
-    const reason = isUnwilling
-      ? 'has the option avoidLeadership (--avoid-leadership)'
+    const reason: Unfitness | undefined = isUnwilling
+      ? { cause: 'avoiding' }
       : (this.#inability(now, without) ?? this.#delayAbove(delayMax, now));
     const code = this.#isStopping ? 'SHUTTING_DOWN' : 'NOT_READY';
-    if (reason !== undefined) return { ok: false, failure: { code, text: `${nodeId} ${reason}` } };
+    if (reason !== undefined) return { ok: false, failure: { code, text: `${nodeId} ${describeUnfitness(reason)}` } };
     // Of the criteria of a slow leader, those with `mayAvoid` tell its delay.
     if (mayAvoid && typeof delayMax === 'object' && delayMax.cause === 'loop') {
       this.#relieved = { ms: fasterBy * delayMax.ms, at: now, work: 0 };
@@ -211,76 +223,61 @@ export class Fitness {
     return slowness.ms < fasterBy * this.#relieved.ms;
   }
 
-  #inability(now: number, without: string | undefined): string | undefined {
+  #inability(now: number, without: string | undefined): Unfitness | undefined {
     const { options, hasJustReturned } = this.#deps;
-    if (this.#isStopping) return 'is stopping';
-    if (!this.#reachesMajorityWithout(without)) return 'is not connected to a majority of the voters';
+    if (this.#isStopping) return { cause: 'stopping' };
+    if (!this.#reachesMajorityWithout(without)) return { cause: 'no-majority' };
     if (without !== undefined) return undefined;
     const disk = this.#lackOfSpace ?? this.writeAbove(options.timings.diskStallTimeoutMs / 2);
     if (disk !== undefined) return disk;
-    return hasJustReturned(now) ? 'has just started, and would open no session for some seconds' : undefined;
+    return hasJustReturned(now) ? { cause: 'just-started' } : undefined;
   }
 
-  #delayAbove(delayMax: SuccessorCriteria['delayMax'], now: number): string | undefined {
+  #delayAbove(delayMax: SuccessorCriteria['delayMax'], now: number): Unfitness | undefined {
     if (delayMax === undefined) return undefined;
     const { slowness } = this.delays;
-    if (delayMax === 'healthy') return slowness && describe(slowness);
+    if (delayMax === 'healthy') return slowness;
     const brokenLink = this.#brokenLinkProbation(delayMax === 'steady' ? 'avoiding' : 'equallySlow', now);
     if (brokenLink !== undefined) return brokenLink;
-    if (delayMax === 'steady') return slowness === undefined ? this.#probation('avoiding', now) : describe(slowness);
+    if (delayMax === 'steady') return slowness ?? this.#probation('avoiding', now);
     const ms = this.delays.provenMs(delayMax.cause, now);
-    if (slowness !== undefined && slowness.ms > delayMax.ms) return describe(slowness);
-    if (ms === undefined) return 'is still measuring its own delays';
-    if (ms > delayMax.ms) return `is not much faster, with delays of up to ${Math.round(ms)} ms`;
+    if (slowness !== undefined && slowness.ms > delayMax.ms) return slowness;
+    if (ms === undefined) return { cause: 'measuring' };
+    if (ms > delayMax.ms) return { cause: 'not-faster', ms };
     // A follower writes as much as a leader, so its disk has just shown what it can do.
     const led = this.#ledSlowly;
     const wasAsSlow = led?.cause === delayMax.cause && led.cause !== 'disk' && led.ms > delayMax.ms;
     return wasAsSlow ? this.#probation('equallySlow', now) : undefined;
   }
 
-  #probation(towards: keyof typeof probationTimeouts, now: number): string | undefined {
-    const ago = this.#agoWithin(towards, this.#ledSlowly?.at, now);
-    return ago && `was a slow leader ${ago}`;
+  #probation(towards: keyof typeof probationTimeouts, now: number): Unfitness | undefined {
+    if (this.#ledSlowly === undefined) return undefined;
+    const agoMs = now - this.#ledSlowly.at;
+    return agoMs < this.#probationMs(towards) ? { cause: 'led-slowly', agoMs } : undefined;
   }
 
-  #brokenLinkProbation(towards: keyof typeof probationTimeouts, now: number): string | undefined {
-    const ago = this.#agoWithin(towards, this.#brokenLink?.at, now);
-    return ago && `had a broken link to ${this.#brokenLink?.nodeId} ${ago}`;
+  #brokenLinkProbation(towards: keyof typeof probationTimeouts, now: number): Unfitness | undefined {
+    if (this.#brokenLink === undefined) return undefined;
+    const { nodeId, at } = this.#brokenLink;
+    return now - at < this.#probationMs(towards) ? { cause: 'had-broken-link', nodeId, agoMs: now - at } : undefined;
   }
 
-  /** Says how long ago `at` was. Undefined if the probation that began then is over. */
-  #agoWithin(towards: keyof typeof probationTimeouts, at: number | undefined, now: number): string | undefined {
-    const agoMs = now - (at ?? Number.NEGATIVE_INFINITY);
-    const isOver = agoMs >= probationTimeouts[towards] * this.#deps.options.timings.electionTimeoutMs;
-    return isOver ? undefined : `${Math.round(agoMs / 1_000)} s ago`;
+  #probationMs(towards: keyof typeof probationTimeouts): number {
+    return probationTimeouts[towards] * this.#deps.options.timings.electionTimeoutMs;
   }
 
-  get #lackOfSpace(): string | undefined {
+  get #lackOfSpace(): Sickness | undefined {
     const { options } = this.#deps;
-    if (!isDiskLow(options)) return undefined;
-    return `has too little disk space (${Math.floor((options.store.bytesFree() ?? 0) / 2 ** 20)} MiB free)`;
+    return isDiskLow(options) ? { cause: 'full-disk', freeBytes: options.store.bytesFree() ?? 0 } : undefined;
   }
 
-  /** Says that the current write has taken longer than this; undefined if it has not. */
-  writeAbove(limitMs: number): string | undefined {
+  /** Undefined unless the current write has taken longer than this. */
+  writeAbove(limitMs: number): Sickness | undefined {
     const { writeMs } = this.#deps.driver;
-    return writeMs > limitMs ? `waits for its disk (a write began ${Math.round(writeMs)} ms ago)` : undefined;
+    return writeMs > limitMs ? { cause: 'hanging-disk', ms: writeMs } : undefined;
   }
 
   #reaches(member: MemberId): boolean {
     return this.#deps.members.introductionOf(member) !== undefined || member === this.#deps.status().self;
-  }
-}
-
-function describe({ cause, ms }: Delay): string {
-  switch (cause) {
-    case 'disk':
-      return `has a slow disk (writes take ${ms} ms or more)`;
-    case 'loop':
-      return `has a blocked or throttled event loop (${ms} ms late, again and again)`;
-    case 'links':
-      return `has slow links (a majority takes ${ms} ms or more to answer)`;
-    default:
-      return cause satisfies never;
   }
 }

@@ -3,6 +3,7 @@ import type { AdminOutcome, Failure, TransferRequest } from '../../gateway/index
 import type { Timer } from '../../platform/index.ts';
 import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
 import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
+import { describeUnfitness } from '../fitness/unfitness.ts';
 import { answersLeadQuestions } from '../levels/level-support.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
 import type { PeerSilence } from '../membership/peer-silence.ts';
@@ -142,7 +143,8 @@ export class LeaderTransfers implements Duty {
     const { fitness, logger, silence } = this.#deps;
     const { stall } = fitness;
     this.#resignation?.cancel();
-    if (end === 'stepped-down' && stall !== undefined) logger.warn({}, `this node has stopped leading: it ${stall}`);
+    if (end === 'stepped-down' && stall !== undefined)
+      logger.warn({}, `this node has stopped leading: it ${describeUnfitness(stall)}`);
     else if (end === 'stepped-down' && silence.missesMajority) {
       logger.warn({}, 'this node has stopped leading: no majority of the voters answers it. See "holdfast doctor"');
     }

@@ -10,6 +10,9 @@ export interface PeerSilenceDeps extends DutyDeps {
 /** A restart takes less time, in milliseconds. */
 const silenceMsMax = 5_000;
 
+/** Silence does not tell whether a member has ended, hangs, is cut off or is refused. */
+const ifEnded = 'if it runs, see "holdfast doctor". Otherwise start it again';
+
 /**
  * Knows how long each member has not answered this leader. Logs when that is long, and when it answers again.
  *
@@ -95,7 +98,11 @@ export class PeerSilence implements Duty {
   #warnOf(id: MemberId): void {
     const member = nodeIdOf(id);
     const address = membersOf(this.#deps.status().configuration).find((each) => each.id === id)?.address;
-    this.#deps.logger.warn({ member, address }, `${member} does not answer at ${address}: ${this.#remedyFor(id)}`);
+    const isReverted = this.#deps.status().progress.some((peer) => peer.id === id && peer.reverted);
+    const text = isReverted
+      ? 'has lost entries that it had stored, as after a start from an old copy of its disk: see "holdfast doctor"'
+      : `does not answer at ${address}: ${this.#remedyFor(id)}`;
+    this.#deps.logger.warn({ member, address }, `${member} ${text}`);
   }
 
   #remedyFor(id: MemberId): string {
@@ -104,9 +111,9 @@ export class PeerSilence implements Duty {
       return 'it runs, but the handshake fails. Check the certificates and the ca of both nodes, and keep its disk';
     if (!hasStarted(id, table()))
       return 'start it, and if the other nodes cannot reach that address, correct its advertise';
-    if (options.founders === undefined) return 'start it again, or replace it if its disk is lost';
+    if (options.founders === undefined) return `${ifEnded}, or replace it if its disk is lost`;
     return options.founders.nodeIds.includes(nodeIdOf(id))
-      ? 'start it again, with an empty data directory if its disk is lost'
+      ? `${ifEnded}, with an empty data directory if its disk is lost`
       : 'it is no founder, so it need not return: by default, the fleet goes on without it by itself';
   }
 }

@@ -47,7 +47,8 @@ export class BlankWait {
     if (says('UNKNOWN_MEMBER')) return this.#admission('members add');
     if (own.joins === true) return this.#withoutMember(answers);
     if (claimedFrom.length > 0) {
-      const remedy = 'start that cluster again, or restart this node if it is gone for good';
+      const remedy =
+        'check that they run and that this node reaches them. Restart it only if that cluster is gone for good';
       return `founds no cluster, because the members of one have dialled it from ${claimedFrom.join(', ')}: ${remedy}`;
     }
     const obstacles = answers.filter(({ refusal }) => refusal?.kind !== 'awaits-agreement');
@@ -91,9 +92,10 @@ export class BlankWait {
     }
     const flag = 'was started with --join (join: true), so it founds no cluster';
     const areBlank = answers.length > 0 && answers.every(({ refusal }) => refusal?.code === 'NOT_READY');
-    const remedy = 'to begin a new cluster, as for a restore, start all first members without --join';
+    const remedy =
+      'check their data directories and volumes. If no cluster runs elsewhere and you want a new one, as for a restore, start all first members without --join';
     if (areBlank) return `${flag}, and all listed members are blank too: ${remedy}`;
-    return `${flag}, and reaches no member of one${listOf(answers)}: start the members; or, ${remedy}`;
+    return `${flag}, and reaches no member of one${listOf(answers)}: check that the members run, and that this node reaches them`;
   }
 }
 

@@ -1,5 +1,5 @@
 import { type Configuration, type Member, type MemberId, memberId, nodeIdOf } from '../../../raft/index.ts';
-import { type Failure, lostFleetRemedy } from '../../gateway/index.ts';
+import { type Failure, mayBeCutOff } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
 
@@ -111,7 +111,7 @@ export class LostCluster {
     if (membership === undefined || membership.leader !== undefined || isOver) this.#ledAt = clock.now();
     if (membership === undefined || !isOver) return;
     const names = membership.configuration.voters.map(({ id }) => nodeIdOf(id)).join(', ');
-    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: start them. ${lostFleetRemedy}`);
+    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: start them. ${mayBeCutOff}`);
   }
 
   #isMember(member: MemberId): boolean {
@@ -139,7 +139,10 @@ export class LostCluster {
         return { code: 'WRONG_CLUSTER', text: `${text}: to join theirs, start this node with an empty data directory` };
       }
       const text = `the nodes ${names.join(', ')} have lost their disks, so this cluster has no majority any more`;
-      return { code: 'REMOVED', text: `${text}: start this node with an empty data directory` };
+      return {
+        code: 'REMOVED',
+        text: `${text}: save this disk with "holdfast backup FILE --data-dir DIR" before you start this node with an empty data directory`,
+      };
     }
     return undefined;
   }

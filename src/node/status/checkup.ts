@@ -1,5 +1,14 @@
-import type { Checkup, FailedSnapshots } from '../../gateway/index.ts';
+import { type CoreStatus, nodeIdOf } from '../../../raft/index.ts';
+import type { Checkup, FailedSnapshots, SicknessCause } from '../../gateway/index.ts';
 import type { RuntimeOptions } from '../options.ts';
+
+/** What only a member knows. */
+interface MemberParts {
+  readonly status: CoreStatus;
+  readonly failedSnapshots: readonly FailedSnapshots[];
+  readonly fitness: { readonly sickness: { readonly cause: SicknessCause } | undefined };
+  readonly views: { locksWithStuckHolds(): readonly string[] };
+}
 
 /** The most locks that a checkup names. */
 const namesMax = 20;
@@ -7,11 +16,20 @@ const namesMax = 20;
 /** What this node tells `holdfast doctor` beside its status. */
 export function checkupOf(
   { store, limits, timings, checkup }: RuntimeOptions,
-  failedSnapshots: readonly FailedSnapshots[] = [],
-  stuckLocks?: readonly string[],
+  member: MemberParts | undefined,
 ): Checkup {
   const freeBytes = store.bytesFree();
   const disk = freeBytes === undefined ? undefined : { freeBytes, reserveBytes: limits.diskFreeBytesMin };
+  const stuckLocks = member?.views.locksWithStuckHolds();
   const stuckHolds = stuckLocks && { count: stuckLocks.length, names: stuckLocks.slice(0, namesMax) };
-  return { electionTimeoutMs: timings.electionTimeoutMs, disk, failedSnapshots, stuckHolds, ...checkup?.() };
+  return {
+    electionTimeoutMs: timings.electionTimeoutMs,
+    disk,
+    freeInodes: store.inodesFree?.(),
+    sicknessCause: member?.fitness.sickness?.cause,
+    revertedMembers: member?.status.progress.filter(({ reverted }) => reverted).map(({ id }) => nodeIdOf(id)),
+    failedSnapshots: member?.failedSnapshots ?? [],
+    stuckHolds,
+    ...checkup?.(),
+  };
 }

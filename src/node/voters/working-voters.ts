@@ -2,6 +2,7 @@ import type { CoreStatus, LogIndex, MemberId, Term } from '../../../raft/index.t
 import { levelOfMessage } from '../../commands/index.ts';
 import { silentMsMax } from '../../gateway/index.ts';
 import type { Fitness } from '../fitness/fitness.ts';
+import { describeUnfitness } from '../fitness/unfitness.ts';
 import { type Introductions, levelsOf } from '../levels/level-support.ts';
 import type { RuntimeOptions } from '../options.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
@@ -97,9 +98,9 @@ export class WorkingVoters {
   faultOf(member: MemberId, status: CoreStatus): string | undefined {
     const { fitness, members, options } = this.#deps;
     if (member === status.self) {
-      return (
-        fitness.writeAbove(workingWriteMsMax(options.timings)) ?? (this.#isBehind(status) ? faults.late : undefined)
-      );
+      const stall = fitness.writeAbove(workingWriteMsMax(options.timings));
+      if (stall !== undefined) return describeUnfitness(stall);
+      return this.#isBehind(status) ? faults.late : undefined;
     }
     const peer = status.progress.find(({ id }) => id === member);
     if (peer === undefined) return undefined;

@@ -35,6 +35,7 @@ export class CertificateStore {
   #files: CertificateFiles;
   readonly #listeners = new Set<() => void>();
   readonly #loggedErrors = new LoggedReasons();
+  #refusal: string | undefined;
   /** Remembers only the last kind of warning, so a change of the kind is logged at once. */
   readonly #expiryWarnings = new LogLimit({ periodMs: dayMs, keysMax: 1 });
   #reloading: Promise<void> = Promise.resolve();
@@ -56,6 +57,11 @@ export class CertificateStore {
     for (const reason of reasons) {
       report(logger, { logLevel: 'warn', text: `some TLS connections will fail: ${reason}`, about: { option: 'tls' } });
     }
+  }
+
+  /** Why the files on the disk are not in force; undefined if they are. */
+  get refusal(): string | undefined {
+    return this.#refusal;
   }
 
   get current(): Certificates {
@@ -102,8 +108,10 @@ export class CertificateStore {
         for (const onChange of this.#listeners) onChange();
       }
       this.#loggedErrors.clear();
+      this.#refusal = undefined;
     } catch (error) {
       const text = messageOf(error);
+      this.#refusal = text;
       if (this.#loggedErrors.admit(text))
         logger.error({ reason: text }, 'the TLS files are wrong: the former ones stay in force');
     }

@@ -5,6 +5,14 @@ const killer = { tests: ['test/node/voters/working-voters.test.ts'] };
 /** Bugs in judging which voters work, and whether one can stop. */
 export const workingVoterMutants: readonly Mutant[] = [
   {
+    id: 'new-cluster-beside-silent-voters',
+    guard: 'doctor advises a new cluster only if the voters say themselves that their data is gone',
+    in: 'majorityRemedy',
+    find: 'missing.filter(hasNoData)',
+    plant: "missing.filter((member) => hasNoData(member) || member.state === 'down')",
+    killer: { tests: ['test/diagnosis/safe-advice.test.ts'] },
+  },
+  {
     id: 'stop-without-new-entry',
     guard: 'a voter counts for a stop only if it stores an entry that is newer than the question',
     in: 'StopChecks',

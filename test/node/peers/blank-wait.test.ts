@@ -31,6 +31,13 @@ describe('a blank node', () => {
     expect(finding?.message).toContain(`a is blank: ${reason}`);
   });
 
+  it('advises no new cluster while members do not answer, because they may run', () => {
+    const cluster = allJoining();
+    cluster.isolate('a');
+
+    expect(reasonOf(cluster, 'a')).toMatch(/check that the members run, and that this node reaches them$/);
+  });
+
   it('logs its reason after ten seconds, and then once a minute', () => {
     const cluster = allJoining();
     const seconds: number[] = [];
@@ -128,6 +135,6 @@ describe('a blank node', () => {
     for (const nodeId of ['a', 'b']) cluster.kill(nodeId);
 
     expect(withCluster).toBe('waits to be admitted: run "holdfast replace c"');
-    expect(reasonOf(cluster, 'c')).toContain('restart this node if it is gone for good');
+    expect(reasonOf(cluster, 'c')).toContain('Restart it only if that cluster is gone for good');
   });
 });

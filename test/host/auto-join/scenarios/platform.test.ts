@@ -157,11 +157,11 @@ describe('with the option founded', () => {
     fleet.processes.set(name, new FleetProcess({ ...options, journal }));
   }
 
-  it('all processes of a fleet that has lost its majority name the option and the restore in their logs', () => {
+  it('all processes of a fleet that has lost its majority name the procedure in their logs', () => {
     const fleet = running(3);
     const advised = (): readonly string[] =>
       founders.filter((name) =>
-        fleet.journal.story.some((line) => new RegExp(`${name}: .*without founded.*holdfast restore`).test(line)),
+        fleet.journal.story.some((line) => new RegExp(`${name}: .*keep all disks.*Most nodes are down`).test(line)),
       );
     for (const name of ['p1', 'p2']) {
       fleet.kill(name);

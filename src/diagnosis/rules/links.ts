@@ -1,0 +1,51 @@
+import type { ClusterState, MemberState, Refusal } from '../cluster-state.ts';
+import type { Finding } from '../finding.ts';
+import { mendCredentials } from '../wording.ts';
+
+const warning = { check: 'link', severity: 'warning' } as const;
+
+/** Nodes that refuse each other, and voters that reach the leader but not each other. */
+export const links = (state: ClusterState): readonly Finding[] => [
+  ...state.refusals.map(refused),
+  ...brokenLinks(state),
+];
+
+function refused(refusal: Refusal): Finding {
+  const { reporter, nodeId, by, text } = refusal;
+  const who = by === 'peer' ? `${nodeId} refuses ${reporter}` : `${reporter} refuses ${nodeId}`;
+  return { ...warning, message: `${who}: ${text}`, remedy: refusalRemedy(refusal) };
+}
+
+export function refusalRemedy({ code }: Refusal): string {
+  switch (code) {
+    case 'UNAUTHENTICATED':
+      return `${mendCredentials('the nodes that refuse each other')}. Keep their disks`;
+    case 'WRONG_CLUSTER':
+      return 'a node of another cluster answers in the place of a member: check its address and its data directory, and keep its disk';
+    case 'WRONG_NODE':
+      return 'another node answers in the place of a member: check the node ids, the advertised addresses, DNS and proxies';
+    default:
+      return 'see the logs of the nodes that refuse each other, and keep their disks';
+  }
+}
+
+/** After a restart, one direction is connected a moment before the other, so both must be missing. */
+function brokenLinks({ members, leader, refusals }: ClusterState): readonly Finding[] {
+  if (leader === undefined) return [];
+  const voters = members.filter(({ isVoter, state }) => isVoter && state === 'running');
+  const misses = ({ id, reply }: MemberState, other: MemberState): boolean => {
+    const connected = reply?.status.members.filter(({ levels }) => levels !== undefined).map((each) => each.id) ?? [];
+    const isRefused = refusals.some(({ reporter, nodeId }) => reporter === id && nodeId === other.id);
+    return connected.includes(leader.id) && !connected.includes(other.id) && !isRefused;
+  };
+  return voters.flatMap((one, at) =>
+    voters
+      .slice(at + 1)
+      .filter((other) => misses(one, other) && misses(other, one))
+      .map((other) => ({
+        ...warning,
+        message: `${one.id} and ${other.id} reach the leader but not each other, so they may elect no new one if it fails`,
+        remedy: `check the network between ${one.address} and ${other.address}`,
+      })),
+  );
+}
