@@ -7,7 +7,9 @@ import { Figures } from './figures.ts';
 import { fleetSuite } from './fleet/suite.ts';
 import { Journal, load1m, runEnvironment } from './journal.ts';
 import { locksSuite } from './locks/suite.ts';
-import { helpLine, type Options, optionsHelp, parseOptions, someOf, UsageError, word } from './options.ts';
+import { withDelay } from './network/delayed-loopback.ts';
+import { checkDelayTools, hasOwnNetwork, runInOwnNetwork } from './network/namespace.ts';
+import { helpLine, type Options, optionsHelp, parseOptions, positive, someOf, UsageError, word } from './options.ts';
 import { dieTogether } from './processes/children.ts';
 import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
@@ -27,15 +29,17 @@ const elapsed = (): string => `${Math.round(process.uptime())} s`;
 const say = (line: string): void => console.error(`${elapsed().padStart(6)}  ${line}`);
 const print = (table: string): void => console.log(`${table}\n`);
 
-function optionsOf({ parts, takesCompare, options }: Suite<object>): Options<object> {
+function optionsOf({ parts, takesCompare, takesDelay, options }: Suite<object>): Options<object> {
   const only = someOf(
     parts.map(({ name }) => name),
     'the parts to run',
   );
   const compare = word('BASE', 'also a revision, or a folder with a built checkout, as the subject "other"');
+  const roundTripMs = positive('delays the packets between all processes; needs Linux and root');
   return {
     ...(parts.length > 0 ? { only } : {}),
     ...(takesCompare ? { compare } : {}),
+    ...(takesDelay === true ? { roundTripMs } : {}),
     out: word('FILE', 'gets every sample as a line of JSON (default: a file in .bench/results)'),
     ...options,
   };
@@ -78,6 +82,14 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
   dieTogether(() => {
     for (const tidyUp of tidyUps.toReversed()) tidyUp();
   });
+  const { roundTripMs } = given;
+  if (roundTripMs !== undefined && !hasOwnNetwork()) {
+    checkDelayTools();
+    // A revision is built out here, where packages can be downloaded. The last `--compare` counts.
+    return await withOther(given.compare, folder, (otherRoot) =>
+      runInOwnNetwork([suite.name, ...args, ...(otherRoot === undefined ? [] : ['--compare', otherRoot])]),
+    );
+  }
   const journal = new Journal(given.out ?? join(root, '.bench/results', `${suite.name}-${Date.now()}.jsonl`));
   const environment = runEnvironment(suite.name, settings);
   journal.write({ line: 'run', ...environment });
@@ -85,8 +97,10 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
   const figures = new Figures((sample) => journal.write({ line: 'sample', load1m: load1m(), ...sample }));
   const atExit: Run['atExit'] = (tidyUp) => tidyUps.push(tidyUp);
   const run: Run = { root, otherRoot: undefined, folder, only: given.only, figures, journal, say, print, atExit };
+  const measure = (): Promise<void> =>
+    withOther(given.compare, folder, (otherRoot) => suite.measure({ ...run, otherRoot }, settings));
   try {
-    await withOther(given.compare, folder, (otherRoot) => suite.measure({ ...run, otherRoot }, settings));
+    await (roundTripMs === undefined ? measure() : withDelay(run, roundTripMs, measure));
   } catch (error) {
     if (!(error instanceof UsageError)) recordFailure(run, suite.name, error);
     throw error;

@@ -9,6 +9,8 @@ const noiseMark = '~';
 const comparedSubjects = [
   ['holdfast', 'other'],
   ['holdfast-thread', 'holdfast'],
+  ['holdfast', 'etcd'],
+  ['holdfast', 'zookeeper'],
 ] as const;
 
 const ratioTables = {

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { HoldfastClient } from 'holdfast';
 import type { LockClient } from '../load-generator/lock-client.ts';
+import { prepareRead } from './holdfast-reads.ts';
 import type { HoldfastClientSettings, HoldfastNodeSettings } from './settings.ts';
 
 /** The library of the revision at `root`: comparing two is why it is not imported by name. */
@@ -21,6 +22,7 @@ export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<
   return {
     acquire: (name, timeoutMs) => node.acquireLock(name, timeoutMs === undefined ? undefined : { timeout: timeoutMs }),
     acquireLocally: (name) => node.acquireLock(name, { localHandOff: true }),
+    prepareRead: (kind, name) => prepareRead(node, kind, name),
     status: async () => {
       const { role, leader, term, commitIndex, appliedIndex } = node.status();
       return { isLeader: role === 'leader', leader, term, commitIndex, appliedIndex };
@@ -46,6 +48,7 @@ export async function openHoldfastClient(settings: HoldfastClientSettings): Prom
     acquire: (name, timeoutMs) =>
       next().acquireLock(name, timeoutMs === undefined ? undefined : { timeout: timeoutMs }),
     acquireLocally: (name) => next().acquireLock(name, { localHandOff: true }),
+    prepareRead: (kind, name) => prepareRead(next(), kind, name),
     status: async () => ({ isLeader: false }),
     close: () => Promise.all(clients.map((client) => client.close())),
   };

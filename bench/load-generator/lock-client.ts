@@ -6,6 +6,16 @@ export interface Held {
   release(): Promise<unknown>;
 }
 
+export type ReadKind = 'verify' | 'inspect' | 'kept-result';
+
+/** Something that was stored in order to be read. */
+export interface PreparedRead {
+  /** Resolves to whether the answer is right. */
+  readonly read: () => Promise<boolean>;
+  /** To be released after the last read. */
+  readonly held?: Held;
+}
+
 /** How a place sees itself and its cluster; what a service does not have is absent. */
 export interface ClientStatus {
   readonly isLeader: boolean;
@@ -21,6 +31,8 @@ export interface LockClient {
   acquire(name: string, timeoutMs?: number): Promise<Held>;
   /** Also gets the lock from other callers in this process. Absent if the service has nothing like that. */
   acquireLocally?(name: string): Promise<Held>;
+  /** Only Holdfast has it. */
+  readonly prepareRead?: (kind: ReadKind, name: string) => Promise<PreparedRead>;
   status(): Promise<ClientStatus>;
   /** Frees everything. */
   close(): Promise<unknown>;

@@ -8,7 +8,9 @@ import { closedLoop } from './closed-loop.ts';
 import type { Held } from './lock-client.ts';
 import { LoopDelay } from './loop-delay.ts';
 import type { Answers, Commands, LoadProcessSettings } from './messages.ts';
+import { Neighbour } from './neighbour.ts';
 import { Profiler } from './profiler.ts';
+import { timeReads } from './reads.ts';
 import { Watch } from './watch.ts';
 
 // One process that load comes from: it opens one lock service, and executes the commands of the benchmark.
@@ -26,6 +28,7 @@ const client = await openClient(settings.adapter);
 const taken = new Map<string, Held>();
 const kept: Held[] = [];
 let watch: Watch | undefined;
+let neighbour: Neighbour | undefined;
 let loopDelay: LoopDelay | undefined;
 
 /** To ask a million handles would block the event loop for so long that it could lose them. */
@@ -38,6 +41,20 @@ const countLost = (): Answers['lost'] => ({
 const handlers: Handlers<Commands, Answers> = {
   load: (command) => closedLoop(client, command),
   warm,
+  batch: async ({ pairs, name }) => {
+    const fromMs = nowMs();
+    await warm({ pairs, workers: pairs, name });
+    return { fromMs, untilMs: nowMs() };
+  },
+  startNeighbour: async ({ name }) => {
+    neighbour = new Neighbour(client, name);
+    return {};
+  },
+  stopNeighbour: async (window) => {
+    if (neighbour === undefined) throw new Error('no neighbour was started');
+    return await neighbour.stop(window);
+  },
+  read: (command) => timeReads(client, command),
   alternate: (command) => alternatingLoop(client, command),
   hold: gather,
   take: async ({ name }) => {

@@ -2,7 +2,7 @@ import type { AdapterSettings } from '../adapters/settings.ts';
 import type { SlotReport } from '../alternation/slots.ts';
 import type { Latency } from '../statistics.ts';
 import type { HotSpot } from './hot-spots.ts';
-import type { ClientStatus } from './lock-client.ts';
+import type { ClientStatus, ReadKind } from './lock-client.ts';
 
 /** What a load generator is started with. */
 export interface LoadProcessSettings {
@@ -30,6 +30,14 @@ export interface Commands {
   };
   /** Acquires and releases this many pairs, which let V8 and the service's runtime compile the code. */
   readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
+  /** Starts this many pairs at once. Answers when they began and when the last one ended. */
+  readonly batch: { readonly pairs: number; readonly name: string };
+  /** Makes one pair at a time, until `stopNeighbour`. */
+  readonly startNeighbour: { readonly name: string };
+  /** Answers the latency of the pairs that overlap the window. */
+  readonly stopNeighbour: Window;
+  /** Reads `count` names below `name` at once, and then one name again and again for `windowMs`. */
+  readonly read: { readonly kind: ReadKind; readonly name: string; readonly count: number; readonly windowMs: number };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
   readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off'; readonly slotMs: number };
   /** Acquires this many locks below `name` and keeps them. */
@@ -64,6 +72,10 @@ export interface Commands {
 export interface Answers {
   readonly load: LoadReport;
   readonly warm: Record<never, never>;
+  readonly batch: Window;
+  readonly startNeighbour: Record<never, never>;
+  readonly stopNeighbour: Latency;
+  readonly read: { readonly atOnceMs: number; readonly single: Latency };
   readonly alternate: AlternationReport;
   readonly hold: { readonly seconds: number };
   readonly take: { readonly grantedAtMs: number };

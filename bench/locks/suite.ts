@@ -12,6 +12,7 @@ import { runRounds } from './rounds.ts';
 interface Settings extends LoadSettings {
   readonly peers: boolean;
   readonly features: readonly Feature[];
+  readonly with: readonly Feature[];
   /** Which names exist depends on the other settings. */
   readonly subjects: string | undefined;
   readonly alternate: boolean;
@@ -31,10 +32,12 @@ export const locksSuite: Suite<Settings> = {
   about: 'latency, throughput and failover of three embedded nodes, and of other lock services',
   parts: workloads,
   takesCompare: true,
+  takesDelay: true,
   needsLinux: false,
   options: {
     peers: toggle('also Holdfast with threads, and each other lock service that is installed'),
     features: someOf(features, 'also a cluster with each of these'),
+    with: someOf(features, 'every cluster of Holdfast has all of these'),
     subjects: word('LIST', 'only some of the subjects, such as holdfast,holdfast-thread,etcd'),
     alternate: toggle('turns a change on and off every 100 ms, or moves the load between two subjects'),
     rounds: count('samples of each figure; 5 with --compare'),
@@ -43,11 +46,13 @@ export const locksSuite: Suite<Settings> = {
     warmPairs: count('pairs after the start of each subject'),
     widths: counts('pairs at once; 1 with --alternate'),
     crowds: counts('waiters for one lock; 64 with --alternate'),
-    places: someOf(defaultSettings.places, 'where a burst, or a load that alternates, comes from'),
+    places: someOf(defaultSettings.places, 'where pairs, bursts, batches and reads come from'),
+    batchPairs: count('pairs at once in batch'),
+    reads: count('reads at once'),
     kills: count('leaders that failover kills, in all rounds together'),
     locks: count('locks in held and profile-start'),
   },
-  defaults: { ...defaultSettings, peers: false, features: [], subjects: undefined, alternate: false },
+  defaults: { ...defaultSettings, peers: false, features: [], with: [], subjects: undefined, alternate: false },
   defaultsFor: (given) => ({
     ...(given.compare === undefined ? {} : compareDefaults),
     ...(given.alternate === true ? alternationDefaults : {}),
@@ -62,10 +67,10 @@ export const locksSuite: Suite<Settings> = {
 
 function chosenSubjects({ root, otherRoot }: Run, settings: Settings): readonly Subject[] {
   const all = [
-    holdfast('holdfast', root),
-    ...(otherRoot === undefined ? [] : [holdfast('other', otherRoot)]),
-    ...settings.features.map((feature) => holdfast(`with ${feature}`, root, feature)),
-    ...(settings.peers ? [holdfast('holdfast-thread', root, 'thread'), ...peersOf(root)] : []),
+    holdfast('holdfast', root, settings.with),
+    ...(otherRoot === undefined ? [] : [holdfast('other', otherRoot, settings.with)]),
+    ...settings.features.map((feature) => holdfast(`with ${feature}`, root, [...settings.with, feature])),
+    ...(settings.peers ? [holdfast('holdfast-thread', root, [...settings.with, 'thread']), ...peersOf(root)] : []),
   ];
   if (settings.subjects === undefined) return all;
   const known = all.map(({ name }) => name);

@@ -23,6 +23,6 @@ export function dieTogether(tidyUp: () => void): void {
     for (const child of living) child.kill('SIGKILL');
     tidyUp();
   });
-  // Without a listener these end the process without its exit handlers.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130));
+  // Without a listener these end the process without its exit handlers. A second signal can arrive while those run.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130));
 }

@@ -26,10 +26,22 @@ interface FeatureParts {
 
 const none: FeatureOptions = { nodes: {}, client: undefined, stop: () => undefined };
 
-export async function featureOptions(feature: Feature | undefined, parts: FeatureParts): Promise<FeatureOptions> {
+/** The options of all `chosen` features together. */
+export async function featureOptions(chosen: readonly Feature[], parts: FeatureParts): Promise<FeatureOptions> {
+  const all = await Promise.all([...new Set(chosen)].map((feature) => optionsOf(feature, parts)));
+  const merge = (one: FeatureOptions, other: FeatureOptions): FeatureOptions => ({
+    nodes: Object.fromEntries(parts.nodeIds.map((id) => [id, { ...one.nodes[id], ...other.nodes[id] }])),
+    client: { ...one.client, ...other.client },
+    stop: () => {
+      one.stop();
+      other.stop();
+    },
+  });
+  return all.reduce(merge, none);
+}
+
+async function optionsOf(feature: Feature, parts: FeatureParts): Promise<FeatureOptions> {
   switch (feature) {
-    case undefined:
-      return none;
     case 'tls':
       return tls(parts);
     case 'rules':

@@ -19,7 +19,7 @@ export interface HoldfastChoice {
   readonly limits?: HoldfastNodeSettings['limits'];
   /** Sessions of the remote client; one may hold 10,000 locks. */
   readonly remoteSessions?: number;
-  readonly feature?: Feature | undefined;
+  readonly features?: readonly Feature[];
   /** Further options of all nodes. */
   readonly options?: HoldfastNodeSettings['options'];
 }
@@ -55,7 +55,7 @@ export class HoldfastDeployment implements Deployment {
   static async start(root: string, folder: string, choice: HoldfastChoice = {}): Promise<HoldfastDeployment> {
     const ports = await freePorts(nodeIds.length);
     const members = Object.fromEntries(nodeIds.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
-    const feature = await featureOptions(choice.feature, { nodeIds, root, folder });
+    const feature = await featureOptions(choice.features ?? [], { nodeIds, root, folder });
     const deployment = new HoldfastDeployment({ root, folder, members }, choice, feature);
     try {
       for (const id of nodeIds) deployment.startNode(id);

@@ -3,10 +3,10 @@ import { HoldfastDeployment } from './holdfast-deployment.ts';
 import type { Subject } from './subject.ts';
 
 /** Three processes, each with an embedded node of the revision built at `root`, and one with a remote client. */
-export const holdfast = (name: string, root: string, feature?: Feature): Subject => ({
+export const holdfast = (name: string, root: string, features: readonly Feature[]): Subject => ({
   name,
   root,
   places: ['leader', 'follower', 'remote'],
-  start: (folder) => HoldfastDeployment.start(root, folder, { feature }),
-  startWith: (folder, choice) => HoldfastDeployment.start(root, folder, { ...choice, feature }),
+  start: (folder) => HoldfastDeployment.start(root, folder, { features }),
+  startWith: (folder, choice) => HoldfastDeployment.start(root, folder, { ...choice, features }),
 });

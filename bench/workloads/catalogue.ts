@@ -1,3 +1,4 @@
+import { batch } from './batch.ts';
 import { burst } from './burst.ts';
 import { contended, handOff } from './contended.ts';
 import { crashes } from './crashes.ts';
@@ -5,11 +6,12 @@ import { failover, holder } from './failures.ts';
 import { held } from './held.ts';
 import { pairs } from './pairs.ts';
 import { profiles } from './profile.ts';
+import { reads } from './reads.ts';
 import type { Workload } from './round.ts';
 import { scaling } from './scaling.ts';
 
 /** They need an option that earlier revisions lack, overload the cluster, take minutes, or explain other figures. */
-const onlyByName = [handOff, burst, crashes, scaling, ...profiles].map((workload) => ({
+const onlyByName = [handOff, burst, batch, ...reads, crashes, scaling, ...profiles].map((workload) => ({
   ...workload,
   isOnlyByName: true,
 }));

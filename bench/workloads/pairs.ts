@@ -14,7 +14,7 @@ export const pairs: Workload = {
   run: async (round) => {
     const { places, widthMax = Number.POSITIVE_INFINITY } = round.subject;
     for (const width of round.settings.widths.filter((each) => each <= widthMax)) {
-      for (const place of places) {
+      for (const place of places.filter((each) => round.settings.places.includes(each))) {
         if (place === 'leader' || width <= widthMaxElsewhere) await measure(round, place, width);
       }
     }

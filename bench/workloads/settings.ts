@@ -11,8 +11,12 @@ export interface LoadSettings {
   readonly warmMs: number;
   /** Pairs under way at once, with distinct names. */
   readonly widths: readonly number[];
-  /** Where a burst, or a load that alternates, comes from. */
+  /** Where pairs, bursts, batches and reads come from. */
   readonly places: readonly Place[];
+  /** Pairs that a batch starts at once. */
+  readonly batchPairs: number;
+  /** Reads that start at once, with distinct names. */
+  readonly reads: number;
   /** Waiters for one lock. */
   readonly crowds: readonly number[];
   /** Leaders killed in all rounds together. */
@@ -28,6 +32,8 @@ export const defaultSettings: LoadSettings = {
   warmMs: 1_000,
   widths: [1, 16, 64, 256, 1_024],
   places: ['leader', 'follower', 'remote'],
+  batchPairs: 5_000,
+  reads: 2_000,
   crowds: [16, 64],
   kills: 20,
   locks: 100_000,

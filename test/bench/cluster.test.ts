@@ -56,7 +56,8 @@ describe('the benchmark', () => {
       '--crowds',
       '4',
     ];
-    const what = ['--only', 'pairs,contended,failover', '--kills', '1', '--out', out];
+    const parts = 'pairs,contended,verify,kept-result,failover';
+    const what = ['--only', parts, '--places', 'leader,remote', '--reads', '4', '--kills', '1', '--out', out];
 
     const { stdout } = await run(process.execPath, [join(root, '.programs/bench/main.js'), ...short, ...what], {
       env: { ...process.env, TMPDIR: folder },
@@ -70,6 +71,7 @@ describe('the benchmark', () => {
     expect(stdout).toContain('4 waiters: Jain index');
     expect(figures).toContain('leader x 4: pairs/s');
     expect(figures).toContain('remote x 4: pair p50');
+    expect(figures.filter((figure) => figure === 'remote x 4: all reads')).toHaveLength(2);
     expect(figures).toContain('SIGKILL: kill -> next acquire');
   });
 

@@ -1,11 +1,10 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Namespace } from '../../../test/chaos/namespaces/namespace.ts';
 import { hitsIn } from '../../../test/chaos/namespaces/packet-rules.ts';
+import { startCable } from '../../network/cable.ts';
 
 // The process of a case has namespaces of its own. It is on a bridge, with a further namespace for each node.
 
@@ -59,11 +58,7 @@ export async function dropPackets(id: string, sent: string, received: string): P
 
 /** Moves a node to a second bridge, which is `delayMs` away. Returns a function that counts its packets. */
 export async function delayPackets(id: string, delayMs: number, folder: string): Promise<() => number> {
-  const program = join(folder, 'delay');
-  await execute('cc', '-o', program, sourceAt('bench/sick/case/delay.c'));
-  const cable = spawn(program, ['near', 'far', `${delayMs}`], { stdio: ['ignore', 'pipe', 'inherit'] });
-  cable.once('exit', () => process.exit(1));
-  await once(cable.stdout, 'data');
+  await startCable(delayMs, folder);
   await ip(
     'link add name remote up type bridge',
     'link set dev near master hub up',
