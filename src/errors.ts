@@ -558,8 +558,8 @@ export interface InvalidArgument {
 const invalidArgument: InvalidArgument = { code: 'INVALID_ARGUMENT' };
 
 /** Makes the error for an argument of the wrong type, an unknown option or a malformed text. */
-export const wrongType = (message: string): TypeError & InvalidArgument =>
-  Object.assign(new TypeError(message), invalidArgument);
+export const wrongType = (message: string, options?: ErrorOptions): TypeError & InvalidArgument =>
+  Object.assign(new TypeError(message, options), invalidArgument);
 
 /** Makes the error for a number out of range. */
 export const outOfRange = (message: string): RangeError & InvalidArgument =>

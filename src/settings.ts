@@ -7,6 +7,7 @@ import type { Timings } from './node/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
 import {
   type Address,
+  codeOf,
   formatAddress,
   fullPath,
   fullPathIfExists,
@@ -325,7 +326,7 @@ export async function verifyTls(certificates: CertificateStore | undefined, logg
   try {
     await certificates?.verify(logger);
   } catch (error) {
-    throw wrongType(`tls: ${messageOf(error)}`);
+    throw optionError('tls', error);
   }
 }
 
@@ -334,9 +335,13 @@ function withOptionErrors<T>(option: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw wrongType(`${option}: ${messageOf(error)}`);
+    throw optionError(option, error);
   }
 }
+
+/** An expired certificate stays as the cause, because it is no mistake in the options. */
+const optionError = (option: string, cause: unknown): Error =>
+  wrongType(`${option}: ${messageOf(cause)}`, codeOf(cause) === 'CERT_HAS_EXPIRED' ? { cause } : undefined);
 
 /**
  * Reports the first issue that Zod finds as a TypeError or RangeError.
@@ -408,27 +413,39 @@ const checkMembers = (
   const ids = Object.keys(members);
   if (ids.length === 0) throw wrongType('members must not be empty');
   if (ids.length > clusterMembersMax) throw outOfRange(`members: at most ${clusterMembersMax}, not ${ids.length}`);
-  const owners = new Map<string, string>();
-  const checked: [string, string][] = [];
-  for (const [id, text] of Object.entries(members)) {
-    if (!nodeId.safeParse(id).success) {
-      throw wrongType(`members: node id ${JSON.stringify(id)} must be 1 to 64 characters of A-Z a-z 0-9 . _ -`);
-    }
-    // Only the format is checked here. Each node decides when it connects whether it may send plaintext to this
-    // address.
-    const address = formatAddress(checkAddress(text, { what: `members.${id}`, insecure: true }));
-    const other = owners.get(address);
-    if (other !== undefined) throw wrongType(`members: ${other} and ${id} have the same address ${address}`);
-    owners.set(address, id);
-    checked.push([id, address]);
-  }
+  const checked = checkNodeAddresses(members, 'members');
   if (!ids.includes(self) && !join) {
     const text = `members: this node, ${JSON.stringify(self)}, is not among ${ids.join(', ')}`;
     const remedy = self === defaultNodeId ? 'set nodeId to one of them' : 'correct nodeId or members';
     throw wrongType(`${text}: ${remedy}; to join a cluster that exists, set join: true`);
   }
-  return Object.fromEntries(checked);
+  return checked;
 };
+
+const foundersOption = z.object({ founders: z.record(z.string(), z.string()) });
+
+/** Founders later count as members. This checks them first, so that an error names the option that was given. */
+export function checkFounders(founders: unknown): void {
+  checkNodeAddresses(readOptions(foundersOption, { founders }).founders, 'founders');
+}
+
+function checkNodeAddresses(nodes: Readonly<Record<string, string>>, option: string): Readonly<Record<string, string>> {
+  const owners = new Map<string, string>();
+  const checked: [string, string][] = [];
+  for (const [id, text] of Object.entries(nodes)) {
+    if (!nodeId.safeParse(id).success) {
+      throw wrongType(`${option}: node id ${JSON.stringify(id)} must be 1 to 64 characters of A-Z a-z 0-9 . _ -`);
+    }
+    // Only the format is checked here. Each node decides when it connects whether it may send plaintext to this
+    // address.
+    const address = formatAddress(checkAddress(text, { what: `${option}.${id}`, insecure: true }));
+    const other = owners.get(address);
+    if (other !== undefined) throw wrongType(`${option}: ${other} and ${id} have the same address ${address}`);
+    owners.set(address, id);
+    checked.push([id, address]);
+  }
+  return Object.fromEntries(checked);
+}
 
 const checkAddress = (
   text: string,

@@ -114,6 +114,7 @@ export {
   defaultTableLimits,
   delayMsMax,
   holdMsMin,
+  isMetadataTooLong,
   keepMsMax,
   leaseLimitMs,
   listMax,

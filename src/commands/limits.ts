@@ -163,6 +163,11 @@ export function validateMetadata(metadata: unknown): string | undefined {
   return validateText(metadata, metadataBytesMax, true);
 }
 
+/** Whether `metadata` is a text of more bytes than allowed. */
+export const isMetadataTooLong = (metadata: unknown): boolean =>
+  typeof metadata === 'string' &&
+  (metadata.length > metadataBytesMax || (utf8Length(metadata) ?? 0) > metadataBytesMax);
+
 /**
  * Why `value` is not a valid register value, as words that follow "the value is"; undefined if it is valid. All
  * characters are allowed.

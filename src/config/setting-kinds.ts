@@ -109,7 +109,7 @@ export const settingKinds: { readonly [Name in SettingKind]: Kind<SettingValues[
     json: duration.json,
   },
   path: {
-    check: z.string('expected a path').min(1, 'expected a path, got nothing').transform(homePath),
+    check: z.string('expected a path').min(1, 'expected a path').transform(homePath),
     json: { type: 'string', minLength: 1 },
   },
   names: {
@@ -129,7 +129,7 @@ export const settingKinds: { readonly [Name in SettingKind]: Kind<SettingValues[
     json: { anyOf: [hostAndPort.json, onOrOff.json] },
   },
   nodeId: {
-    check: z.string('expected a node id').min(1, 'expected a node id, got nothing'),
+    check: z.string('expected a node id').min(1, 'expected a node id'),
     json: { type: 'string', pattern: nodeIdPattern.source },
   },
   members: { check: memberList.transform(membersIn), json: memberListJson(1, '=') },

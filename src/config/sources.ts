@@ -74,8 +74,9 @@ function checked(keys: readonly SettingKey[], sources: Sources): Partial<Setting
     const { kind, default: fallback } = settingOf(key);
     const { value = fallback, where } = layerOf(key, sources);
     const result = settingKinds[kind].check.optional().safeParse(value);
-    for (const { message } of result.error?.issues ?? []) {
-      const got = value === '' && !message.includes(', got ') ? ', got nothing' : '';
+    for (const { code, message } of result.error?.issues ?? []) {
+      // Custom checks name the value themselves.
+      const got = value === '' && code !== 'custom' ? ', got nothing' : '';
       problems.push(`${where}: ${shortened(message)}${got}`);
     }
     return [key, result.data];

@@ -1,4 +1,4 @@
-import { metadataBytesMax, validateMetadata } from '../../commands/index.ts';
+import { isMetadataTooLong, metadataBytesMax, validateMetadata } from '../../commands/index.ts';
 import { outOfRange, TimeoutError, wrongType } from '../../errors.ts';
 import { type OutageSource, timeoutError } from '../../gateway/index.ts';
 import { rethrow } from '../../platform/index.ts';
@@ -91,5 +91,5 @@ export const checkValue = (value: unknown): string => {
   const bad = validateMetadata(value);
   if (bad === undefined && typeof value === 'string') return value;
   const text = `the value of a leadership must be at most ${metadataBytesMax} bytes of well-formed text; this is ${bad}`;
-  throw typeof value === 'string' && bad?.startsWith('too long') === true ? outOfRange(text) : wrongType(text);
+  throw isMetadataTooLong(value) ? outOfRange(text) : wrongType(text);
 };

@@ -3,6 +3,7 @@ import {
   type HoldName,
   type HoldOptions,
   holdMsMin,
+  isMetadataTooLong,
   metadataBytesMax,
   validateMetadata,
   validateOwner,
@@ -245,7 +246,7 @@ const checkMetadata = (metadata: unknown): string => {
   const bad = validateMetadata(metadata);
   if (bad === undefined && typeof metadata === 'string') return metadata;
   const text = `metadata must be at most ${metadataBytesMax} bytes of well-formed text; this is ${bad}`;
-  throw typeof metadata === 'string' && bad?.startsWith('too long') === true ? outOfRange(text) : wrongType(text);
+  throw isMetadataTooLong(metadata) ? outOfRange(text) : wrongType(text);
 };
 
 /** Returns the option `maxHold`, or throws a TypeError or RangeError. See also `checkHoldMs`. */

@@ -34,6 +34,9 @@ export interface ConnectOverrides {
   readonly endpoints?: readonly string[];
 }
 
+/** The certificate of this command, or that of its authority, has expired. */
+export class ExpiredCredentials extends CommandFailure {}
+
 /** The label of this process's session, by which others recognize it among holders and waiters. */
 export const ownLabel = (): string => `holdfast@${hostname()}:${process.pid}`.slice(0, 128);
 
@@ -115,7 +118,10 @@ function inTermsOfFlags(error: unknown, flags: ClientFlags): unknown {
     if (option === 'token') return givenAs('tokenFile') ?? givenAs('token') ?? '--token-file';
     return tlsNames(option, givenAs) ?? givenAs(option) ?? flagName(option);
   };
-  return usageFailure(inTypedNames(error.message, nameOf));
+  const text = inTypedNames(error.message, nameOf);
+  return codeOf(error.cause) === 'CERT_HAS_EXPIRED'
+    ? new ExpiredCredentials(exitCodes.usage, text)
+    : usageFailure(text);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { diagnose, type Finding, isLockedOut, stateOf } from '../../diagnosis/index.ts';
-import type { ClientFlags } from '../common/connect.ts';
-import { exitCodeFor, exitCodes, messageFor } from '../output/exit-codes.ts';
+import { type ClientFlags, ExpiredCredentials } from '../common/connect.ts';
+import { exitCodes, messageFor } from '../output/exit-codes.ts';
 import { print, printJson, type Style, styled } from '../output/output.ts';
 import { visible } from '../output/visible.ts';
 import { survey } from './survey.ts';
@@ -9,7 +9,7 @@ import { survey } from './survey.ts';
 export async function runDoctor(flags: ClientFlags & { readonly json?: boolean }): Promise<number> {
   const observation = await survey({ ...flags, isThorough: true }).catch((error: unknown) => {
     // Certificates that were made together expire together, and then the client refuses to start with its own.
-    if (exitCodeFor(error) !== exitCodes.usage || !messageFor(error).includes('" expired on ')) throw error;
+    if (!(error instanceof ExpiredCredentials)) throw error;
     return { answers: [], expiredCredentials: messageFor(error) };
   });
   const state = stateOf(observation);

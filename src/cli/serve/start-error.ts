@@ -13,7 +13,7 @@ export function startErrorText(error: unknown, settings: ServeSettings, nameOf: 
 function listenErrorText(error: unknown, settings: ServeSettings, nameOf: NameOf): string | undefined {
   const cause = systemErrorOf(error);
   if (cause === undefined) return undefined;
-  const option = messageFor(error).startsWith('healthListen') ? 'healthListen' : 'listen';
+  const option = 'option' in cause && cause.option === 'healthListen' ? 'healthListen' : 'listen';
   const address = settings[option] ?? '';
   const host = address.slice(0, address.lastIndexOf(':'));
   const other = `with ${nameOf(isDerived(option, settings) ? 'listen' : option)}`;

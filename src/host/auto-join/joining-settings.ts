@@ -3,7 +3,7 @@ import { type Founders, fleetTtlMsMax, foundersMax, isNodeId } from '../../comma
 import { outOfRange, wrongType } from '../../errors.ts';
 import type { JoiningOptions } from '../../options.ts';
 import { bindContext, formatAddress, isAddress, messageOf, parseAddress } from '../../platform/index.ts';
-import { type Application, checkNodeOptions, type NodeSettings } from '../../settings.ts';
+import { type Application, checkFounders, checkNodeOptions, type NodeSettings } from '../../settings.ts';
 
 /**
  * With fewer, a process that was told only of itself could found a cluster beside that of its fleet.
@@ -85,7 +85,8 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
     const recorded: Founders = { nodeIds: Object.keys(founders).sort(), ttlMax: fleetTtlMsMax };
     return { ...checked, founders: recorded, isFounded: founded, onlyFoundersVote, application };
   };
-  const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
+  checkFounders(founders);
+  const own = settings({ founds: isFounder, members: founders });
   const source = typeof discover === 'function' ? bindContext(discover) : discover;
   const ofFleet = { join: 'auto', founders: { ...founders }, founded, onlyFoundersVote, members: undefined };
   const thread = own.thread && { ...own.thread, discover: source, options: { ...own.thread.options, ...ofFleet } };
@@ -96,17 +97,6 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
     own: { ...own, thread },
     node: (start) => settings(start, own),
   };
-}
-
-/** The addresses of founders are checked like those of members, but the message must name the option that was given. */
-function withOptionErrors<T>(check: () => T): T {
-  try {
-    return check();
-  } catch (error) {
-    const text = messageOf(error);
-    if (!text.startsWith('members')) throw error;
-    throw wrongType(text.replace(/^members/, 'founders'));
-  }
 }
 
 function checkDiscover(discover: unknown): void {

@@ -119,9 +119,11 @@ export class Health {
   listen(): Promise<number> {
     const { host, port } = this.#options.listen;
     return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
+      // The error of the system does not say which of the addresses of a node it is about.
+      const fail = (error: Error): void => reject(Object.assign(error, { option: 'healthListen' }));
+      this.#server.once('error', fail);
       this.#server.listen({ host, port, exclusive: true }, () => {
-        this.#server.off('error', reject);
+        this.#server.off('error', fail);
         this.#server.on('error', () => undefined);
         const bound = this.#server.address();
         resolve(bound !== null && typeof bound === 'object' ? bound.port : port);

@@ -89,6 +89,10 @@ export function dateMistake({ subject, validFrom, validTo }: X509Certificate, wa
   return `${shown} is not valid before ${validFrom}: check the clock of this machine`;
 }
 
+/** The error for the certificates of this process. If one has expired, it has the code that TLS uses for that. */
+export const certificateError = (text: string, hasExpired: boolean): Error =>
+  Object.assign(new Error(text), hasExpired ? { code: 'CERT_HAS_EXPIRED' } : {});
+
 /** Node.js gives no subject for a certificate that has only alternative names. */
 export const oneLine = (name: string | undefined): string => (name ?? '').split('\n').join(', ');
 
@@ -127,7 +131,7 @@ function checkOwn(certificate: X509Certificate, use: CertificateUse, wallMs: num
   const refusal = use.kind === 'node' ? use.refusal(certificate) : undefined;
   if (refusal !== undefined) throw new Error(`cert: other nodes would refuse this node: ${refusal}`);
   const mistake = dateMistake(certificate, wallMs);
-  if (mistake !== undefined) throw new Error(`cert: ${mistake}`);
+  if (mistake !== undefined) throw certificateError(`cert: ${mistake}`, Date.parse(certificate.validTo) <= wallMs);
 }
 
 /** Nodes connect to each other, so their certificate is used on both sides. */
