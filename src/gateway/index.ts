@@ -100,7 +100,6 @@ export {
 export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
 export {
   failureWithOutage,
-  isFullLeader,
   type OutageSource,
   sealedCluster,
   timeoutError,

@@ -13,8 +13,6 @@ export const sealedCluster: Failure = {
   text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal"',
 };
 
-export const isFullLeader = ({ kind }: Failure): boolean => kind === 'full-leader';
-
 /** The error for a call that was not confirmed in time, with the reason if it is known. */
 export const timeoutError = (
   text: string,

@@ -143,7 +143,7 @@ export class Runtime implements Gateway {
   }
 
   /** Why requests wait although a leader is known. Undefined if no reason is known. */
-  get holdUp(): Failure | undefined {
+  get blockage(): Failure | undefined {
     const replica = this.#lifecycle.phase === 'member' ? this.#replica : undefined;
     const leader = replica?.status.leader;
     if (replica === undefined || leader === undefined) return undefined;

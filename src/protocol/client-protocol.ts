@@ -77,7 +77,7 @@ export type ServerMessage =
   | { readonly kind: 'cluster'; readonly view: ClusterView };
 
 /** `blocked` travels as a `failed` with this id. Clients before 0.4.0 ignore it, as they await no such id. */
-export const holdUpId: number = Number.MAX_SAFE_INTEGER - 1;
+export const blockedId: number = Number.MAX_SAFE_INTEGER - 1;
 
 /** The state of the cluster. A node sends it at first and after a change, at the latest ahead of its next message. */
 export interface ClusterView {
@@ -161,7 +161,7 @@ export const serverTuple = (message: ServerMessage): Value => {
     case 'failed':
       return [message.kind, message.id, message.failure.code, message.failure.text];
     case 'blocked':
-      return serverTuple({ kind: 'failed', id: holdUpId, failure: message.failure });
+      return serverTuple({ kind: 'failed', id: blockedId, failure: message.failure });
     case 'attached':
       return [message.kind, message.session];
     case 'answer':

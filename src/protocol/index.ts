@@ -5,7 +5,6 @@ export {
   type ClusterView,
   clientTuple,
   hasLongAnswer,
-  holdUpId,
   isCrowded,
   type ServerMessage,
   serverTuple,

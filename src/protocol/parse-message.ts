@@ -18,7 +18,7 @@ import {
 import { MessageReader, reading, refuse } from '../transport/codec/message-reader.ts';
 import type { Value } from '../transport/index.ts';
 import { readAnswer } from './answer-tuple.ts';
-import { type ClientMessage, type ClusterView, clientTuple, holdUpId, type ServerMessage } from './client-protocol.ts';
+import { blockedId, type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
 import { lossesOrList } from './losses-tuple.ts';
 
 /** An invalid message. `bad` describes the mistake in one line for the log. */
@@ -267,7 +267,7 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReade
     case 'failed': {
       const id = fields.count('id');
       const failure = decodeFailure(fields.oneOf('code', failureCodes), fields.text('text'));
-      return id === holdUpId ? { kind: 'blocked', failure } : { kind, id, failure };
+      return id === blockedId ? { kind: 'blocked', failure } : { kind, id, failure };
     }
     case 'attached':
       return { kind, session: fields.count('session') };

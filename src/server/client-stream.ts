@@ -17,7 +17,6 @@ import {
   type AdminRequest,
   type Failure,
   type Gateway,
-  isFullLeader,
   type OpenRequest,
   type SessionListener,
 } from '../gateway/index.ts';
@@ -27,7 +26,6 @@ import {
   type ClientMessage,
   type ClusterView,
   FrameBatcher,
-  holdUpId,
   messagesOf,
   parseClientMessage,
   type ServerMessage,
@@ -52,7 +50,7 @@ export type ServingNode = Omit<Gateway, 'submit'> &
     | 'disconnected'
     | 'forgetOpening'
     | 'hasRoom'
-    | 'holdUp'
+    | 'blockage'
     | 'isKnown'
     | 'finalAnswerTo'
     | 'isReady'
@@ -257,8 +255,8 @@ export class ClientStream {
 
   #reportFullLeader(): void {
     if (this.#requests === 0 && this.#openings.size === 0) return;
-    const { holdUp } = this.#deps.node;
-    if (holdUp !== undefined && isFullLeader(holdUp)) this.#fail(holdUpId, holdUp);
+    const { blockage } = this.#deps.node;
+    if (blockage?.kind === 'full-leader') this.#send({ kind: 'blocked', failure: blockage });
   }
 
   /** The cluster has the request already, so its client waits for the answer. */

@@ -41,7 +41,7 @@ export class SimulatedHost implements Host {
   }
 
   get outage(): Failure | undefined {
-    return leaderlessness(this.runtime, undefined) ?? this.runtime.holdUp;
+    return leaderlessness(this.runtime, undefined) ?? this.runtime.blockage;
   }
 
   /** The node has stopped by itself or was killed. */

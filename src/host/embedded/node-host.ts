@@ -194,7 +194,7 @@ export class NodeHost implements Host {
   }
 
   get outage(): Failure | undefined {
-    return leaderlessness(this.runtime, this.#peerOutage) ?? this.runtime.holdUp;
+    return leaderlessness(this.runtime, this.#peerOutage) ?? this.runtime.blockage;
   }
 
   get gateway(): Gateway {

@@ -10,7 +10,13 @@ import {
 } from '../../platform/index.ts';
 import { droppedHosts, faultsOf, objectionTo } from './certificate-faults.ts';
 import { type CertificateSources, filesAt, filesNowAt } from './certificate-sources.ts';
-import { type CertificateFiles, type Certificates, type CertificateUse, readCertificates } from './certificates.ts';
+import {
+  type CertificateFiles,
+  type Certificates,
+  type CertificateUse,
+  certificateError,
+  readCertificates,
+} from './certificates.ts';
 
 /** How often the files are read again, in milliseconds. */
 const pollMs = 10_000;
@@ -52,7 +58,8 @@ export class CertificateStore {
   async verify(logger: Logger): Promise<void> {
     const faults = await faultsOf(this.#current, this.#use);
     const fatal = faults.find(({ severity }) => severity === 'fatal');
-    if (fatal !== undefined) throw new Error(fatal.text);
+    const { expiresAt = Number.POSITIVE_INFINITY } = this.#current;
+    if (fatal !== undefined) throw certificateError(fatal.text, expiresAt <= Date.now());
     const reasons = new Set(faults.filter(({ severity }) => severity === 'warning').map(({ text }) => text));
     for (const reason of reasons) {
       report(logger, { logLevel: 'warn', text: `some TLS connections will fail: ${reason}`, about: { option: 'tls' } });

@@ -475,8 +475,8 @@ it('a follower that can open no connection is not ready, and says why', () => {
   cluster.time.advance(1_500);
 
   expect(three.map((id) => cluster.runtime(id).isReady)).toEqual([true, false, true]);
-  expect(cluster.runtime('b').holdUp?.text).toBe('node b cannot connect to the leader a');
+  expect(cluster.runtime('b').blockage?.text).toBe('node b cannot connect to the leader a');
   cluster.heal();
   cluster.time.advance(500);
-  expect([cluster.runtime('b').isReady, cluster.runtime('b').holdUp]).toEqual([true, undefined]);
+  expect([cluster.runtime('b').isReady, cluster.runtime('b').blockage]).toEqual([true, undefined]);
 });

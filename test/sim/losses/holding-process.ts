@@ -90,7 +90,7 @@ export class HoldingProcess {
     const { mode, nodeId, ttlMs } = this.options;
     const pingIntervalMs = Math.min(1_000, ttlMs / 10);
     const runtime = cluster.runtime(nodeId);
-    const ofNode = (): Failure | undefined => leaderlessness(runtime, undefined) ?? runtime.holdUp;
+    const ofNode = (): Failure | undefined => leaderlessness(runtime, undefined) ?? runtime.blockage;
     if (mode === 'embedded') return { gateway: runtime, clock: cluster.clock(nodeId), outage: ofNode };
     if (mode === 'client') {
       const { gateway, clock } = cluster.connect(this.host, 1, { pingIntervalMs });
