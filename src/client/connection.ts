@@ -1,14 +1,21 @@
 import { firstLevel, type LevelRange } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { report, type Timer } from '../platform/index.ts';
-import type { ClientMessage, ClusterView, ServerMessage } from '../protocol/index.ts';
+import type { ClientMessage, ServerMessage } from '../protocol/index.ts';
+import { choose, type Occasion } from './choice/choose.ts';
+import type { Decision, MoveReason } from './choice/decision.ts';
+import type { NodeView } from './choice/node-view.ts';
+import { crowdWaitMsFor, failover } from './choice/thresholds.ts';
 import { ClusterReplacement } from './cluster-replacement.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
 import type { Confirmation, Link, LinkEvents, LinkFailure, LinkOptions } from './link.ts';
-import { Move, type MoveReason } from './move.ts';
+import { Meter } from './meter.ts';
+import { describeSickness, Move } from './move.ts';
 import { NodeSearch, noLeader } from './node-search.ts';
 import { Placement } from './placement.ts';
+import { ResultWatch } from './result-watch.ts';
+import { SickNodes } from './sick-nodes.ts';
 import { SpareLink } from './spare-link.ts';
 
 /** `link` is the link in use. Only its messages count. */
@@ -27,35 +34,20 @@ type State =
   /** The node serves until another one has attached the sessions. */
   | { readonly kind: 'moving'; readonly link: Link; readonly move: Move };
 
-/** How long a node may be without a leader, in milliseconds. Elections are short, so one that takes longer may be cut off. */
-const leaderWaitMs = 1_000;
-
-/** If no node can have a leader, a client waits this many intervals of its pings. Then it looks for a cluster that has moved. */
-const outageIntervals = 10;
-
-/** How long the target of a move may take to attach the sessions, in milliseconds. */
-const attachWaitMs = 2_000;
-
-/** A client of a node with many clients waits up to this many intervals of its pings longer. */
-const crowdWaitIntervals = 2;
-
-/** How often a new client passes over a node with too little disk space. After that, it assumes that there is no other. */
-const lowDisksMax = 3;
-
-/** How long a client whose node runs short of disk space may take to find another, in milliseconds. */
-const lowDiskWaitMs = 1_000;
-
 const lowDisk: LinkFailure = { text: 'it has too little disk space', code: 'NOT_READY' };
 
 /**
- * Keeps a connection to a node that serves well. `NodeSearch` dials, `SpareLink` says when another node is better, and this
- * state machine changes the link.
+ * Keeps a connection to a node that serves well. `Meter` measures, and `choose` decides. `NodeSearch` dials,
+ * `SpareLink` keeps the second link, and this state machine changes the link in use.
  */
 export class Connection {
   readonly replacement: ClusterReplacement;
   readonly #options: ConnectionOptions;
   readonly #events: ConnectionEvents;
+  readonly #sick: SickNodes;
   readonly #placement: Placement;
+  readonly #results: ResultWatch;
+  readonly #meter: Meter;
   readonly #search: NodeSearch;
   readonly #spare: SpareLink;
   #state: State = { kind: 'new' };
@@ -65,10 +57,7 @@ export class Connection {
   /** The cluster of the nodes that this client was told to use, if any. */
   #expectedClusterId: string | undefined;
   #level = firstLevel;
-  /**
-   * How much longer this client waits before it dials again, because its cluster has many clients. They all meet the same delay,
-   * and further connections would only lengthen it.
-   */
+  /** See `crowdWaitMsFor`. It is kept while no node serves. */
   #crowdWaitMs = 0;
   #hasBeenServed = false;
   /** The node id of each candidate that had too little disk space, before the first node served. */
@@ -81,26 +70,38 @@ export class Connection {
     this.#options = options;
     this.#events = events;
     this.#clusterId = options.clusterId;
-    this.#placement = new Placement(clock, random, pingIntervalMs);
+    this.#sick = new SickNodes(clock);
+    this.#placement = new Placement(clock, random, pingIntervalMs, this.#sick);
+    this.#results = new ResultWatch({
+      clock,
+      lateMs: () => this.#meter.thresholdsAt(this.#comparableLink).lateMs,
+      late: (result) => this.#spare.late(result),
+    });
+    const shared = { clock, pingIntervalMs, placement: this.#placement, sick: this.#sick };
+    this.#meter = new Meter({
+      ...shared,
+      results: this.#results,
+      canServe: (link) => this.#canServe(link),
+      mayMove: () => events.mayMove(),
+      balancers: () => this.#search.endpoints.balancers,
+    });
     this.#search = new NodeSearch({
       options,
       events: this.#linkEvents(),
       rankOf: this.#placement.rankOf,
-      isSick: (nodeId) => this.#placement.sick.has(nodeId),
+      isSick: (nodeId) => this.#sick.has(nodeId),
       clusterAt: (endpoint) => this.replacement.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
       links: () => [this.#link, this.#spare.link],
       crowdWaitMs: () => this.#crowdWaitMs,
       searching: () => this.#confirmSpare(),
     });
     this.#spare = new SpareLink({
-      clock,
+      ...shared,
       random,
-      pingIntervalMs,
-      placement: this.#placement,
-      serving: () => (this.#mayChoose && this.#isIn('served', 'leaderless') ? this.#link : undefined),
-      mayMove: () => events.mayMove(),
+      logger: options.logger,
+      meter: this.#meter,
+      serving: () => this.#comparableLink,
       openRequests: () => events.openRequests(),
-      balancers: () => this.#search.endpoints.balancers,
       dial: (endpoint, isUrgent) => this.#search.dialSpare(endpoint, isUrgent),
     });
     this.replacement = new ClusterReplacement({
@@ -145,7 +146,7 @@ export class Connection {
   }
 
   /** The latest status of the cluster, as told by the node that serves this client. */
-  get view(): ClusterView | undefined {
+  get view(): NodeView | undefined {
     return this.#link?.view;
   }
 
@@ -202,7 +203,7 @@ export class Connection {
     if (!this.#mayChoose || view.members.length < 2) return true;
     const target = this.#move?.target ?? this.#spare.link;
     const mayLeave = target?.view?.isDiskLow === false && this.#events.mayMove() && !this.#placement.isRefused;
-    const graceMs = lowDiskWaitMs + (mayLeave ? attachWaitMs + (view.spreadMs ?? 0) : this.#crowdWaitMs);
+    const graceMs = failover.lowDiskWaitMs + (mayLeave ? failover.attachWaitMs + view.spreadMs : this.#crowdWaitMs);
     return this.#options.clock.now() - (this.#diskLowSince ?? 0) >= graceMs;
   }
 
@@ -215,7 +216,7 @@ export class Connection {
   send(message: ClientMessage): boolean {
     const link = this.#link;
     if (link === undefined) return false;
-    this.#spare.results.sent(message);
+    this.#results.sent(message);
     link.send(message);
     return true;
   }
@@ -225,6 +226,7 @@ export class Connection {
     this.#enter({ kind: 'closed' });
     this.replacement.reset();
     this.#search.close();
+    this.#results.reset();
     this.#spare.close();
     for (const link of links) link?.close();
   }
@@ -241,6 +243,11 @@ export class Connection {
     return this.#options.requireLeader && !this.#search.endpoints.isFixed;
   }
 
+  /** The link in use, while this client may choose among the nodes, and is neither searching nor moving. */
+  get #comparableLink(): Link | undefined {
+    return this.#mayChoose && this.#isIn('served', 'leaderless') ? this.#link : undefined;
+  }
+
   get #needsNode(): boolean {
     return this.#isIn('searching', 'failing', 'redirected');
   }
@@ -251,6 +258,10 @@ export class Connection {
 
   #canServe({ view }: Link): boolean {
     return view !== undefined && (view.isReady || !this.#options.requireLeader);
+  }
+
+  #choose(occasion: Occasion): Decision {
+    return choose(occasion, this.#meter.measure(this.#link, this.#spare.link));
   }
 
   #linkEvents(): LinkEvents {
@@ -274,26 +285,26 @@ export class Connection {
     if (this.#search.isCandidate(link)) this.#search.setDeadline(link);
   }
 
-  #onClusterView(link: Link, view: ClusterView): void {
+  #onClusterView(link: Link, view: NodeView): void {
     if (this.#search.isCandidate(link)) return this.#onCandidateView(link, view);
     if (link !== this.#link) return;
     this.#learnFrom(link, view);
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
   }
 
-  #onCandidateView(link: Link, view: ClusterView): void {
+  #onCandidateView(link: Link, view: NodeView): void {
     const search = this.#search;
     if (this.#canServe(link) && !this.#needsNode) return this.#keepAsSpare(link);
     search.endpoints.learn(view, link.endpoint);
     if (!this.#canServe(link)) {
       // A balancer has chosen the node that this client is waiting for already.
       const isSameNode = view.nodeId === this.view?.nodeId && !this.#isIn('redirected');
-      return isSameNode ? search.giveUp(link, noLeader) : search.setDeadline(link, leaderWaitMs);
+      return isSameNode ? search.giveUp(link, noLeader) : search.setDeadline(link, failover.leaderWaitMs);
     }
     // A client that has been served takes any node, because its heartbeats cannot wait.
     if (view.isDiskLow && !this.#hasBeenServed && this.#mayChoose && view.members.length > 1) {
       this.#lowDisks.push(view.nodeId);
-      if (this.#lowDisks.length <= lowDisksMax) return search.giveUp(link, lowDisk);
+      if (this.#lowDisks.length <= failover.lowDisksMax) return search.giveUp(link, lowDisk);
       // A balancer may have chosen the same node each time.
       const isMajority = new Set(this.#lowDisks).size > view.members.length / 2;
       if (isMajority || search.endpoints.balancers.length === 0) this.#diskLowSince = Number.NEGATIVE_INFINITY;
@@ -305,7 +316,7 @@ export class Connection {
   #onMessage(link: Link, message: ServerMessage): void {
     const state = this.#state;
     if (link === state.link) {
-      this.#spare.results.received(message);
+      this.#results.received(message);
       this.#events.received(message);
     }
     if (state.kind !== 'moving' || state !== this.#state) return;
@@ -333,14 +344,14 @@ export class Connection {
   #onSilence(link: Link, isLast: boolean): void {
     if (link !== this.#link || !this.#isIn('served', 'leaderless')) return;
     if (isLast) this.#startSearch({ kind: 'failing', link, since: this.#options.clock.now() - link.silentMs });
-    else this.#spare.compare();
+    else this.#spare.probe();
   }
 
   #onLinkEnded(link: Link, failure: LinkFailure): void {
     const [serving, move] = [this.#link, this.#move];
     if (this.#search.isCandidate(link)) this.#search.failed(link);
     else if (![serving, this.#spare.link, move?.target].includes(link)) return;
-    else if (link.view !== undefined) this.#placement.sick.linkEnded(link.view.nodeId, link === serving);
+    else if (link.view !== undefined) this.#sick.linkEnded(link.view.nodeId, link === serving);
     this.#placement.failed(link.endpoint);
     this.#search.endpoints.failed(link.endpoint, failure);
     this.#options.logger.debug({ endpoint: link.endpoint, text: failure.text }, 'a link to a node ended');
@@ -349,10 +360,11 @@ export class Connection {
     if (link.view?.role === 'stopped') this.#spare.dismissed(link.view);
     if (failure.code === 'SHUTTING_DOWN') this.#spare.refusedDuringStop(link.endpoint);
     if (link === this.#spare.link) this.#spare.take();
-    if (link === move?.target && serving !== undefined) return this.#cancelMove(serving, move);
+    if (link === move?.target && serving !== undefined) return this.#cancelMove(serving, move, failure.text);
     if (link === serving && move !== undefined) return this.#adopt(move.target, move.reason, move);
     if (link === serving) {
       this.#enter({ kind: 'searching' });
+      this.#results.reset();
       this.#spare.restart();
       this.#options.lost?.();
     }
@@ -391,8 +403,8 @@ export class Connection {
     const since = clock.now();
     this.#enter({ kind: 'leaderless', link });
     this.#search.finish();
-    this.#timer = clock.after(leaderWaitMs, () => {
-      this.#spare.compare();
+    this.#timer = clock.after(failover.leaderWaitMs, () => {
+      this.#spare.probe();
       const waitMs = Math.max(this.#crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
       this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
     });
@@ -400,9 +412,9 @@ export class Connection {
 
   #onLeaderOverdue(link: Link, since: number): void {
     const { clock, pingIntervalMs } = this.#options;
-    const mayWait = clock.now() - since < outageIntervals * pingIntervalMs && this.#spare.sharesOutageWith(link);
-    if (!mayWait) return this.#startSearch({ kind: 'failing', link, since });
-    this.#spare.compare();
+    const { action } = this.#choose({ kind: 'leader-overdue', waitedMs: clock.now() - since });
+    if (action === 'search') return this.#startSearch({ kind: 'failing', link, since });
+    this.#spare.probe();
     this.#timer = clock.after(pingIntervalMs, () => this.#onLeaderOverdue(link, since));
   }
 
@@ -410,13 +422,9 @@ export class Connection {
     const state = this.#state;
     if (state.kind === 'redirected') return this.#startMove(target, { kind: 'redirected' });
     if (state.kind !== 'failing') return this.#adopt(target, { kind: 'ended' });
-    // After a long election or a stall of all nodes, the target may only have been the first to recover.
-    const leader = state.link.view?.leader;
-    const wasStallShared = (this.#spare.link ?? target).isSlow && leader === target.view?.leader;
-    if (leader === undefined || wasStallShared) return this.#startMove(target, { kind: 'outage' });
-    const waitedMs = Math.round(this.#options.clock.now() - state.since);
-    const text = `it has ${this.#canServe(state.link) ? 'been silent' : 'not been ready'} for ${waitedMs} ms`;
-    this.#startMove(target, { kind: 'sick', text, measured: { waitedMs } });
+    const waitedMs = this.#options.clock.now() - state.since;
+    const decision = this.#choose({ kind: 'node-found', waitedMs, leader: target.view?.leader, isSlow: target.isSlow });
+    this.#startMove(target, decision.action === 'move' ? decision.reason : { kind: 'outage' });
   }
 
   /** Changes the link at once if the sessions could not go on at the former one anyway. */
@@ -427,47 +435,35 @@ export class Connection {
     const move = new Move(target, reason, this.#events.sessions());
     this.#enter({ kind: 'moving', link, move });
     this.#search.finish();
-    this.#timer = this.#options.clock.after(attachWaitMs + this.#crowdWaitMs, () => this.#finishMove(link, move));
+    this.#limitMove(link, move, failover.attachWaitMs + this.#crowdWaitMs);
     this.#continueMove(link, move);
   }
 
-  #continueMove(link: Link, move: Move): void {
-    if (move.outcome === 'open') return;
-    if (move.outcome === 'attached' || !this.#mustLeave(link, move)) return this.#finishMove(link, move);
-    // Leaving would end the refused session. If all nodes were stalled, the former one is about to recover.
+  #limitMove(link: Link, move: Move, ms: number): void {
     this.#timer?.cancel();
-    this.#timer = this.#options.clock.after(this.#options.pingIntervalMs, () => this.#finishMove(link, move));
+    this.#timer = this.#options.clock.after(ms, () => this.#continueMove(link, move, true));
   }
 
-  /** Whether the sessions are in such danger at this link that it is left even if that fails a call or ends one of them. */
-  #mustLeave(link: Link, { reason: { kind } }: Move): boolean {
-    if (kind === 'placement' || kind === 'low-disk') return false;
-    return this.#spare.isServingStalled || (kind !== 'redirected' && (link.isSilent || !this.#canServe(link)));
-  }
-
-  #finishMove(link: Link, move: Move): void {
+  #continueMove(link: Link, move: Move, isOverdue = false): void {
     const { outcome, target, reason } = move;
-    if (this.#mustLeave(link, move)) return this.#adopt(target, reason, move);
-    const mayMove = reason.kind === 'redirected' || this.#events.mayMove();
-    if (outcome === 'attached' && mayMove) return this.#adopt(target, reason, move);
+    if (outcome === 'open' && !isOverdue) return;
+    const { action, why } = this.#choose({ kind: 'attachment', reason, outcome, isOverdue });
+    if (action === 'move') return this.#adopt(target, reason, move);
+    if (action === 'wait') return this.#limitMove(link, move, this.#options.pingIntervalMs);
     if (outcome === 'refused') this.#placement.refused();
-    this.#cancelMove(link, move);
+    this.#cancelMove(link, move, why);
   }
 
-  #cancelMove(link: Link, { target, reason, outcome }: Move): void {
-    this.#options.logger.debug({ endpoint: target.endpoint, outcome }, 'a move to another node is cancelled');
+  #cancelMove(link: Link, { target, reason, outcome }: Move, why: string): void {
+    this.#options.logger.debug({ endpoint: target.endpoint, outcome, why }, 'a move to another node is cancelled');
     if (outcome === 'open') this.#placement.failed(target.endpoint);
     if (reason.kind === 'redirected') this.#startSearch({ kind: 'redirected', link });
     else this.#stayAt(link);
     target.close();
   }
 
-  /**
-   * Takes the spare link without asking, unless something speaks against it. The failed node may have been the leader, and then
-   * no node could confirm anything. The new node is judged by its results like any other.
-   */
   #fallBackOnSpare(): void {
-    const link = this.#spare.isTrusted ? this.#spare.take() : undefined;
+    const link = this.#choose({ kind: 'serving-ended' }).action === 'move' ? this.#spare.take() : undefined;
     if (link === undefined) return;
     this.#logTakeOver(link, 'has ended');
     this.#adopt(link, { kind: 'ended' });
@@ -497,23 +493,24 @@ export class Connection {
     this.replacement.learn(link.facts);
     const isOtherCluster = this.#followCluster(link);
     if (isOtherCluster || this.#spare.link?.view?.nodeId === node) this.#spare.drop();
+    this.#results.reset();
     this.#spare.restart();
     if (link.view !== undefined) this.#learnFrom(link, link.view);
     this.#stayAt(link);
     if (reason.kind === 'placement' || reason.kind === 'low-disk') this.#spare.moved();
     // A session sends nothing until it is attached, so no other result could become late.
     for (const { id, nonce } of this.#events.sessions()) {
-      if (move?.awaits(id) === true) this.#spare.results.sent({ kind: 'attach', session: id, nonce });
+      if (move?.awaits(id) === true) this.#results.sent({ kind: 'attach', session: id, nonce });
     }
     this.#events.connected(isOtherCluster, move?.sessions);
     for (const message of move?.messages ?? []) this.#onMessage(link, message);
     former?.close();
   }
 
-  #learnFrom(link: Link, view: ClusterView): void {
+  #learnFrom(link: Link, view: NodeView): void {
     const { clock, pingIntervalMs } = this.#options;
     this.#search.endpoints.learn(view, link.endpoint);
-    this.#crowdWaitMs = Math.min(view.spreadMs ?? 0, crowdWaitIntervals * pingIntervalMs);
+    this.#crowdWaitMs = crowdWaitMsFor(pingIntervalMs, view.spreadMs);
     if (this.#canServe(link)) this.#level = Math.max(this.#level, view.level ?? firstLevel);
     if (view.isDiskLow) this.#diskLowSince ??= clock.now();
     else this.#diskLowSince = undefined;
@@ -533,10 +530,11 @@ export class Connection {
     return true;
   }
 
-  #recordDeparture({ nodeId: from }: ClusterView, to: string | undefined, reason: MoveReason): void {
+  #recordDeparture({ nodeId: from }: NodeView, to: string | undefined, reason: MoveReason): void {
     if (from === to || (reason.kind !== 'sick' && reason.kind !== 'low-disk')) return;
-    const why = reason.kind === 'sick' ? { reason: reason.text, ...reason.measured } : { reason: lowDisk.text };
-    this.#placement.sick.add(from);
+    const why =
+      reason.kind === 'sick' ? { reason: describeSickness(reason), ...reason.measured } : { reason: lowDisk.text };
+    this.#sick.add(from);
     this.#options.logger.info({ from, to, ...why }, 'this client leaves a sick node');
   }
 

@@ -3,10 +3,8 @@ import type { EndpointFailure } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {
   type ClientMessage,
-  type ClusterView,
   clientTuple,
   FrameBatcher,
-  isCrowded,
   messagesOf,
   parseServerMessage,
   type ServerMessage,
@@ -19,6 +17,8 @@ import type {
   TlsSecurity,
   Value,
 } from '../transport/index.ts';
+import { decodeView, type NodeView } from './choice/node-view.ts';
+import { pings } from './choice/thresholds.ts';
 import { type ClusterFacts, factsIn } from './cluster-facts.ts';
 
 /** Why a link has ended or could not be opened. */
@@ -44,7 +44,7 @@ export interface LinkEvents {
   /** The node has accepted the connection. */
   accepted(link: Link): void;
   /** The node reports the status of the cluster: first after it has accepted the connection, then after changes. */
-  viewed(link: Link, view: ClusterView): void;
+  viewed(link: Link, view: NodeView): void;
   /** The node has answered the query for its status, which is the first message of each link. */
   described(link: Link): void;
   received(link: Link, message: ServerMessage): void;
@@ -77,29 +77,6 @@ export interface LinkOptions {
   readonly dial: Dial;
 }
 
-const missesMax = 3;
-
-/**
- * After how many intervals without a message a node is pinged although nothing was asked. Heartbeats come more often, so that
- * a client with a session needs no pings.
- */
-const quietIntervals = { serving: 3, spare: 30 };
-
-/** A node is also pinged if it has said nothing for this part of an interval since something was sent to it. */
-const answerShare = 0.25;
-
-/** The same for a crowded node. If it is only late, pings of all its clients would double its work. */
-const crowdedAnswerShare = 1;
-
-/** For how many intervals a link counts as slow after an answer was late by `answerShare`. */
-const slowIntervals = 5;
-
-/**
- * The interval of pings after a long pause of this process, until the node answers, in milliseconds. A proxy may have
- * dropped the connection meanwhile without telling, and the call that has woken the process is waiting.
- */
-const afterPauseMs = 200;
-
 /** A frame of 256 requests with this many locks, all with the longest names, is still below the limit of the transport. */
 const batchedPartsMax = 16;
 
@@ -122,7 +99,7 @@ export class Link {
   readonly #batcher: FrameBatcher;
   /** Requests that wait until the node has read earlier ones. Limited by the number of open requests of a client. */
   readonly #waiting: ClientMessage[] = [];
-  #view: ClusterView | undefined;
+  #view: NodeView | undefined;
   #viewedAt = 0;
   #facts: ClusterFacts | undefined;
   #levels: LevelRange | undefined;
@@ -176,7 +153,7 @@ export class Link {
   }
 
   /** The latest status of the cluster that the node has reported; undefined before the first. */
-  get view(): ClusterView | undefined {
+  get view(): NodeView | undefined {
     return this.#view;
   }
 
@@ -232,7 +209,7 @@ export class Link {
 
   /** Whether an answer of the node has been late recently. */
   get isSlow(): boolean {
-    return this.#clock.now() - this.#lateAt < slowIntervals * this.#pingIntervalMs;
+    return this.#clock.now() - this.#lateAt < pings.slowIntervals * this.#pingIntervalMs;
   }
 
   /** Asks whether the node can take over sessions at once. A node that answers pings may still be far behind. */
@@ -292,9 +269,9 @@ export class Link {
       return this.#answered(statusId);
     }
     if (message.kind !== 'cluster') return this.#events.received(this, message);
-    this.#view = message.view;
+    this.#view = decodeView(message.view);
     this.#viewedAt = this.#clock.now();
-    this.#events.viewed(this, message.view);
+    this.#events.viewed(this, this.#view);
   }
 
   #confirmed(isCurrent: boolean): void {
@@ -319,32 +296,32 @@ export class Link {
 
   /** Counts pings without an answer. A pause of this process counts as one, however long it was. */
   #schedulePing(): void {
-    const intervalMs = this.#isAfterPause ? Math.min(afterPauseMs, this.#pingIntervalMs) : this.#pingIntervalMs;
+    const intervalMs = this.#isAfterPause ? Math.min(pings.afterPauseMs, this.#pingIntervalMs) : this.#pingIntervalMs;
     // The wall clock also shows a suspend. If it has only been set forward, a few early pings do no harm.
     const dueAt = this.#clock.wall() + intervalMs;
     this.#timer = this.#clock.after(intervalMs, () => {
-      if (this.#clock.wall() - dueAt > missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
+      if (this.#clock.wall() - dueAt > pings.missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
       this.#quiet += 1;
-      if (this.#hasWaited(answerShare)) this.#lateAt = this.#clock.now();
+      if (this.#hasWaited(pings.owingIntervals.usual)) this.#lateAt = this.#clock.now();
       if (!this.#isPingDue) return this.#schedulePing();
       this.#misses += 1;
-      if (this.#misses > missesMax) {
+      if (this.#misses > pings.missesMax) {
         const silent = this.#isAfterPause
           ? 'since a pause of this process'
-          : `for at least ${Math.round(missesMax * intervalMs)} ms`;
+          : `for at least ${Math.round(pings.missesMax * intervalMs)} ms`;
         this.#closed({ kind: 'timeout', text: `silent ${silent}`, code: undefined });
         return this.#channel.close();
       }
       this.ping();
       this.#schedulePing();
-      if (this.isSilent) this.#events.silent(this, this.#misses === missesMax);
+      if (this.isSilent) this.#events.silent(this, this.#misses === pings.missesMax);
     });
   }
 
   get #isPingDue(): boolean {
     if (this.#isAfterPause || this.#misses > 0) return true;
-    if (this.#quiet >= (this.isSpare ? quietIntervals.spare : quietIntervals.serving)) return true;
-    return this.#hasWaited(isCrowded(this.#view) ? crowdedAnswerShare : answerShare);
+    if (this.#quiet >= (this.isSpare ? pings.quietIntervals.spare : pings.quietIntervals.serving)) return true;
+    return this.#hasWaited(this.#view?.isCrowded === true ? pings.owingIntervals.crowded : pings.owingIntervals.usual);
   }
 
   #hasWaited(intervals: number): boolean {

@@ -1,11 +1,7 @@
 import type { SessionId } from '../commands/index.ts';
 import type { ServerMessage } from '../protocol/index.ts';
+import type { MoveReason, Sickness } from './choice/decision.ts';
 import type { Link } from './link.ts';
-
-/** Why a client leaves a node. `outage`: it does not serve, but that may not be its fault. `measured`: the figures for the log. */
-export type MoveReason =
-  | { readonly kind: 'ended' | 'outage' | 'redirected' | 'placement' | 'low-disk' }
-  | { readonly kind: 'sick'; readonly text: string; readonly measured: object };
 
 /** What a node needs to attach a session. */
 export interface SessionKey {
@@ -67,4 +63,12 @@ export class Move {
     if (message.kind === 'revoke') this.#requested.add(message.taken.token);
     if (message.kind === 'ended') this.#unattached.delete(message.session);
   }
+}
+
+/** Why a node was left, for the log. */
+export function describeSickness({ isReady, measured }: Sickness): string {
+  const { waitedMs } = measured;
+  if (!('otherMs' in measured)) return `it has ${isReady ? 'been silent' : 'not been ready'} for ${waitedMs} ms`;
+  const fault = isReady ? `a ${measured.awaited} has waited there for ${waitedMs} ms` : 'it is not ready';
+  return `${fault}, and a read through the other node took ${measured.otherMs} ms`;
 }

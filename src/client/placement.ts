@@ -1,45 +1,18 @@
-import {
-  Backoff,
-  type BackoffRange,
-  BoundedMap,
-  backoffMs,
-  type Clock,
-  isAddress,
-  type Random,
-} from '../platform/index.ts';
-import type { ClusterView } from '../protocol/index.ts';
-import { SickNodes } from './sick-nodes.ts';
+import { Backoff, BoundedMap, backoffMs, type Clock, isAddress, type Random } from '../platform/index.ts';
+import type { DialTarget } from './choice/decision.ts';
+import type { NodeView } from './choice/node-view.ts';
+import { busy, home, postponement, rememberedMax, stopMs } from './choice/thresholds.ts';
+import type { SickNodes } from './sick-nodes.ts';
 
-type Member = ClusterView['members'][number];
+type Member = NodeView['members'][number];
 
 /**
- * A client that makes this many requests within `withinMs` gains from the leader, and stays there for `stayMs`. A slow cluster
- * lowers its rate, so `stillWithinMs` is enough to stay longer.
- */
-const busy = { requests: 20, withinMs: 5_000, stillWithinMs: 10_000, stayMs: 60_000 };
-
-/** How long a client stays at a node before it moves to its home, in intervals of its pings. */
-const stayIntervals = 10;
-
-/** How long an endpoint that failed is not dialled, unless the client has no node at all. */
-export const postponement: BackoffRange = { minMs: 2_000, maxMs: 120_000 };
-
-/** For how long a node that has sent the client away may go on stopping, in milliseconds. It refuses connections meanwhile. */
-const stopMs = 20_000;
-
-/** A node whose round trip is this much longer than that of the nearest one is no home, in milliseconds. */
-const distantMs = 50;
-
-/** The most endpoints and nodes that are remembered. */
-const rememberedMax = 256;
-
-/**
- * Decides where a client should be. Each client ranks the addresses at random, once, and its home is the best member that
+ * Knows where a client belongs. Each client ranks the addresses at random, once, and its home is the best member that
  * works. So clients are spread evenly without being counted, and return to a node that was restarted. A busy client goes to
  * the leader instead, which saves a hop for each request. Neither holds for a node that is sick.
  */
 export class Placement {
-  readonly sick: SickNodes;
+  readonly #sick: SickNodes;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #stayMs: number;
@@ -56,11 +29,11 @@ export class Placement {
   /** Only the latest one, because a rolling update stops a node when the one before is back. */
   #stopping: { readonly nodeId: string; readonly until: number } | undefined;
 
-  constructor(clock: Clock, random: Random, pingIntervalMs: number) {
-    this.sick = new SickNodes(clock);
+  constructor(clock: Clock, random: Random, pingIntervalMs: number, sick: SickNodes) {
+    this.#sick = sick;
     this.#clock = clock;
     this.#random = random;
-    this.#stayMs = stayIntervals * pingIntervalMs;
+    this.#stayMs = home.afterIntervals * pingIntervalMs;
   }
 
   /** The place of an endpoint in this client's order. The lowest is the best. */
@@ -114,7 +87,7 @@ export class Placement {
     return roundTrips.length < 2 ? 0 : Math.min(...roundTrips);
   }
 
-  /** A node that is fit has been found there. */
+  /** A usable node has been found there. */
   reached(endpoint: string): void {
     this.#postponed.delete(endpoint);
   }
@@ -132,18 +105,27 @@ export class Placement {
     });
   }
 
-  /**
-   * Nodes of earlier releases do not gather heartbeats, so their clients are best off at the leader. So are those of a node
-   * with too little disk space, which refuses acquires, and transfers leadership.
-   */
-  wantsLeader(view: ClusterView): boolean {
-    return view.spreadMs === undefined || view.isDiskLow || this.#clock.now() < this.#busyUntil;
+  /** A node with too little disk space refuses acquires and transfers leadership, so the leader has space. */
+  wantsLeader(view: NodeView): boolean {
+    return view.isLegacy || view.isDiskLow || this.#clock.now() < this.#busyUntil;
   }
 
   /** The member to which this client should move from the node that has sent `view`; undefined if it should stay. */
-  destination(view: ClusterView): Member | undefined {
+  destination(view: NodeView): Member | undefined {
     const best = this.wantsLeader(view) ? this.#usable(view).find(({ id }) => id === view.leader) : this.#home(view);
     return best?.id === view.nodeId ? undefined : best;
+  }
+
+  isDistant(nodeId: string): boolean {
+    return (this.#roundTrips.get(nodeId) ?? 0) > Math.min(...this.#roundTrips.values()) + home.distantMs;
+  }
+
+  /** Where a client at the node that has sent `view` dials for this target, if anywhere. */
+  endpointOf(target: DialTarget, view: NodeView, balancers: readonly string[]): string | undefined {
+    if (typeof target === 'object') return target.endpoint;
+    if (target !== 'not-avoided') return this.#spareEndpoint(view, balancers, target === 'even-failed');
+    const members = view.members.filter(({ id }) => id === view.nodeId || !this.#sick.isAvoided(id));
+    return this.#spareEndpoint({ ...view, members }, balancers, false);
   }
 
   /**
@@ -151,13 +133,13 @@ export class Placement {
    * `balancers`: endpoints that may lead to any node. They are known to be within reach, so they come first. `isUrgent`: also
    * at an endpoint that has failed a moment ago.
    */
-  spareEndpoint(view: ClusterView, balancers: readonly string[], isUrgent = false): string | undefined {
+  #spareEndpoint(view: NodeView, balancers: readonly string[], isUrgent: boolean): string | undefined {
     if (view.members.length < 2) return undefined;
     if (isUrgent && balancers.length > 0) return balancers[this.#random.u32() % balancers.length];
     const others = this.#byRank(view.members).filter(({ id, address }) => id !== view.nodeId && isAddress(address));
     const addressesOf = (isDoubtful: boolean): readonly string[] =>
       others
-        .filter(({ id }) => (this.sick.has(id) || this.#isStopping(id)) === isDoubtful)
+        .filter(({ id }) => (this.#sick.has(id) || this.#isStopping(id)) === isDoubtful)
         .map(({ address }) => address);
     const endpoints = [[...balancers, ...addressesOf(false)], addressesOf(true)].flatMap((group) =>
       group.toSorted((one, other) => this.#failuresAt(one) - this.#failuresAt(other)),
@@ -166,19 +148,15 @@ export class Placement {
     return due ?? (isUrgent ? endpoints[this.#random.u32() % endpoints.length] : undefined);
   }
 
-  isDistant(nodeId: string): boolean {
-    return (this.#roundTrips.get(nodeId) ?? 0) > Math.min(...this.#roundTrips.values()) + distantMs;
-  }
-
-  #home(view: ClusterView): Member | undefined {
+  #home(view: NodeView): Member | undefined {
     if (this.#clock.now() - this.#arrivedAt < this.#stayMs) return undefined;
     return this.#usable(view).find(({ id }) => !this.isDistant(id));
   }
 
   /** The present node, and the members that may be dialled, by rank. */
-  #usable({ members, nodeId }: ClusterView): readonly Member[] {
+  #usable({ members, nodeId }: NodeView): readonly Member[] {
     const mayDial = ({ id, address }: Member): boolean =>
-      isAddress(address) && !this.#isPostponed(address) && !this.sick.isAvoided(id) && !this.#isStopping(id);
+      isAddress(address) && !this.#isPostponed(address) && !this.#sick.isAvoided(id) && !this.#isStopping(id);
     return this.#byRank(members.filter((member) => member.id === nodeId || mayDial(member)));
   }
 

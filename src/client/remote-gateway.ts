@@ -21,7 +21,7 @@ import {
   type SessionListener,
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
-import { type ClusterView, isCrowded, type ServerMessage } from '../protocol/index.ts';
+import type { ClusterView, ServerMessage } from '../protocol/index.ts';
 import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -148,7 +148,7 @@ export class RemoteGateway implements Gateway {
   }
 
   get isCrowded(): boolean {
-    return isCrowded(this.view);
+    return this.#connection.view?.isCrowded === true;
   }
 
   get fleetTtlMs(): number | undefined {

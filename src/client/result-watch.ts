@@ -1,11 +1,6 @@
 import type { Clock, Timer } from '../platform/index.ts';
 import { type ClientMessage, hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
-
-/** A result that is overdue. */
-export interface LateResult {
-  readonly awaited: 'heartbeat' | 'request' | 'session' | 'query';
-  readonly waitedMs: number;
-}
+import type { LateResult } from './choice/measurements.ts';
 
 interface ResultWatchDeps {
   readonly clock: Clock;

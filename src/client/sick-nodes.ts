@@ -1,15 +1,5 @@
-import { type BackoffRange, BoundedMap, backoffMs, type Clock } from '../platform/index.ts';
-
-/** How long a sick node is avoided. It doubles with each relapse, and begins anew after the longest time without one. */
-const avoidance: BackoffRange = { minMs: 30_000, maxMs: 600_000 };
-
-/** How many comparisons in a row it must pass after that. A node that loses packets often passes one. */
-const trials = 8;
-
-/** A node whose links end twice within this many milliseconds keeps crashing. Once is a restart. */
-const crashLoopMs = 60_000;
-
-const rememberedMax = 256;
+import { BoundedMap, backoffMs, type Clock } from '../platform/index.ts';
+import { rememberedMax, sickNode } from './choice/thresholds.ts';
 
 interface Sickness {
   readonly avoidedUntil: number;
@@ -30,6 +20,7 @@ export class SickNodes {
   add(nodeId: string): void {
     if (this.isAvoided(nodeId)) return;
     const now = this.#clock.now();
+    const { avoidance, trials } = sickNode;
     const former = this.#sicknesses.get(nodeId);
     const isRelapse = former !== undefined && now - former.avoidedUntil < avoidance.maxMs;
     const relapses = isRelapse ? former.relapses + 1 : 0;
@@ -39,7 +30,7 @@ export class SickNodes {
   /** A link to this node has ended, and not by the client's choice. Proxies also end spare links for being idle. */
   linkEnded(nodeId: string, wasInUse: boolean): void {
     const now = this.#clock.now();
-    const isRepeated = now - (this.#endedAt.get(nodeId) ?? Number.NEGATIVE_INFINITY) < crashLoopMs;
+    const isRepeated = now - (this.#endedAt.get(nodeId) ?? Number.NEGATIVE_INFINITY) < sickNode.crashLoopMs;
     if (isRepeated || this.has(nodeId)) this.add(nodeId);
     if (wasInUse) this.#endedAt.set(nodeId, now);
   }
@@ -52,7 +43,11 @@ export class SickNodes {
 
   /** Whether the node has yet to prove that it has recovered. */
   has(nodeId: string): boolean {
-    return (this.#sicknesses.get(nodeId)?.trialsLeft ?? 0) > 0;
+    return this.trialsLeft(nodeId) > 0;
+  }
+
+  trialsLeft(nodeId: string): number {
+    return this.#sicknesses.get(nodeId)?.trialsLeft ?? 0;
   }
 
   /** Whether it is too early to try the node again. */

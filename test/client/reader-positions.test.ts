@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { EventReader } from '../../src/api/queries/events.ts';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
 import type { Query } from '../../src/gateway/index.ts';
-import type { ClientMessage } from '../../src/protocol/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
+import type { ClientMessage } from '../../src/protocol/index.ts';
 
 /** A client of clusters that have one event at each log index, and return one with each page. */
 function client() {

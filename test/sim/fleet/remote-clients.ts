@@ -1,5 +1,5 @@
+import { postponement } from '../../../src/client/choice/thresholds.ts';
 import { RemoteGateway } from '../../../src/client/index.ts';
-import { postponement } from '../../../src/client/placement.ts';
 import { diskLow, type Failure } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';

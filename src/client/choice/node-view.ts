@@ -1,0 +1,14 @@
+import { type ClusterView, isCrowded } from '../../protocol/index.ts';
+
+/** A view as a client reads it. On the wire, `spreadMs` stands for all three of these fields. */
+export interface NodeView extends ClusterView {
+  /** Connections that can wait are spread over this many milliseconds. */
+  readonly spreadMs: number;
+  readonly isCrowded: boolean;
+  /** The node runs a release before 0.3.0. It does not gather heartbeats, so its clients are best off at the leader. */
+  readonly isLegacy: boolean;
+}
+
+export function decodeView(view: ClusterView): NodeView {
+  return { ...view, spreadMs: view.spreadMs ?? 0, isCrowded: isCrowded(view), isLegacy: view.spreadMs === undefined };
+}
