@@ -30,6 +30,7 @@ import {
 import type { NodeFigures } from '../metrics/index.ts';
 import { refusalOfFounders } from './bootstrap/founder-record.ts';
 import { figuresOf } from './figures.ts';
+import { describeUnfitness } from './fitness/unfitness.ts';
 import { levelsOf } from './levels/level-support.ts';
 import { NodeLifecycle, type StartOutcome } from './lifecycle.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -39,7 +40,6 @@ import { PendingRequests } from './requests/pending-requests.ts';
 import { Queries } from './requests/queries.ts';
 import { QuerySlices } from './requests/query-slices.ts';
 import { digestOf } from './state/row-codec.ts';
-import { describeUnfitness } from './fitness/unfitness.ts';
 import { checkupOf } from './status/checkup.ts';
 import { isDiskLow } from './status/disk-watch.ts';
 import { hasPlace, sicknessField, statusOf } from './status/node-status.ts';
