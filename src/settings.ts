@@ -56,6 +56,8 @@ export interface NodeSettings {
   readonly insecure: boolean;
   readonly tls: NodeTls | undefined;
   readonly access: AccessControl;
+  /** Without the private key. The processes of a shared node compare these options. */
+  readonly securityAsGiven?: { readonly auth: unknown; readonly tls: unknown } | undefined;
   readonly healthListen: Address | undefined;
   readonly journal: string | undefined;
   /** Those that were given. */
@@ -253,6 +255,7 @@ export const checkNodeOptions = (
   return {
     ...given,
     dataDirAsGiven: options.dataDir,
+    securityAsGiven: given.shared ? securityIn(given) : undefined,
     thread,
     founders: undefined,
     onlyFoundersVote: false,
@@ -316,6 +319,11 @@ function threadSettingsOf(
 }
 
 const plainCopy = (value: object): object => JSON.parse(JSON.stringify(value));
+
+const securityIn = ({ auth, tls }: z.infer<typeof nodeOptions>): NodeSettings['securityAsGiven'] => ({
+  auth,
+  tls: typeof tls === 'object' ? { ...tls, key: undefined } : tls,
+});
 
 const withoutFiles = ({ auth }: z.infer<typeof nodeOptions>): Pick<z.infer<typeof nodeOptions>, 'tls' | 'auth'> => ({
   auth: typeof auth === 'string' ? undefined : auth,

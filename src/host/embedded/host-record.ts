@@ -17,6 +17,8 @@ export interface HostRecord {
   readonly socket?: string | undefined;
   /** The options that decide which cluster it will belong to. Present while it belongs to none. */
   readonly founding?: Founding | undefined;
+  /** Hashes of the options of the node, by name. Releases up to 0.4.0 write none. */
+  readonly options?: Readonly<Record<string, string>> | undefined;
 }
 
 interface Founding {
@@ -30,6 +32,7 @@ const schema: z.ZodType<HostRecord> = z.object({
   nodeId: z.string(),
   directory: z.string(),
   socket: z.string().optional(),
+  options: z.record(z.string(), z.string()).optional(),
   founding: z
     .object({ members: z.record(z.string(), z.string()).optional(), join: z.boolean(), sealed: z.boolean() })
     .optional(),

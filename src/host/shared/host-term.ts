@@ -6,6 +6,7 @@ import type { NodeSettings } from '../../settings.ts';
 import { LocalServer } from '../../transport/index.ts';
 import type { HostListener } from '../contract/index.ts';
 import { type HostRecord, NodeHost, readHostRecord, removeHostRecord, writeHostRecord } from '../embedded/index.ts';
+import { optionHashes } from './differing-options.ts';
 import { newSocketPath, removeOldSockets } from './socket-path.ts';
 
 /**
@@ -100,7 +101,8 @@ export class HostTerm implements HostedNode {
 
   #tell(): void {
     const isBlank = this.status().clusterId === undefined;
-    const record = recordOf(this.#settings, { isBlank, socket: this.#socket });
+    const options = optionHashes(this.#settings);
+    const record = { ...recordOf(this.#settings, { isBlank, socket: this.#socket }), options };
     this.#recordWritten = this.#recordWritten.then(() => writeHostRecord(this.#settings.dataDir, record));
     this.#recordWritten.catch((err: unknown) =>
       this.#settings.logger.error({ err }, 'other processes cannot find this node'),

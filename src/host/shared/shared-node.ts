@@ -18,6 +18,7 @@ import type { HostListener } from '../contract/index.ts';
 import { type HostRecord, readHostRecord, readHostRecordSync, sharingAdvice } from '../embedded/index.ts';
 import { SwitchingHost } from '../remote/index.ts';
 import { contradictionWith } from './contradiction.ts';
+import { differenceWarning } from './differing-options.ts';
 import { HostTerm } from './host-term.ts';
 
 /** Between two attempts to host the node or to find its host, in milliseconds: a random time. */
@@ -263,6 +264,8 @@ export class SharedNode extends SwitchingHost {
     const isKnown = record.socket === this.#followed?.socket;
     this.#followed = record;
     if (record.socket === undefined || isKnown) return;
+    const warning = differenceWarning(record, this.#settings);
+    if (warning !== undefined) this.#settings.logger.warn({ dataDir: this.#settings.dataDir }, warning);
     this.connection.connect({ endpoints: [`unix:${record.socket}`], isFixed: true });
     this.#hostIsKnown();
   }

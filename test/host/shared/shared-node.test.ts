@@ -4,8 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { readHostRecord, writeHostRecord } from '../../../src/host/embedded/index.ts';
+import { differenceWarning, optionHashes } from '../../../src/host/shared/differing-options.ts';
 import { HostTerm } from '../../../src/host/shared/host-term.ts';
 import { type FleetProvider, Holdfast, type SharedNodeOptions } from '../../../src/index.ts';
+import { checkNodeOptions } from '../../../src/settings.ts';
 import { LevelDbStore, lockDataDir } from '../../../storage/index.ts';
 import { quick } from '../../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
@@ -146,6 +148,31 @@ it('options that contradict those of the host are refused, with both values', as
   await expect(share({ dataDir, nodeId: 'a' })).rejects.toThrow(/^members: this process has none, and process \d+/);
 
   expect(await founding).toMatchObject({ code: 'NOT_READY', message: expect.stringContaining('b (127.0.0.1:7402)') });
+});
+
+it('a process warns once of the options of the node in which it differs from the host, without values', async () => {
+  const warn = vi.fn();
+  const logger = { debug: vi.fn(), info: vi.fn(), warn, error: vi.fn() };
+  const warnings = () => warn.mock.calls.map(([, text]) => text).filter((text) => /same options/.test(text));
+  await share();
+
+  await share({ logger, label: 'other', closeTimeout: 1_234 });
+  expect(warnings()).toEqual([]);
+
+  await share({ logger, auth: { rules: [{ who: 's3cr3t', admin: true }] }, avoidLeadership: true });
+  expect(warnings()).toEqual([expect.stringMatching(/^auth, avoidLeadership: this process differs from process \d+/)]);
+  expect(String(warnings())).not.toContain('s3cr3t');
+});
+
+it('other certificates count as a difference, unless the host is of a release that records no options', () => {
+  // With a thread, the files are not read yet.
+  const settings = (tls?: string) => checkNodeOptions({ dataDir: 'data', shared: true, thread: true, tls });
+  const earlier = { pid: 1, nodeId: 'node', directory: '' };
+  const host = { ...earlier, options: optionHashes(settings('one')) };
+
+  for (const tls of ['two', undefined]) expect(differenceWarning(host, settings(tls))).toMatch(/^tls: /);
+  expect(differenceWarning(host, settings('one'))).toBeUndefined();
+  expect(differenceWarning(earlier, settings('two'))).toBeUndefined();
 });
 
 /** A client whose host has ended, and which cannot take over, because the record of the host cannot be written. */
