@@ -22,12 +22,15 @@ export function swallowedSettings(environment: Environment, settings: readonly s
     ...unsetIn(linesOf(name.trim()).slice(0, -1), /^(\w+)/).map(
       (lost) => `${lost} is ignored, because its line has no "=": write ${lost}=value`,
     ),
-    ...unsetIn(linesOf(value), /^(\w+)\s*=/).map(
+    ...unsetIn(isScript(name) ? [] : linesOf(value), /^(\w+)\s*=/).map(
       (lost) =>
         `${lost} is ignored, because it was read as the value of another variable: look for an empty value or an open quote before its line`,
     ),
   ]);
 }
+
+/** Package managers and shells export the text of scripts, which can set variables for other commands. */
+const isScript = (name: string): boolean => /^(npm_|BASH_FUNC_)/i.test(name);
 
 const linesOf = (text: string): readonly string[] =>
   text.split(/[\r\n]/).map((line) => line.trim().replace(/^export\s+/, ''));

@@ -35,6 +35,7 @@ it('a setting in an indented comment does not apply', () => {
 it.each([
   [{ 'HOLDFAST_TOKEN: s3cr3t\nPORT': '1' }, 'its line has no "="'],
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
+  [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
   [{ EMPTY: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
   [{ HOLDFAST_AUTH: 'one', '# c\nHOLDFAST_AUTH': 's3cr3t' }, 'is set twice'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],
@@ -45,6 +46,14 @@ it.each([
     expect(String(warnings)).not.toContain('s3cr3t');
   }
 });
+
+it.each(['npm_lifecycle_script', 'npm_package_scripts_join', 'BASH_FUNC_join%%'])(
+  'a script in %s gets no warning',
+  (name) => {
+    for (const read of [embedded, served])
+      expect(read({ [name]: 'HOLDFAST_JOIN=true node app.mjs' }).warnings).toEqual([]);
+  },
+);
 
 it('serve keeps the data directory that earlier releases took from a garbled name, and says so', () => {
   expect(served({ '# c\nHOLDFAST_DATA_DIR': 'other' })).toMatchObject({
