@@ -32,10 +32,18 @@ export function warnOfBareValue(call: string, options: unknown, known: readonly 
 export function warnOfSurplus(call: string, given: ArrayLike<unknown>, declared: number, remedy: string): void {
   // `names.map(call)` passes an index and the array.
   if (given.length <= declared || Array.isArray(given[declared + 1])) return;
-  const surplus = given[declared];
-  if (typeof surplus !== 'function' && !isMeantAsOptions(surplus)) return;
+  if (given[declared] === undefined || given[declared] === null) return;
   warnOnce(`${call} ignores its argument ${declared + 1}: ${remedy}`);
 }
+
+/** For an acquire, as in `acquire(options, fn)`: the function would never run, and nothing would release the lock. */
+export const warnOfCallback = (call: string, given: ArrayLike<unknown>, declared: number): void =>
+  warnOfSurplus(
+    call,
+    given,
+    declared,
+    'it takes one object of options and no function; await its handle, and release it',
+  );
 
 /**
  * Whether a value looks like options, a signal or a time. A call that serves as a callback gets other values, which nobody

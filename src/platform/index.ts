@@ -20,7 +20,14 @@ export {
 } from './descriptor-reserve.ts';
 export { fullPath, fullPathIfExists } from './full-path.ts';
 export { shareHeapFlags } from './heap-limit.ts';
-export { isMeantAsOptions, warnOfBareValue, warnOfSurplus, warnOfUnknownOptions, warnOnce } from './ignored-input.ts';
+export {
+  isMeantAsOptions,
+  warnOfBareValue,
+  warnOfCallback,
+  warnOfSurplus,
+  warnOfUnknownOptions,
+  warnOnce,
+} from './ignored-input.ts';
 export { inspected } from './inspected.ts';
 export { invariant } from './invariant.ts';
 export { keepProcessAlive } from './keep-alive.ts';

@@ -27,6 +27,12 @@ const update = { dialect: 'sqlite', table: 't', token: 1, set: {}, where: { id: 
 
 it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
   ['createLock ignores its argument 2: pass options to acquire', (node) => call(node, 'createLock', 'x', timeout)],
+  ['createLock ignores', (node) => call(node, 'createLock', 'x', 30)],
+  ['createLease ignores its argument 3', (node) => call(node, 'createLease', 'x', 'id', '30s')],
+  ['acquire ignores its argument 2', (node, name) => call(node.createLock(name), 'acquire', {}, () => 1)],
+  ['tryAcquire ignores', (node, name) => call(node.createSemaphore(name, 2), 'tryAcquire', {}, () => 1)],
+  ['acquireWrite ignores', (node, name) => call(node.createReaderWriterLock(name), 'acquireWrite', {}, signal)],
+  ['acquireAll ignores its argument 3', (node, lock) => call(node, 'acquireAll', [{ lock }], {}, () => 1)],
   ['createReaderWriterLock ignores', (node) => call(node, 'createReaderWriterLock', 'x', timeout)],
   ['createSemaphore ignores its argument 3', (node) => call(node, 'createSemaphore', 'x', 1, timeout)],
   ['createLease ignores', (node) => call(node, 'createLease', 'x', 'id', 5_000)],

@@ -1,6 +1,8 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { warnOfBareValue } from '../../platform/index.ts';
+import { warnOfBareValue, warnOfCallback } from '../../platform/index.ts';
 import { errorForAnswer, type Hold, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 import {
@@ -105,6 +107,7 @@ export class DistributedSemaphore {
    * another `maxCount`.
    */
   acquire(options?: SemaphoreOptions): Promise<SemaphoreHandle> {
+    warnOfCallback('acquire', arguments, 1);
     const { permits, rest } = this.#split(options);
     return acquireHandle(this.#context, this.#target(permits), rest);
   }
@@ -114,6 +117,7 @@ export class DistributedSemaphore {
    * other requests wait.
    */
   tryAcquire(options?: SemaphoreOptions): Promise<SemaphoreHandle | null> {
+    warnOfCallback('tryAcquire', arguments, 1);
     const { permits, rest } = this.#split(options);
     return tryAcquireHandle(this.#context, this.#target(permits), rest);
   }

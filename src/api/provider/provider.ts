@@ -14,7 +14,7 @@ import {
 } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { inspected, type Logger, warnOfSurplus } from '../../platform/index.ts';
+import { inspected, type Logger, warnOfCallback, warnOfSurplus } from '../../platform/index.ts';
 import { afterEffect, SessionPool } from '../../session/index.ts';
 import { checkKeys, checkName, type SignalOptions, signalIn, warnOfAllButSignal } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
@@ -191,6 +191,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   tryAcquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle | null> {
+    warnOfCallback('tryAcquireLock', arguments, 2);
     return tryAcquireHandle(this.#context, exclusiveTarget(checkName(name), this.#context), options);
   }
 
@@ -200,6 +201,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle> {
+    warnOfCallback('acquireReadLock', arguments, 2);
     return this.createReaderWriterLock(name).acquireRead(options);
   }
 
@@ -216,6 +218,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireWriteLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle> {
+    warnOfCallback('acquireWriteLock', arguments, 2);
     return this.createReaderWriterLock(name).acquireWrite(options);
   }
 
@@ -229,6 +232,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle> {
+    warnOfCallback('acquireSemaphore', arguments, 3);
     return this.createSemaphore(name, maxCount).acquire(options);
   }
 
@@ -237,6 +241,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle> {
+    warnOfCallback('acquireAll', arguments, 2);
     return acquireHandle(this.#context, multiLockTarget(this.#context, requests), options);
   }
 
