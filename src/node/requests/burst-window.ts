@@ -13,12 +13,16 @@ const periodMs = 10_000;
  * Say that the base time is 20 ms, and that 60 ms are allowed. If the last of 256 requests is answered after 24 ms, the
  * window becomes 256 × 60 / 24 = 640. It grows while the time is spent on the network, and stops growing when requests
  * queue up for a processor or a disk.
+ *
+ * The base time is too long if it was measured during a stall, or beside a burst at another node. A full window would hide that
+ * for as long as its burst lasts. So it starts again from nothing after each period, and a request is timed with few ahead of it.
  */
 export class BurstWindow {
   readonly #clock: Clock;
   readonly #slowdownMax: number;
   #size = 0;
   #sizedAt = Number.NEGATIVE_INFINITY;
+  #openedAt = 0;
   #periodBeganAt: number;
   #shortestMs = Number.POSITIVE_INFINITY;
   #shortestBeforeMs = Number.POSITIVE_INFINITY;
@@ -50,9 +54,12 @@ export class BurstWindow {
   resize(count: number, tookMs: number): void {
     const baseMs = Math.min(this.#shortestMs, this.#shortestBeforeMs);
     if (baseMs === Number.POSITIVE_INFINITY || tookMs <= 0) return;
+    const now = this.#clock.now();
+    if (this.size === 0) this.#openedAt = now;
     const fitting = Math.floor(count * this.#slowdownMax * Math.min(1, baseMs / tookMs));
     // The window shrinks only because of a late answer, not because the senders had too few requests to fill it.
     this.#size = fitting < count ? fitting : Math.max(fitting, this.size);
-    this.#sizedAt = this.#clock.now();
+    this.#sizedAt = now;
+    if (now - this.#openedAt >= periodMs) this.#size = 0;
   }
 }

@@ -53,7 +53,7 @@ interface Attachment {
   readonly open: ChurnMap<Sequence, PendingRequest>;
   /** The lane of all open requests. Undefined before the first one. */
   lane: Lane<PendingRequest> | undefined;
-  /** True until the first answer here: a session that comes from another node begins by repeating its open requests. */
+  /** Whether the session comes from another node and has had no answer here. It begins by repeating its open requests. */
   isResuming: boolean;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
@@ -166,12 +166,12 @@ export class PendingRequests {
    * client is alive. That is needed because the last call may belong to an abandoned stream, whose messages can be read
    * after those of its successor.
    */
-  attach(session: SessionId, nonce: string, listener: SessionListener): void {
+  attach(session: SessionId, nonce: string, listener: SessionListener, isResuming = true): void {
     const known = this.#attached.get(session);
     if (known === undefined) {
       const open = new ChurnMap<Sequence, PendingRequest>();
       const unused = { lane: undefined, closeRequest: undefined, beat: undefined, beatAt: 0 };
-      this.#attached.set(session, { nonce, listener, open, isResuming: true, ...unused });
+      this.#attached.set(session, { nonce, listener, open, isResuming, ...unused });
       return;
     }
     const former = known.listener;
@@ -448,7 +448,8 @@ export class PendingRequests {
     // So the base time is known even if the first requests at this node are a burst.
     if (opening !== undefined) this.#lanes.timed(this.#clock.now() - opening.beganAt);
     for (const { listener, done } of this.#takeOpeners(nonce)) {
-      this.attach(session, nonce, listener);
+      // A new session repeats nothing. So its requests correct the base time if the opening has waited for a leader.
+      this.attach(session, nonce, listener, false);
       done({ ok: true, session });
     }
   }

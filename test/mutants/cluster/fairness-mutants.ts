@@ -86,6 +86,14 @@ export const fairnessMutants: readonly Mutant[] = [
     killer: lanes,
   },
   {
+    id: 'window-keeps-stall',
+    guard: 'a long burst measures the base time again',
+    in: 'BurstWindow',
+    find: 'if (now - this.#openedAt >= periodMs) this.#size = 0;',
+    plant: '',
+    killer: lanes,
+  },
+  {
     id: 'window-feeds-itself',
     guard: 'the delay that a burst causes does not become the base time',
     in: 'BurstWindow',

@@ -23,9 +23,9 @@ function remoteClient(cluster: SimulatedCluster, n: number): TestClient {
 const backlogOf = (cluster: SimulatedCluster): number =>
   three.filter((id) => cluster.isAlive(id)).reduce((sum, id) => sum + cluster.runtime(id).backlog.requests, 0);
 
-/** Asks for 200 locks at once, and returns the sequence numbers when the node has the requests. */
-function burstOf(cluster: SimulatedCluster, client: TestClient): readonly number[] {
-  const sequences = Array.from({ length: 200 }, (_, at) => client.acquire(`burst/${at}`));
+/** Asks for many locks at once, and returns the sequence numbers when the node has the requests. */
+function burstOf(cluster: SimulatedCluster, client: TestClient, length = 200): readonly number[] {
+  const sequences = Array.from({ length }, (_, at) => client.acquire(`burst/${at}`));
   cluster.time.until(() => backlogOf(cluster) > 150, 1_000, 'the burst arrives');
   return sequences;
 }
@@ -63,6 +63,22 @@ describe('a burst', () => {
 
     expect(sender.takenAway.map((taken) => taken.token)).toEqual([token]);
     expect(backlogOf(cluster)).toBeGreaterThan(100);
+  });
+
+  it('lets no acknowledgement overtake a revocation when its window has grown', () => {
+    const { cluster, leader } = readyCluster({ limits: { ...limits, burstSlowdownMax: 3 } });
+    const [sender, operator] = [remoteClient(cluster, 1), openOn(cluster, leader, 2)];
+    const token = grantedTo(cluster, sender, 'x');
+    const { length } = burstOf(cluster, sender, 3_000);
+    cluster.time.until(() => cluster.runtime(leader).backlog.sentByWindow > 0, 1_000, 'the window has grown');
+    const order = operator.order({ kind: 'force-release', name: 'x', token, actor: 'ann', reason: 'test' });
+    cluster.time.until(() => operator.answers.has(order), 1_000, 'the hold is revoked');
+
+    sender.beat(1);
+    cluster.time.until(() => sender.acknowledged.length > 0, 1_000, 'the heartbeat is acknowledged');
+
+    expect(sender.takenAway.map((taken) => taken.token)).toEqual([token]);
+    expect(sender.answers.size).toBeLessThan(length);
   });
 
   it.each([

@@ -275,6 +275,46 @@ describe('the window of a burst', () => {
     expect(sent).toBe(2);
   });
 
+  it('does not take an opening that has waited for a leader for the base time', () => {
+    const node = new Node(4, 2, 3);
+    node.requests.open(
+      { kind: 'open', nonce: 'new', ttlMs: 10_000, home: undefined, label: '' },
+      node.listener,
+      ignore,
+    );
+    node.turn();
+    node.clock.pass(2_000);
+    node.requests.onEvent({ kind: 'session-opened', nonce: 'new', session: 4, ttlMs: 10_000 });
+
+    node.acquire(4, 1, 500, 0);
+
+    expect([20, 60, 60, 60].map((ms) => round(node, ms))).toEqual([4, 12, 12, 12]);
+  });
+
+  it('corrects a base time from a stall while the burst goes on', () => {
+    const node = new Node(4, 2, 3);
+    for (const sequence of [1, 2]) {
+      node.acquire(1, sequence);
+      round(node, 320);
+    }
+    node.acquire(1, 3, 42);
+    for (const ms of [320, 320]) round(node, ms);
+    const counts: number[] = [];
+
+    // The stall is over, and each request takes 8 ms. The sender replaces those that are answered.
+    for (let next = 43; counts.length < 70; ) {
+      const sequences = node.turn().map((each) => Number(each.split('.')[1]));
+      node.clock.pass(8 * sequences.length);
+      node.answer(1, sequences);
+      node.acquire(1, next, next + sequences.length - 1);
+      next += sequences.length;
+      counts.push(sequences.length);
+    }
+
+    expect(counts[10]).toBe(24);
+    expect(counts.at(-1)).toBe(12);
+  });
+
   it('follows a network that has become slower', () => {
     const node = distantNode();
     for (let sequence = 3; sequence < 300; sequence += 1) {
