@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Fact } from '../../src/commands/index.ts';
-import type { EventsQuery, Gateway } from '../../src/gateway/index.ts';
+import type { EventsPage, Gateway } from '../../src/gateway/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
@@ -52,9 +52,13 @@ function setUp() {
   return { cluster, gateway, events, holds, acquire };
 }
 
-const eventsAfter = (cluster: SimulatedCluster, gateway: Gateway, after: EventsQuery['after']): unknown[] => {
+/** Continues after a page, as a reader does. */
+const eventsAfter = (cluster: SimulatedCluster, gateway: Gateway, page: unknown): unknown[] => {
   const values: unknown[] = [];
-  gateway.query({ kind: 'events', prefix: '', after }, (outcome) => values.push(outcome.ok && outcome.value));
+  const { next: after, generation }: Partial<EventsPage> = Object(page);
+  gateway.query({ kind: 'events', prefix: '', after, generation }, (outcome) =>
+    values.push(outcome.ok && outcome.value),
+  );
   cluster.time.advance(100);
   return values;
 };
@@ -98,17 +102,13 @@ describe('a client that was never restarted', () => {
     const { cluster, gateway, acquire } = setUp();
     acquire();
     const [first] = eventsAfter(cluster, gateway, undefined);
-    const [second] = eventsAfter(cluster, gateway, { index: 1, place: 0 });
-    const nextOf = (value: unknown) => (value as { readonly next: EventsQuery['after'] }).next;
-    const waiting = eventsAfter(cluster, gateway, nextOf(first));
+    const [second] = eventsAfter(cluster, gateway, { next: { index: 1, place: 0 } });
+    const waiting = eventsAfter(cluster, gateway, first);
 
     recover(cluster, factsOf(cluster), idOf(cluster));
     cluster.time.until(() => waiting.length > 0, 10_000, 'an answer');
 
-    expect([...waiting, ...eventsAfter(cluster, gateway, nextOf(second))]).toEqual([
-      { firstIndex: 1 },
-      { firstIndex: 1 },
-    ]);
+    expect([...waiting, ...eventsAfter(cluster, gateway, second)]).toEqual([{ firstIndex: 1 }, { firstIndex: 1 }]);
     expect(eventsAfter(cluster, gateway, undefined)).toMatchObject([{ events: [] }]);
   });
 

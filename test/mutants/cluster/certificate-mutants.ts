@@ -18,7 +18,7 @@ export const certificateMutants: readonly Mutant[] = [
     id: 'certificate-start-unjudged',
     guard: 'a node does not start with files that nobody can connect to',
     in: 'CertificateStore',
-    find: 'if (fatal !== undefined) throw new Error(fatal.text);',
+    find: 'if (fatal !== undefined) throw certificateError(fatal.text, expiresAt <= Date.now());',
     plant: '',
     killer: verdicts,
   },
