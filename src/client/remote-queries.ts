@@ -211,6 +211,6 @@ const withGeneration = (outcome: QueryOutcome, generation: number): QueryOutcome
 /** The log of a restored cluster begins anew. */
 const eventsLost: QueryOutcome = { ok: true, value: { firstIndex: 1 }, appliedIndex: Number.MAX_SAFE_INTEGER };
 
-const tooLate: Failure = { code: 'CONNECTION', text: `no answer within ${queryTimeoutMs} ms` };
+const tooLate: Failure = { code: 'CONNECTION', kind: 'silent', text: `no answer within ${queryTimeoutMs} ms` };
 
 const tooMany: Failure = { code: 'OVERLOADED', text: `more than ${openMax} queries are pending` };

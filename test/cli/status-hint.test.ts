@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type Socket } from 'node:net';
+import { createServer, Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { showStatus } from '../../src/cli/inspect/status.ts';
 import { survey } from '../../src/cli/inspect/survey.ts';
@@ -35,4 +35,20 @@ it.each<[string, string | undefined, ((socket: Socket) => void) | undefined]>([
 
   // On a busy machine, the time limit may come first.
   await expect.poll(causes, { timeout: 20_000 }).toEqual([cause]);
+});
+
+it.each([
+  ['127.0.0.1:7400', 'ENOTFOUND', undefined],
+  ['127.0.0.1:7400', 'EHOSTUNREACH', undefined],
+  ['127.0.0.1:7400', 'ETIMEDOUT', 'timeout'],
+  ['127.0.0.1:07400', 'EHOSTUNREACH', undefined],
+])('a connection to %s that fails with %s has the cause %s', async (endpoints, code, cause) => {
+  const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket) {
+    return this.destroy(Object.assign(new Error('no answer'), { code }));
+  });
+  onTestFinished(() => connect.mockRestore());
+  const found = async (): Promise<unknown[]> =>
+    silencesIn((await survey({ endpoints, connectTimeout: 200 })).answers).map((each) => [each.reason, each.cause]);
+
+  await expect.poll(found, { timeout: 20_000 }).toEqual([['no answer', cause]]);
 });

@@ -27,7 +27,7 @@ const setUp = () => {
   });
   const answer = (id: number, value: unknown, appliedIndex = 1): void =>
     questions.answered({ kind: 'result', id, json: JSON.stringify(value), appliedIndex });
-  return { sent, questions, answer, levels };
+  return { clock, sent, questions, answer, levels };
 };
 
 const inspect = (at: number): Query => ({ kind: 'inspect', name: `n${at}`, consistency: 'local' });
@@ -159,4 +159,14 @@ it('a query that was withdrawn after it was sent is not sent to the next node', 
   questions.connected();
 
   expect(sent.map(({ id }) => id)).toEqual([1, 2, 2]);
+});
+
+it('a query that a connected node leaves unanswered fails with the kind of a silent node', () => {
+  const { clock, questions } = setUp();
+  const outcomes: QueryOutcome[] = [];
+
+  questions.ask(inspect(1), (outcome) => outcomes.push(outcome));
+  clock.pass(10_000);
+
+  expect(outcomes).toMatchObject([{ failure: { code: 'CONNECTION', kind: 'silent' } }]);
 });

@@ -3,7 +3,7 @@ import type { HoldfastClient } from '../../api/provider/index.ts';
 import { isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type Answer, lossesWithinMs, type Observation, type Reply, type Silence } from '../../diagnosis/index.ts';
 import { type Failure, failureBehind } from '../../gateway/index.ts';
-import { codeOf, parseAddress } from '../../platform/index.ts';
+import { codeOf, formatAddress, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
 import { endpointsDefault, endpointsFrom } from '../common/endpoints.ts';
 import { exitCodeFor, exitCodes, inPlainWords, messageFor } from '../output/exit-codes.ts';
@@ -140,7 +140,9 @@ async function lossesOf(client: HoldfastClient, signal: AbortSignal): Promise<Re
 /** What the error of a client says about the endpoint that it was given. */
 function silenceOf(endpoint: string, error: unknown): Silence {
   const failure = failureBehind(error) ?? (error instanceof Error ? failureBehind(error.cause) : undefined);
-  const own = failure?.endpoints?.find((each) => each.endpoint === endpoint);
+  // The client knows the endpoint in its standard form, which may differ from what was typed.
+  const { address } = parseAddress(endpoint, 'lenient');
+  const own = address && failure?.endpoints?.find((each) => each.endpoint === formatAddress(address));
   const silence = { endpoint, error: messageFor(error), reason: own && inPlainWords(own.text) };
   if (own?.kind === 'expired') return { ...silence, cause: 'expired' };
   if (exitCodeFor(error) === exitCodes.denied) return { ...silence, cause: 'denied' };
