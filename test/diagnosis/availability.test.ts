@@ -44,7 +44,7 @@ it.each([
   [
     'two are down',
     [answerOf('a', 'candidate'), answerOf('b', 'down'), answerOf('c', 'down')],
-    /^nothing is granted: 1 of 3 voters run, and 2 are needed; start b and c again.*Keep all disks/,
+    /^nothing is granted, unless a firewall hides b and c: 1 of 3 voters run, and 2 are needed; start b and c again.*Keep all disks/,
   ],
   [
     'two have lost their data',
@@ -123,13 +123,13 @@ it.each(['blank', 'down'] as const)('a fleet is not told to replace a node that 
   expect(adviceFor([leader, answerOf('b', 'follower', 'a'), answerOf('c', state)])).not.toContain('holdfast replace');
 });
 
-it('a fleet whose majority is blank is told of founded and the restore', () => {
+it('a fleet whose majority is blank is saved and stopped first, and then sent to the recovery', () => {
   const survivor = withStatus(answerOf('a', 'candidate'), { founders: ['a', 'b', 'c'] });
 
   const advice = adviceFor([survivor, answerOf('b', 'blank'), answerOf('c', 'blank')]);
 
-  expect(advice).toMatch(/^nothing is granted.*without founded.*"holdfast restore".*docs\/backup\.md/);
-  expect(advice).toMatch(/make sure that their processes have ended.*wipe/);
+  expect(advice).toMatch(/^nothing is granted.*backup FILE --local.*stop all processes.*check the path/);
+  expect(advice).toMatch(/make sure that the lost nodes have ended.*"The majority is lost" in docs\/backup\.md/);
   expect(advice).not.toContain('holdfast replace');
 });
 
@@ -220,6 +220,18 @@ it.each(['timeout', 'denied', undefined] as const)(
     expect(advice).not.toMatch(/start .* again/);
   },
 );
+
+it('a majority is not called down if one voter is silent and nobody listens at the other', () => {
+  const silent = { endpoint: 'b:7400', error: 'it fails', cause: 'timeout' } as const;
+
+  expect(adviceFor([answerOf('a', 'candidate'), silent, answerOf('c', 'down')])).toMatch(/^cannot tell whether/);
+});
+
+it('a quarantined node that is alone is told to keep its disk, and where to read on', () => {
+  const alone = withStatus(answerOf('a', 'quarantined'), { members: [] });
+
+  expect(adviceFor([alone])).toMatch(/keep its disk.*docs\/backup\.md/);
+});
 
 it('voters that hang do not count as running, and the survivor is not blamed for their silence', () => {
   const survivor = withStatus(answerOf('a', 'candidate'), { ...connected(), sickness: 'has slow links' });

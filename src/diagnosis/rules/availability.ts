@@ -67,15 +67,22 @@ function withoutMajority(votes: Votes, state: ClusterState): Finding {
   const [run, answer] = missing.some(isStalled) ? ['work', 'work'] : ['run', 'answer'];
   const count = `${voters.length - missing.length} of ${voters.length} voters ${run}, and ${needed} are needed`;
   const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not ${answer}`;
-  const unseen = missing.filter((member) => member.state === 'down' && member.silence?.cause !== 'refused');
-  const doubt = `cannot tell whether locks are granted, because ${idsOf(unseen)} cannot be checked. As seen from here,`;
   return {
     check: 'majority',
     severity: 'error',
-    message: `${unseen.length >= needed ? doubt : 'nothing is granted:'} ${count}`,
+    message: `${verdictOnGrants(votes)} ${count}`,
     remedy: majorityRemedy(votes, state),
     brief: `${silent}: nothing is granted until ${backAgain(missing.length, -spare)}`,
   };
+}
+
+/** Voters that nobody hears may be a majority of their own. A firewall can refuse connections as if they had ended. */
+function verdictOnGrants({ missing, needed }: Votes): string {
+  const unseen = missing.filter(({ state }) => state === 'down');
+  if (unseen.length < needed) return 'nothing is granted:';
+  return unseen.every(({ silence }) => silence?.cause === 'refused')
+    ? `nothing is granted, unless a firewall hides ${idsOf(unseen)}:`
+    : `cannot tell whether locks are granted, because ${idsOf(unseen)} cannot be checked. As seen from here,`;
 }
 
 function backAgain(missing: number, needed: number): string {
@@ -95,9 +102,9 @@ function majorityRemedy({ voters, missing, needed }: Votes, state: ClusterState)
     const steps = `${stepsToReturn(missing, state)}${state.isFleet ? `. ${unseenFounders}` : ''}`;
     return `${steps}. Keep all disks, and see "Most nodes are down" in docs/troubleshooting.md`;
   }
-  const search = `too few voters have their data: ${findData(idsOf(lost))}`;
-  if (state.isFleet) return `${search}. ${lostFleetRemedy}`;
-  return `${search}. "holdfast replace" needs a majority. If no disk comes back, ${beginAnew}`;
+  const search = findData(idsOf(lost));
+  const steps = state.isFleet ? `${stopFleet}. Then ${search}` : `${search}. "holdfast replace" needs a majority`;
+  return `too few voters have their data: ${steps}. If no disk comes back, ${beginAnew}`;
 }
 
 /** A node that answers at another address may only have the same name as the member. */
@@ -120,10 +127,10 @@ function stepFor(member: MemberState, state: ClusterState): (nodes: string) => s
 const checkDisks = (nodes: string): string => `check the disks and links of ${nodes}`;
 const seeFindings = (nodes: string): string => `see the findings on ${nodes}`;
 
-const lostFleetRemedy =
-  'If most voters have lost their disks for good, first make sure that their processes have ended and are not only cut ' +
-  'off. Then stop, back up and wipe the other members, start all founders with sealed (--sealed) and without founded ' +
-  '(--founded), and run "holdfast restore": see "The majority is lost" in docs/backup.md';
+/** The first step of the recovery, which cannot wait for the search. */
+const stopFleet =
+  'the other members may move theirs to quarantine/ after two minutes. So save those that have no volume with ' +
+  '"holdfast backup FILE --local --endpoints ADDRESS", and stop all processes of the fleet now';
 
 const beginAnew =
   'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +

@@ -123,7 +123,7 @@ function refill(nodeId: string, state: ClusterState): string {
 const replaceDisk = (state: ClusterState): string =>
   hasWorkingMajority(state)
     ? 'the other voters have all data, so replace this node: see "A disk is lost" in docs/backup.md'
-    : 'keep its disk until a majority of the voters is seen to work without it';
+    : 'keep its disk until a majority of the voters is seen to work without it. If there can be none, see docs/backup.md';
 
 /** That is no fault of the cluster, but nothing else can be checked of this node. */
 function outOfReach({ id, silence, witness }: MemberState): Finding | undefined {
