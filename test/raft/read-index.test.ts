@@ -1,13 +1,25 @@
 import { describe, expect, test } from 'vitest';
 import { CoreCluster } from './core-cluster.ts';
-import { votersOf } from './entries.ts';
-import { accepted, heartbeat, heartbeatReply, preVoteReply, vote, voteReply } from './messages.ts';
+import { member, votersOf } from './entries.ts';
+import { accepted, heartbeat, heartbeatReply, preVoteReply, rejected, vote, voteReply } from './messages.ts';
 import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 
 /** `a` leads term 1 of three; its opening entry is committed unless `isOpen` is false. */
 function leader(isOpen = true): Node {
   const node = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }), voteReply({ term: 1 }));
   if (isOpen) node.receive(accepted({ term: 1, match: 1 }));
+  node.outbox.length = 0;
+  return node;
+}
+
+/** `a` leads term 1, and has begun to replace the voter `c` with `d`. */
+function jointLeader(): Node {
+  const configuration = { ...votersOf('a', 'b', 'c'), learners: [{ ...member('d'), replaces: undefined }] };
+  const cluster = new CoreCluster(['a', 'b', 'c', 'd'].map((id) => new Node(id, { configuration })));
+  const node = cluster.elect('a');
+  cluster.wait(2 * heartbeatInterval);
+  node.step({ kind: 'change-members', id: 5, change: { kind: 'set-voters', voters: ['a', 'b', 'd'] } });
+  expect(node.status.configuration.outgoing).toHaveLength(3);
   node.outbox.length = 0;
   return node;
 }
@@ -205,6 +217,37 @@ describe('a read at a follower', () => {
 
     expect(early).toEqual([]);
     expect(node.sent('read-reply')).toMatchObject([{ to: 'e', index: 1 }]);
+  });
+
+  test('waits for the reply of another voter if the follower has lost entries', () => {
+    const node = leader().propose('x');
+    const { request = 0 } = node.sent('append').find(({ to }) => to === 'b') ?? {};
+    node.receive(rejected({ term: 1, request, prevIndex: 1, lastIndex: 0 }));
+    node.receive(accepted({ term: 1, from: 'c', match: 2 }));
+
+    node.receive({ kind: 'read-request', from: 'b', to: 'a', term: 1, read: 4 });
+    const { round = 0 } = node.sent('heartbeat')[0] ?? {};
+    node.receive(heartbeatReply({ term: 1, from: 'b', round }));
+    const early = node.sent('read-reply');
+    node.receive(heartbeatReply({ term: 1, from: 'c', round }));
+
+    expect(early).toEqual([]);
+    expect(node.sent('read-reply')).toMatchObject([{ to: 'b', read: 4, index: 2 }]);
+  });
+
+  test.each([
+    ['needs no round at a voter of both halves', 'b', [1, 0]],
+    ['waits for a round at an outgoing voter', 'c', [0, 1]],
+    ['waits for a round at an incoming voter', 'd', [0, 1]],
+  ])('in a joint configuration %s', (_, from, replies) => {
+    const node = jointLeader();
+
+    node.receive({ kind: 'read-request', from, to: 'a', term: 1, read: 4 });
+    const early = node.sent('read-reply');
+    const { round = 0 } = node.sent('heartbeat')[0] ?? {};
+    node.receive(heartbeatReply({ term: 1, from: 'b', round }));
+
+    expect([early.length, node.sent('read-reply').length]).toEqual(replies);
   });
 
   test('is refused where no leader is known', () => {

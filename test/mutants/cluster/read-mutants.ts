@@ -38,6 +38,14 @@ export const readMutants: readonly Mutant[] = [
     killer: { tests: ['test/raft/read-index.test.ts'] },
   },
   {
+    id: 'read-of-reverted-follower',
+    guard: 'the read request of a follower that has lost entries counts towards no quorum',
+    in: 'Leader',
+    find: 'peers.get(id)?.reverted === false && ',
+    plant: '',
+    killer: { tests: ['test/raft/read-index.test.ts'] },
+  },
+  {
     id: 'tick-record-without-hold',
     guard: 'a scheduled job trusts only a table that has its hold',
     in: 'readUnderLock',
