@@ -1,12 +1,32 @@
 import { expect, it } from 'vitest';
 import { VirtualTime } from '../../src/testing/index.ts';
+import { BareMajority } from './bare-majority.ts';
 import { LogWriter } from './log-writer.ts';
-import { simulateCores } from './simulate.ts';
 import { VoterChanges } from './voter-changes.ts';
 
-// Only this seed kills the mutant `oracle-ignores-truncation`, so the mutation test says when it no longer reaches its case.
-it('L7 sees progress after a member has dropped a long uncommitted log', { timeout: 3_600_000 }, () => {
-  expect(simulateCores(813001697).failure?.rule).toBeUndefined();
+it('L7 sees progress while a member replaces a long uncommitted log', () => {
+  const length = 400;
+  const last = { term: 1, index: length };
+  const time = { now: 0 };
+  const up: unknown[] = [];
+  const simulation = {
+    time,
+    up,
+    conditions: { seed: 1, electionTimeout: 1_000 },
+    processes: new Map([['a', { id: 'a', member: { id: 'a' }, disk: { log: { last } } }]]),
+    onApplied: [],
+    checker: { count: () => undefined },
+    // The member drops its log, and gets one entry in each step. That takes longer than L7 allows without progress.
+    runUntil: (at: number) => {
+      last.index = time.now === 0 ? 0 : last.index + 1;
+      time.now = at;
+      if (last.index === length) up.push({ status: { role: 'leader', term: 2 } });
+    },
+  };
+  const nemesis = { freeze: () => undefined, heal: () => undefined, isGone: () => false };
+  const workload = { write: (_leader: unknown, done: (isDone: boolean) => void) => done(true) };
+
+  expect(() => new BareMajority(simulation as never, nemesis as never, workload as never).check()).not.toThrow();
 });
 
 it('the simulated disk acknowledges nothing that a later term has overwritten in the same write', () => {
