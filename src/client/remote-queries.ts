@@ -1,7 +1,14 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import { type Failure, type Query, type QueryOutcome, withdrawnQuery } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
-import { hasLongAnswer, queryTimeoutMs, readWindowAt, type ServerMessage } from '../protocol/index.ts';
+import {
+  hasLongAnswer,
+  needsQuorum,
+  queryTimeoutMs,
+  queuesReads,
+  readWindowAt,
+  type ServerMessage,
+} from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
@@ -36,8 +43,9 @@ const openMax = 10_000;
  * The most queries that are sent at a time. Every node accepts their total, and most accept more reads. Queries with
  * long answers are sent one by one, as the node executes them. A query for the events after a position stays
  * open until there is one. The place in `starts` lets readers of events start while the others are taken.
+ * `local` is for reads that need no quorum while `short` is full, because those there may all be waiting for one.
  */
-const underWayMax = { short: readWindowAt(undefined), long: 1, events: 24, starts: 1 };
+const underWayMax = { short: readWindowAt(undefined), local: 4, long: 1, events: 24, starts: 1 };
 
 /**
  * The queries of a client. A query is sent to the node that serves the client, and again after each change of the node,
@@ -48,6 +56,7 @@ export class RemoteQueries {
   readonly #open = new Map<number, PendingQuery>();
   readonly #windows = {
     short: new SendWindow<Query>(underWayMax.short),
+    local: new SendWindow<Query>(underWayMax.local),
     long: new SendWindow<Query>(underWayMax.long),
     events: new SendWindow<Query>(underWayMax.events),
     starts: new SendWindow<Query>(underWayMax.starts),
@@ -70,8 +79,10 @@ export class RemoteQueries {
   connected(isOtherCluster = false): void {
     if (isOtherCluster) this.#loseEvents();
     const windows = Object.values(this.#windows);
-    const { short, ...others } = this.#windows;
-    short.restart(readWindowAt(this.#deps.connection.levels));
+    const { short, local, ...others } = this.#windows;
+    const { levels } = this.#deps.connection;
+    short.restart(readWindowAt(levels));
+    local.restart(queuesReads(levels) ? readWindowAt(levels) : underWayMax.local);
     for (const window of Object.values(others)) window.restart();
     for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
     for (const window of windows) this.#sendFrom(window);
@@ -144,12 +155,17 @@ export class RemoteQueries {
 
   #windowFor(query: Query): SendWindow<Query> {
     const { short, long, events, starts } = this.#windows;
-    if (query.kind !== 'events') return hasLongAnswer(query) ? long : short;
+    if (query.kind !== 'events') return hasLongAnswer(query) ? long : this.#windowForRead(query);
     if (query.after !== undefined) return events;
     // A query without a position fixes where a reader starts, and is answered at once. If it waited behind polls or reads,
     // a later request would overtake it, and the reader would miss its events. So it takes any place that is free.
     if (events.size < underWayMax.events) return events;
     return short.size < underWayMax.short ? short : starts;
+  }
+
+  #windowForRead(query: Query): SendWindow<Query> {
+    const { short, local } = this.#windows;
+    return short.isFull && !local.isFull && !needsQuorum(query) ? local : short;
   }
 
   /** The answer to a start is only a position, whatever the prefix. So it also serves the starts that wait behind it. */
@@ -163,7 +179,10 @@ export class RemoteQueries {
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
   #sendFrom(window: SendWindow<Query>): void {
     for (let next = window.next(); next !== undefined; next = window.next()) {
-      const { id, item: query } = next;
+      const { id, item } = next;
+      // An earlier node would end the connection because of the flag.
+      const hidesUrgency = item.kind === 'result' && !queuesReads(this.#deps.connection.levels);
+      const query = hidesUrgency ? { ...item, isUrgent: false } : item;
       const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
       if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query });
       else this.#deps.clock.soon(() => this.failed(id, refusal));

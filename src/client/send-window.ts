@@ -15,6 +15,11 @@ export class SendWindow<T> {
     return this.#underWay.size + this.#waiting.size;
   }
 
+  /** Whether a further item would have to wait. */
+  get isFull(): boolean {
+    return this.size >= this.#underWayMax;
+  }
+
   add(id: number, item: T, isUrgent = false): void {
     this.#waiting.set(id, item);
     if (isUrgent) this.#urgent.set(id, item);

@@ -154,7 +154,7 @@ export type Query =
   /** The next `sessionPageMax` sessions after this id. Only from `manySessionsLevel` on. */
   | { readonly kind: 'session-page'; readonly after: SessionId; readonly consistency: Consistency }
   | { readonly kind: 'register'; readonly name: string; readonly consistency: Consistency }
-  /** The result of a single flight. `isUrgent` is not transmitted: a client sends the query ahead of those that wait. */
+  /** The result of a single flight. `isUrgent`: it goes ahead of the reads that wait in a client, or at its node. */
   | { readonly kind: 'result'; readonly name: string; readonly consistency: Consistency; readonly isUrgent?: boolean }
   /** Whether a hold is current. */
   | { readonly kind: 'verify'; readonly name: string; readonly token: number; readonly consistency: Consistency }

@@ -203,8 +203,9 @@ const queryTuple = (query: Query): readonly Value[] => {
   switch (query.kind) {
     case 'inspect':
     case 'register':
-    case 'result':
       return [query.kind, query.name, query.consistency];
+    case 'result':
+      return [query.kind, query.name, query.consistency, ...(query.isUrgent === true ? [true] : [])];
     case 'list':
       return [query.kind, query.prefix, query.limit, query.after ?? null, query.consistency];
     case 'losses':

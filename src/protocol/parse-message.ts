@@ -189,7 +189,9 @@ const readQueryBody = (kind: Exclude<Query['kind'], 'losses'>, fields: MessageRe
     case 'register':
     case 'result': {
       const name = fields.text('name', nameCharsMax);
-      return { kind, name, consistency: fields.oneOf('consistency', consistencies) };
+      const consistency = fields.oneOf('consistency', consistencies);
+      if (kind === 'result' && fields.hasMore) return { kind, name, consistency, isUrgent: fields.flag('isUrgent') };
+      return { kind, name, consistency };
     }
     case 'list': {
       // Clients up to release 0.2.0 send texts of any length, and would repeat the query until they have lost their locks.

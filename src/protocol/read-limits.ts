@@ -1,4 +1,5 @@
 import { firstLevel, type LevelRange } from '../commands/index.ts';
+import type { Query } from '../gateway/index.ts';
 
 /** A node that announces this level queues the reads of a client, at any level of the cluster. */
 const queuedReadsLevel = 6;
@@ -9,11 +10,17 @@ const queuedReadsWindow = 4_096;
 /** Earlier nodes accept 64 queries of a client, including its lists and its polls for events. */
 const earlierWindow = 32;
 
+/** Whether a node that announces these levels queues reads, and can be told that one is urgent. */
+export const queuesReads = (levels: LevelRange | undefined): boolean => (levels?.max ?? firstLevel) >= queuedReadsLevel;
+
+/** Without a quorum, such a query stays unanswered for seconds. Others must not wait behind it. */
+export const needsQuorum = (query: Query): boolean => 'consistency' in query && query.consistency === 'linearizable';
+
 /** How many unanswered reads a client may have at a node that announces these levels. */
 export const readWindowAt = (levels: LevelRange | undefined): number =>
-  (levels?.max ?? firstLevel) >= queuedReadsLevel ? queuedReadsWindow : earlierWindow;
+  queuesReads(levels) ? queuedReadsWindow : earlierWindow;
 
-/** The most reads that a node queues for one stream. It includes room for those that the client has given up. */
+/** The most reads in one queue of a stream. It includes room for those that the client has given up. */
 export const queuedReadsMax: number = 2 * queuedReadsWindow;
 
 /** How long a client waits for the answer to a query, in milliseconds. Longer than a node itself waits for a leader. */

@@ -1,7 +1,7 @@
 import { listMax, validateName } from '../commands/index.ts';
 import { type Failure, type Gateway, lossesListedMax, type Query, type QueryOutcome } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
-import { type FrameBatcher, hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
+import { type FrameBatcher, hasLongAnswer, needsQuorum, type ServerMessage } from '../protocol/index.ts';
 import { ClientReads } from './client-reads.ts';
 
 export interface ClientQueriesDeps {
@@ -10,6 +10,8 @@ export interface ClientQueriesDeps {
   readonly batcher: Pick<FrameBatcher, 'isSlow' | 'flush'>;
   readonly send: (message: ServerMessage) => void;
 }
+
+type ReadKind = 'urgent' | 'local' | 'linearizable';
 
 interface PendingQuery {
   readonly id: number;
@@ -29,7 +31,8 @@ const resultBytesMax = 3.5 * 1024 * 1024;
  */
 export class ClientQueries {
   readonly #deps: ClientQueriesDeps;
-  readonly #reads: ClientReads;
+  /** Separate queues, so that neither a burst nor a missing quorum delays the reads of another kind. */
+  readonly #reads: Readonly<Record<ReadKind, ClientReads>>;
   /** The unanswered queries that are not in `#reads`. */
   #open = 0;
   /** Queries with long answers that wait for their turn. */
@@ -40,17 +43,22 @@ export class ClientQueries {
 
   constructor(deps: ClientQueriesDeps) {
     this.#deps = deps;
-    this.#reads = new ClientReads({ ...deps, answer: (id, outcome) => this.#answer(id, outcome) });
+    const answer = (id: number, outcome: QueryOutcome): void => this.#answer(id, outcome);
+    this.#reads = {
+      urgent: new ClientReads({ ...deps, answer, isUrgent: true }),
+      local: new ClientReads({ ...deps, answer }),
+      linearizable: new ClientReads({ ...deps, answer }),
+    };
   }
 
   ask(id: number, query: Query): void {
     const bad = whyInvalid(query);
     if (bad !== undefined) return this.#fail(id, { code: 'INVALID_ARGUMENT', text: bad });
-    const isRead = isQueuedRead(query);
-    if (isRead ? this.#reads.isFull : this.#open >= openMax) {
+    const reads = isQueuedRead(query) ? this.#reads[readKindOf(query)] : undefined;
+    if (reads?.isFull ?? this.#open >= openMax) {
       return this.#fail(id, { code: 'OVERLOADED', text: 'this client asks faster than it reads' });
     }
-    if (isRead) return this.#reads.add(id, query);
+    if (reads !== undefined) return reads.add(id, query);
     this.#open += 1;
     if (!hasLongAnswer(query)) return this.#lookUp({ id, query });
     this.#waiting.push({ id, query });
@@ -59,14 +67,16 @@ export class ClientQueries {
 
   /** The client has read what was sent. */
   drained(): void {
+    this.#reads.urgent.drained();
     this.#answerOn();
-    this.#reads.drained();
+    this.#reads.local.drained();
+    this.#reads.linearizable.drained();
   }
 
   /** The stream has ended. Answers to open queries are dropped. */
   close(): void {
     this.#isClosed = true;
-    this.#reads.close();
+    for (const reads of Object.values(this.#reads)) reads.close();
     this.#waiting.length = 0;
     this.#answers.length = 0;
   }
@@ -120,6 +130,11 @@ export class ClientQueries {
 function isQueuedRead(query: Query): boolean {
   if (query.kind === 'events' || hasLongAnswer(query)) return false;
   return query.kind !== 'position' || query.session !== 0;
+}
+
+function readKindOf(query: Query): ReadKind {
+  if (!needsQuorum(query)) return 'local';
+  return query.kind === 'result' && query.isUrgent === true ? 'urgent' : 'linearizable';
 }
 
 const whyInvalid = (query: Query): string | undefined => {

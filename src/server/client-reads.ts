@@ -7,17 +7,19 @@ export interface ClientReadsDeps {
   readonly clock: Clock;
   readonly batcher: Pick<FrameBatcher, 'isSlow' | 'flush'>;
   readonly answer: (id: number, outcome: QueryOutcome) => void;
+  /** Look-ups begin even while the client is behind, so that their answers are ready when there is room. */
+  readonly isUrgent?: boolean;
 }
 
 interface Read {
   readonly id: number;
   readonly query: Query;
-  /** Counts the reads of the stream, from 1 on. */
+  /** Counts the reads of the queue, from 1 on. */
   readonly arrival: number;
   readonly arrivedAt: number;
 }
 
-/** The most reads of a stream that are looked up at a time, or whose answers wait. One answer can list 2,000 requests. */
+/** The most reads of a queue that are looked up at a time, or whose answers wait. One answer can list 2,000 requests. */
 export const lookUpsMax = 32;
 
 /** After this many milliseconds the client is about to give up, and an answer would only delay those that it still wants. */
@@ -26,7 +28,7 @@ const waitMsMax = 0.8 * queryTimeoutMs;
 const overdue: Failure = { code: 'CONNECTION', text: `the read waited behind earlier ones for ${waitMsMax} ms` };
 
 /**
- * The reads of one remote client. Thousands can wait here, but they are looked up a few in each turn, and only as fast as
+ * A queue for reads of one client. Thousands can wait here, but they are looked up a few in each turn, and only as fast as
  * the client takes the answers. So a burst neither blocks the node nor fills its memory.
  *
  * They still share one round to the quorum. Suppose that 2,000 reads have arrived when the look-up of a linearizable one
@@ -83,8 +85,8 @@ export class ClientReads {
   }
 
   #lookUpWaiting(): void {
-    const { clock, batcher, answer } = this.#deps;
-    while (this.#lookUps < lookUpsMax && !batcher.isSlow) {
+    const { clock, batcher, answer, isUrgent = false } = this.#deps;
+    while (this.#lookUps < lookUpsMax && (isUrgent || !batcher.isSlow)) {
       const read = this.#waiting.shift();
       if (read === undefined) return;
       if (clock.now() - read.arrivedAt > waitMsMax) answer(read.id, { ok: false, failure: overdue });

@@ -30,7 +30,7 @@ const setUp = () => {
   return { clock, sent, questions, answer, levels };
 };
 
-const inspect = (at: number): Query => ({ kind: 'inspect', name: `n${at}`, consistency: 'local' });
+const inspect = (at: number): Query => ({ kind: 'inspect', name: `n${at}`, consistency: 'linearizable' });
 
 const list: Query = { kind: 'list', prefix: '', limit: 2_500, after: undefined, consistency: 'local' };
 
@@ -61,6 +61,19 @@ describe('queries of a client', () => {
     });
 
     expect(counts).toEqual([4_096, 32]);
+  });
+
+  it('have further places if they need no quorum, but only four at an earlier node', () => {
+    const { sent, questions, levels } = setUp();
+    levels.max = 6;
+    questions.connected();
+
+    for (let at = 1; at <= 5_000; at += 1) questions.ask({ kind: 'status' }, () => undefined);
+    const atFirst = sent.splice(0).length;
+    levels.max = 5;
+    questions.connected();
+
+    expect([atFirst, sent.length]).toEqual([5_000, 36]);
   });
 
   it('are resent in order to the next node', () => {

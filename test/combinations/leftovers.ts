@@ -28,7 +28,7 @@ export const allLeftovers = (world: World): readonly string[] =>
 /** A process makes a query only for a call that has not settled, also during faults. */
 export function checkQuery(world: World, host: string, query: Query): void {
   const process = world.processes.find((each) => each.host === host);
-  // Only the test itself verifies holds.
+  // The test verifies holds outside of any call. That cannot be told from the `verify` of a scheduled job.
   if (process === undefined || process.end === 'killed' || process === world.inspector || query.kind === 'verify')
     return;
   world.journal.count(`query: ${query.kind}`);

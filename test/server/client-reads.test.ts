@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Consistency, Query, QueryOutcome } from '../../src/gateway/index.ts';
 import { queuedReadsMax } from '../../src/protocol/index.ts';
 import { lookUpsMax } from '../../src/server/client-reads.ts';
+import { codeOf, start } from '../testing/start.ts';
 import { StreamHarness } from './stream-harness.ts';
 
 const found: QueryOutcome = { ok: true, value: null, appliedIndex: 1 };
@@ -43,9 +44,9 @@ describe('a read that waits behind others of its client', () => {
     expect(answer()).toEqual(['linearizable']);
   });
 
-  it.each(['local', 'linearizable'] as const)('is not confirmed by %s reads that asked no quorum', (consistency) => {
+  it('is not confirmed by reads that asked no quorum', () => {
     const { read, answer } = setUp();
-    read(2 * lookUpsMax, consistency);
+    read(2 * lookUpsMax);
     read(1);
 
     answer();
@@ -86,6 +87,19 @@ describe('a read that waits behind others of its client', () => {
     expect(harness.of('failed').map(([, , code]) => code)).toEqual(['OVERLOADED']);
   });
 
+  it('is overtaken by local reads, which do not confirm it', () => {
+    const { harness, read, answer } = setUp();
+    read(lookUpsMax + 1);
+    const earlier = harness.questions.splice(0);
+
+    read(1, 'local');
+
+    expect(answer()).toEqual(['local']);
+    harness.questions.push(...earlier);
+    answer({ ok: false, failure: { code: 'CONNECTION', text: 'no quorum' } });
+    expect(answer()).toEqual(['linearizable']);
+  });
+
   it('delays neither the start of a reader of events nor the check of the node', () => {
     const { harness, ask, read } = setUp();
     read(100);
@@ -107,3 +121,22 @@ it('short answers share a frame', () => {
 
   expect(harness.of('result')).toHaveLength(10);
 });
+
+it.each([100, 5_000])(
+  'without a quorum, %i cancelled reads delay neither the status nor a local read',
+  async (count) => {
+    const cluster = await start();
+    const client = cluster.client();
+    const held = await cluster.settle(client.acquireLock('x'));
+    const { nodeId } = await cluster.settle(client.status());
+    for (const id of ['a', 'b', 'c']) if (id !== nodeId) cluster.kill(id);
+    const cancel = new AbortController();
+    for (let read = 0; read < count; read += 1) void codeOf(client.verify(held, { signal: cancel.signal }));
+    await cluster.advance(20);
+    cancel.abort();
+
+    const answers = Promise.all([client.status(), client.inspect('x', { consistency: 'local' })]);
+
+    expect(await cluster.settle(answers, 50)).toMatchObject([{ nodeId }, { kind: 'exclusive' }]);
+  },
+);

@@ -1,15 +1,44 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ClientQueries } from '../../../src/server/client-queries.ts';
+import { LockService } from '../../../src/server/index.ts';
+import type { VirtualTime } from '../../../src/testing/index.ts';
+import type { Value } from '../../../src/transport/index.ts';
 import { codeOf } from '../../testing/start.ts';
 import { startAtLevel } from '../../testing/start-at-level.ts';
 
-/** A node of this level gets only 32 reads at a time, so the others wait in the client. */
-const start = () => startAtLevel(5, { nodes: 1, networkDelay: 100 });
+/** At level 5, all but 32 reads wait in the client. At level 6, they wait at the node. */
+const levels = [5, 6];
 
-describe('flights with maxHold at a distant client', () => {
+const start = (level: number) => startAtLevel(level, { nodes: 1, networkDelay: 100 });
+
+/** New clients receive 500 kB in a second. Their node notices that when 50 kB are under way. */
+function slowDownReaders(time: VirtualTime): void {
+  const { accept } = LockService.prototype;
+  const spy = vi.spyOn(LockService.prototype, 'accept');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: LockService, hello, channel) {
+    let freeAt = 0;
+    let frames = 0;
+    const send = (frame: Value): boolean => {
+      freeAt = Math.max(freeAt, time.now) + JSON.stringify(frame).length / 500;
+      frames += 1;
+      time.at(freeAt - time.now, () => {
+        channel.send(frame);
+        frames -= 1;
+        if (frames === 0 && 'handlers' in accepted) accepted.handlers.drained();
+      });
+      return freeAt - time.now < 100;
+    };
+    const accepted = accept.call(this, hello, { ...channel, send });
+    return accepted;
+  });
+}
+
+describe.each(levels)('flights with maxHold at a distant client of a node of level %i', (level) => {
   const options = { maxHold: 2_000 };
 
   it('each run under their first hold, although their polls wait for longer than that lasts', async () => {
-    const { cluster } = await start();
+    const { cluster } = await start(level);
     const client = cluster.client();
 
     const calls = Array.from({ length: 400 }, (_, key) =>
@@ -21,7 +50,7 @@ describe('flights with maxHold at a distant client', () => {
   });
 
   it('do not wait for the reads of their application, or for a poll that is behind those', async () => {
-    const { cluster } = await start();
+    const { cluster } = await start(level);
     const client = cluster.client();
     const former = await cluster.settle(cluster.node('a').acquireLock('k'));
     const call = client.singleFlight('k', () => 1, options);
@@ -33,13 +62,43 @@ describe('flights with maxHold at a distant client', () => {
 
     expect(await cluster.settle(call, 1_000)).toEqual({ ran: true, value: 1 });
   });
+
+  it.each(['linearizable', 'local'] as const)('overtake large %s reads of a slow reader', async (consistency) => {
+    const { cluster, simulation } = await start(level);
+    slowDownReaders(simulation.time);
+    const client = cluster.client();
+    const former = await cluster.settle(cluster.node('a').acquireLock('k'));
+    await cluster.settle(cluster.node('a').createRegister('large').set('x'.repeat(4_000), { guard: former }));
+    const call = client.singleFlight('k', () => 1, options);
+    await cluster.advance(900);
+    for (let read = 0; read < 4_000; read += 1) void codeOf(client.createRegister('large').get({ consistency }));
+    await cluster.advance(200);
+
+    await cluster.settle(former.release());
+
+    expect(await cluster.settle(call, options.maxHold)).toEqual({ ran: true, value: 1 });
+  });
+
+  it('mark their read as urgent only if the node knows that flag', async () => {
+    const { cluster } = await start(level);
+    const asked = vi.spyOn(ClientQueries.prototype, 'ask');
+    onTestFinished(() => asked.mockRestore());
+
+    await cluster.settle(cluster.client().singleFlight('k', () => 1, options));
+
+    expect(asked.mock.calls.some(([, query]) => 'isUrgent' in query)).toBe(level === 6);
+  });
 });
 
-it('flights settle even if a client cannot send all their reads within the time limit of a read', async () => {
-  const { cluster } = await start();
-  const client = cluster.client();
+it.each(levels)(
+  'thousands of flights of a distant client settle at level %i',
+  async (level) => {
+    const { cluster } = await start(level);
+    const client = cluster.client();
 
-  const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));
+    const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));
 
-  expect((await cluster.settle(Promise.all(calls))).filter(({ ran }) => ran)).toHaveLength(3_000);
-}, 60_000);
+    expect((await cluster.settle(Promise.all(calls))).filter(({ ran }) => ran)).toHaveLength(3_000);
+  },
+  60_000,
+);
