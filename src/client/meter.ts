@@ -28,7 +28,8 @@ interface Read {
 /** Remembers how long reads have taken, and gathers the measurements for `choose`. It decides nothing. */
 export class Meter {
   readonly #deps: MeterDeps;
-  #reads: readonly Read[] = [];
+  /** The oldest comes first. */
+  readonly #reads: Read[] = [];
 
   constructor(deps: MeterDeps) {
     this.#deps = deps;
@@ -60,17 +61,24 @@ export class Meter {
 
   recordRead({ view }: Link, tookMs: number, leader: string | undefined): void {
     const read = { nodeId: view?.nodeId, leader, at: this.#deps.clock.now(), tookMs };
-    this.#reads = [...this.#recentReads().slice(1 - rememberedMax), read];
+    this.#forgetOldReads();
+    if (this.#reads.length === rememberedMax) this.#reads.shift();
+    this.#reads.push(read);
   }
 
+  /** A busy client measures after every few requests, so this copies nothing. */
   slowestReadMs({ view }: Link, since: number = Number.NEGATIVE_INFINITY): number {
-    const own = this.#recentReads().filter(({ nodeId, leader }) => nodeId === view?.nodeId && leader === view?.leader);
-    return Math.max(0, ...own.filter(({ at }) => at > since).map(({ tookMs }) => tookMs));
+    this.#forgetOldReads();
+    let slowestMs = 0;
+    for (const { nodeId, leader, at, tookMs } of this.#reads) {
+      if (nodeId === view?.nodeId && leader === view?.leader && at > since) slowestMs = Math.max(slowestMs, tookMs);
+    }
+    return slowestMs;
   }
 
-  #recentReads(): readonly Read[] {
+  #forgetOldReads(): void {
     const since = this.#deps.clock.now() - comparison.memoryMs;
-    return this.#reads.filter(({ at }) => at > since);
+    while (this.#reads[0] !== undefined && this.#reads[0].at <= since) this.#reads.shift();
   }
 
   #measureLink(link: Link | undefined): LinkMeasurements | undefined {

@@ -45,7 +45,9 @@ export class SpareLink {
   /** Runs until the next review, from the first time that a node serves. */
   #timer: Timer | undefined;
   #reviewsAt = 0;
+  /** The next review has been brought forward. Drawing its time again could put it off for ever. */
   #isHurried = false;
+  /** The dials that late results have caused in this slow period, and when the latest result was late. */
   #urgentDials = 0;
   #lateAt = Number.NEGATIVE_INFINITY;
   #slowReviews = 0;
@@ -60,8 +62,9 @@ export class SpareLink {
 
   /** Call it when a node serves, when its view has changed, and when the client has become busy. */
   consider(): void {
+    if (this.#isHurried) return;
     const measured = this.#measure();
-    if (this.#isHurried || !isServed(measured) || !measured.serving.view.isReady) return;
+    if (!isServed(measured) || !measured.serving.view.isReady) return;
     const { view } = measured.serving;
     this.#isHurried = isReviewUrgent(measured);
     if (this.#isHurried) this.#reviewAfter(0, view.spreadMs);
@@ -216,15 +219,19 @@ export class SpareLink {
     if (decision.finding === 'spare-won') {
       meter.recordRead(serving, lead.leadMs + measured.thresholds.lateMs, spare.view?.leader);
     }
-    if (decision.action === 'probe-spare') {
-      const timer = clock.after(decision.afterMs, () => {
-        if (isSpareAhead(meter.measure(serving, spare))) spare.confirm();
-        else this.#endLead();
-      });
-      this.#lead = { since, timer };
-    }
+    if (decision.action === 'probe-spare') this.#continueLead(serving, spare, since, decision.afterMs);
     this.#act(decision, measured);
     return decision.action === 'move' ? decision.reason : undefined;
+  }
+
+  /** Asks the spare link again after `ms`, unless the link in use has caught up by then. */
+  #continueLead(serving: Link, spare: Link, since: number, ms: number): void {
+    const { clock, meter } = this.#deps;
+    const timer = clock.after(ms, () => {
+      if (isSpareAhead(meter.measure(serving, spare))) spare.confirm();
+      else this.#endLead();
+    });
+    this.#lead = { since, timer };
   }
 
   #endLead(): void {
@@ -250,6 +257,7 @@ export class SpareLink {
     if (isSooner) this.#reviewAfter(postponement.minMs, spreadMs);
   }
 
+  /** The periodic check that the client has a usable spare link, and is at the node where it belongs. */
   #review(): void {
     const { serving, placement, sick, pingIntervalMs } = this.#deps;
     const link = serving();
