@@ -446,6 +446,17 @@ describe('a node with too little disk space', () => {
     expect(gateway.refusal()?.code).toBe('LIMIT_EXCEEDED');
   });
 
+  it('does not refuse a new client at once only because a balancer has chosen it each time', () => {
+    const { cluster, followers } = readyCluster();
+    fillDisk(cluster, followers[0]);
+
+    const route = { ...balancer(() => followers[0]), endpoints: ['w:1', 'x:1', 'y:1', 'z:1'] };
+    const { gateway, node } = clientAt(cluster, 'new', route);
+    cluster.time.until(() => gateway.isConnected, 5_000, 'it connects');
+
+    expect([node(), gateway.refusal()]).toEqual([followers[0], undefined]);
+  });
+
   it('refuses old and new clients if all others are full as well', () => {
     const { cluster } = readyCluster();
     const { client } = atFollower(cluster);
