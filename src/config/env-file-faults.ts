@@ -30,7 +30,7 @@ export function swallowedSettings(environment: Environment, settings: readonly s
 }
 
 /** Package managers and shells export the text of scripts, which can set variables for other commands. */
-const isScript = (name: string): boolean => /^(npm_|BASH_FUNC_)/i.test(name);
+const isScript = (name: string): boolean => /^(npm_lifecycle_script|npm_package_|BASH_FUNC_)/i.test(name);
 
 const linesOf = (text: string): readonly string[] =>
   text.split(/[\r\n]/).map((line) => line.trim().replace(/^export\s+/, ''));

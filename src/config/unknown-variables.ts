@@ -46,7 +46,7 @@ function garbledName(name: string, environment: Environment): UnknownVariable {
 }
 
 /** What follows may be a secret, as in the line `HOLDFAST_TOKEN: c2VjcmV0=`. */
-const firstWord = (name: string): string => name.replace(/[^\w-].*/s, '');
+const firstWord = (name: string): string => name.replace(/[^\w-].*|(?<=^HOLDFAST_TOKEN)[^_].{5,}/s, '');
 
 /**
  * Kubernetes tells each pod the addresses of the services in its namespace. For services named `holdfast` and

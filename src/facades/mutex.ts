@@ -13,7 +13,7 @@ import {
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
-import { reasonOf, report, silentLogger, warnOfSurplus, whenAborted } from '../platform/index.ts';
+import { reasonOf, report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
 
 /** Releases the mutex that `acquire` returned it for. Like `LockHandle.release`, a second call has no effect. */
 export interface Releaser {
@@ -73,6 +73,7 @@ export class Mutex {
    * {@link DistributedLock.acquire}.
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
+    warnOfCallback('acquire', arguments, 1);
     return this.#keep(await this.#cancellable(options, (all) => this.#lock.acquire(all)));
   }
 
@@ -81,6 +82,7 @@ export class Mutex {
    * requests wait for it.
    */
   async tryAcquire(options: AcquireOptions = {}): Promise<Releaser | null> {
+    warnOfCallback('tryAcquire', arguments, 1);
     const handle = await this.#cancellable(options, (all) => this.#lock.tryAcquire(all));
     return handle === null ? null : this.#keep(handle);
   }

@@ -36,6 +36,8 @@ it.each([
   [{ 'HOLDFAST_TOKEN: s3cr3t\nPORT': '1' }, 'its line has no "="'],
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
+  [{ 'HOLDFAST_TOKEN-s3cr3t': '' }, 'with more text before its "="'],
+  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
   [{ EMPTY: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
   [{ HOLDFAST_AUTH: 'one', '# c\nHOLDFAST_AUTH': 's3cr3t' }, 'is set twice'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],

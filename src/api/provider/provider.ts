@@ -83,6 +83,7 @@ import {
   type LossList,
   type LossOptions,
   listSessions,
+  noLock,
   type QueryOptions,
   readLosses,
   type SessionList,
@@ -206,14 +207,17 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   tryAcquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
+    warnOfCallback('tryAcquireReadLock', arguments, 2);
     return this.createReaderWriterLock(name).tryAcquireRead(options);
   }
 
   acquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle> {
+    warnOfCallback('acquireUpgradeableReadLock', arguments, 2);
     return this.createReaderWriterLock(name).acquireUpgradeableRead(options);
   }
 
   tryAcquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
+    warnOfCallback('tryAcquireUpgradeableReadLock', arguments, 2);
     return this.createReaderWriterLock(name).tryAcquireUpgradeableRead(options);
   }
 
@@ -223,6 +227,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   tryAcquireWriteLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
+    warnOfCallback('tryAcquireWriteLock', arguments, 2);
     return this.createReaderWriterLock(name).tryAcquireWrite(options);
   }
 
@@ -237,6 +242,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   tryAcquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle | null> {
+    warnOfCallback('tryAcquireSemaphore', arguments, 3);
     return this.createSemaphore(name, maxCount).tryAcquire(options);
   }
 
@@ -246,6 +252,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   tryAcquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle | null> {
+    warnOfCallback('tryAcquireAll', arguments, 2);
     return tryAcquireHandle(this.#context, multiLockTarget(this.#context, requests), options);
   }
 
@@ -589,7 +596,3 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return decodeFlag(value);
   }
 }
-
-/** The view of a name that is neither held nor waited for. */
-const noLock = (name: string) =>
-  ({ name, kind: null, limit: null, holders: [], waiting: 0, lockDelay: null, queue: [] }) as const;

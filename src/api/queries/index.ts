@@ -17,6 +17,7 @@ export {
   type ListOptions,
   type LockInspection,
   type LockList,
+  noLock,
   type QueryOptions,
   type SessionList,
 } from './views.ts';

@@ -153,3 +153,14 @@ export const decodeFlag = (value: unknown): boolean => decode(answers.flag, valu
 export const decodeRegister = (value: unknown): RegisterView | null => decode(answers.register, value);
 
 export const decodeResult = (value: unknown): ResultView | null => decode(answers.result, value);
+
+/** The view of a name that is neither held nor waited for. */
+export const noLock = (name: string): Omit<LockInspection, 'appliedIndex'> => ({
+  name,
+  kind: null,
+  limit: null,
+  holders: [],
+  waiting: 0,
+  lockDelay: null,
+  queue: [],
+});

@@ -130,7 +130,8 @@ const seeFindings = (nodes: string): string => `see the findings on ${nodes}`;
 /** The first step of the recovery, which cannot wait for the search. */
 const stopFleet =
   'the other members may move theirs to quarantine/ after two minutes. So save those that have no volume with ' +
-  '"holdfast backup FILE --local --endpoints ADDRESS", and stop all processes of the fleet now';
+  '"holdfast backup FILE --local --endpoints ADDRESS", keep the files outside the containers, ' +
+  'and stop all processes of the fleet now';
 
 const beginAnew =
   'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +

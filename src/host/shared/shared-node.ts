@@ -9,6 +9,7 @@ import {
   messageOf,
   raceClock,
   repeat,
+  report,
   systemClock,
   systemRandom,
   waitAtMost,
@@ -265,7 +266,8 @@ export class SharedNode extends SwitchingHost {
     this.#followed = record;
     if (record.socket === undefined || isKnown) return;
     const warning = differenceWarning(record, this.#settings);
-    if (warning !== undefined) this.#settings.logger.warn({ dataDir: this.#settings.dataDir }, warning);
+    const { logger, dataDir } = this.#settings;
+    if (warning !== undefined) report(logger, { logLevel: 'warn', text: warning, about: { dataDir } });
     this.connection.connect({ endpoints: [`unix:${record.socket}`], isFixed: true });
     this.#hostIsKnown();
   }

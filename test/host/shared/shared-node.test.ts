@@ -164,6 +164,14 @@ it('a process warns once of the options of the node in which it differs from the
   expect(String(warnings())).not.toContain('s3cr3t');
 });
 
+it('a process without a logger emits that warning itself', async () => {
+  const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  onTestFinished(() => emit.mockRestore());
+  await share();
+  await share({ avoidLeadership: true });
+  expect(emit).toHaveBeenCalledWith(expect.stringMatching(/^avoidLeadership: /), { type: 'HoldfastWarning' });
+});
+
 it('other certificates count as a difference, unless the host is of a release that records no options', () => {
   // With a thread, the files are not read yet.
   const settings = (tls?: string) => checkNodeOptions({ dataDir: 'data', shared: true, thread: true, tls });
