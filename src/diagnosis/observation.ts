@@ -49,9 +49,11 @@ export const silencesIn = (answers: readonly Answer[]): readonly Silence[] =>
 export const isDistrust = (silence: Silence | undefined): boolean =>
   silence?.cause === 'denied' || silence?.cause === 'expired';
 
-/** Whether no node has answered, and some because of credentials. */
+/** Whether credentials keep this client from every node that may listen. */
 export const isLockedOut = (answers: readonly Answer[]): boolean =>
-  repliesIn(answers).length === 0 && silencesIn(answers).some(isDistrust);
+  repliesIn(answers).length === 0 &&
+  silencesIn(answers).some(isDistrust) &&
+  silencesIn(answers).every((silence) => isDistrust(silence) || silence.cause === 'refused');
 
 /** Leaves out what the error of a client says beside the reason of its only endpoint. */
 export const reasonOf = ({ reason, error }: Silence): string => reason ?? error;

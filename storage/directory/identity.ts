@@ -26,9 +26,12 @@ export async function readIdentity(
   }
   const identity = parseIdentity(layout.identity, text);
   if (identity.nodeId !== nodeId) {
-    const remedy =
-      `to go on with its data, keep the node id ${identity.nodeId}, also when you add nodes (see "From one node to three" in ` +
-      'docs/administration.md). Only a further node needs a directory of its own';
+    // A single node that was opened without an id is called "node".
+    const growth =
+      identity.nodeId === 'node'
+        ? '. If this is a single node that grows, keep the node id node: see "From one node to three" in docs/administration.md'
+        : '';
+    const remedy = `check the path and the volume of the data directory, then the node id. Keep the data${growth}`;
     const message = `${layout.root} belongs to node ${identity.nodeId}, not to ${nodeId}: ${remedy}`;
     throw new StorageError('WRONG_NODE', message);
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Answer, diagnose, stateOf } from '../../src/diagnosis/index.ts';
+import { type Answer, diagnose, isLockedOut, stateOf } from '../../src/diagnosis/index.ts';
 import type { NodeStatus } from '../../src/gateway/index.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:7400`, voter: true, matchIndex: undefined }));
@@ -49,7 +49,7 @@ it.each([
   [
     'two have lost their data',
     [answerOf('a', 'candidate'), answerOf('b', 'blank'), answerOf('c', 'blank')],
-    /^nothing is granted: .*the data directory of b and c. "holdfast replace" needs a majority.*begin a new cluster/,
+    /^nothing is granted: 1 of 3 voters work.*the data directory of b and c. "holdfast replace" needs a majority.*begin a new cluster/,
   ],
   [
     'a majority elects a leader',
@@ -225,6 +225,19 @@ it('a majority is not called down if one voter is silent and nobody listens at t
   const silent = { endpoint: 'b:7400', error: 'it fails', cause: 'timeout' } as const;
 
   expect(adviceFor([answerOf('a', 'candidate'), silent, answerOf('c', 'down')])).toMatch(/^cannot tell whether/);
+});
+
+it.each([
+  ['timeout', false],
+  [undefined, false],
+  ['refused', true],
+  ['denied', true],
+] as const)('with one failed handshake and the cause %s elsewhere, the client is locked out: %s', (cause, isOut) => {
+  const others = ['a', 'b'].map((id) => ({ endpoint: `${id}:7400`, error: 'it fails', cause }));
+  const answers = [...others, { endpoint: 'c:7400', error: 'it fails', cause: 'denied' } as const];
+
+  expect(isLockedOut(answers)).toBe(isOut);
+  expect(adviceFor(answers)).toContain(isOut ? 'this client has no access' : 'cannot tell whether this client');
 });
 
 it('a quarantined node that is alone is told to keep its disk, and where to read on', () => {

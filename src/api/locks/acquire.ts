@@ -309,7 +309,7 @@ const unanswered: Failure = { code: 'CONNECTION', text: 'the cluster has not ans
 const outcomeText: OutcomeTexts = {
   'not-applied': 'the request is out of the queue',
   applied: 'it was granted at the same moment and is given back',
-  unknown: 'the cluster has not confirmed it yet; it is withdrawn in the background',
+  unknown: 'the request is withdrawn in the background; the withdrawal is not confirmed yet',
 };
 
 /** Asks the cluster whether a hold is current. */

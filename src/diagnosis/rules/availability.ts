@@ -64,7 +64,9 @@ const idsOf = (members: readonly MemberState[]): string => listOf(members.map(({
 
 function withoutMajority(votes: Votes, state: ClusterState): Finding {
   const { voters, missing, needed, spare } = votes;
-  const [run, answer] = missing.some(isStalled) ? ['work', 'work'] : ['run', 'answer'];
+  const [run, answer] = missing.some((member) => isStalled(member) || member.reply !== undefined)
+    ? ['work', 'work']
+    : ['run', 'answer'];
   const count = `${voters.length - missing.length} of ${voters.length} voters ${run}, and ${needed} are needed`;
   const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not ${answer}`;
   return {

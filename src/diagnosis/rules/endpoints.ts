@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
-import { isDistrust, reasonOf, type Silence } from '../observation.ts';
+import { isDistrust, isLockedOut, reasonOf, type Silence } from '../observation.ts';
 import { lookAt, mendCredentials } from '../wording.ts';
 
 export const unseenFounders =
@@ -38,8 +38,11 @@ const strayEndpoint = (silence: Silence, { isFleet }: ClusterState): Finding => 
     : 'check that address, and the log of the node that should be there',
 });
 
-function remedyWithoutReplies(silences: readonly Silence[], { defaultEndpoint }: ClusterState): string {
+function remedyWithoutReplies(silences: readonly Silence[], { answers, defaultEndpoint }: ClusterState): string {
   if (silences.some(({ cause }) => cause === 'denied')) {
+    if (!isLockedOut(answers)) {
+      return 'cannot tell whether this client or that node has the wrong credentials, because other nodes do not answer: raise --connect-timeout and check the network, then the TLS files and tokens of both. The cluster may be working';
+    }
     return 'this client has no access: check --tls-dir and --token-file, or their variables, and that these are the addresses of the right cluster. It may be working';
   }
   if (defaultEndpoint !== undefined) {

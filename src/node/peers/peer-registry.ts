@@ -322,7 +322,7 @@ export class PeerRegistry {
     const byHand = this.#deps.leader() === undefined ? admissionNeedsLeader : `run "${command}" to let the new one in`;
     const remedy = isExpected ? 'the leader lets the new one in' : byHand;
     const found = hasLostDisk
-      ? `the data directory of ${nodeId} was lost`
+      ? `${nodeId} runs without its data (check its path and volume first)`
       : `${nodeId} is not a member of this cluster`;
     return this.#askToJoin(hello, { code, text: `${found}: ${remedy}`, isExpected });
   }

@@ -224,3 +224,12 @@ describe('when the leader has long ended an overdue hold with a lock delay', () 
     expect(await cluster.settle(end)).toBe('DEADLOCK');
   });
 });
+
+it('a queued acquire that times out far from the cluster says that only its withdrawal is unconfirmed', async () => {
+  await using cluster = await TestCluster.start(checkTestClusterOptions({ networkDelay: 20 }));
+  await cluster.settle(cluster.client().acquireLock('job'));
+
+  const waiting = cluster.client().acquireLock('job', { timeout: 3_000 });
+
+  await expect(cluster.settle(waiting)).rejects.toThrow('the withdrawal is not confirmed yet');
+});

@@ -30,6 +30,7 @@ describe('a blank node with --join is advised', () => {
     cluster.time.advance(1_000);
 
     expect(commandsIn(lines)).toEqual(['holdfast replace']);
+    expect(lines).toContainEqual(expect.stringContaining('runs without its data (check its path and volume first)'));
   });
 
   it('no command that needs the majority, if that is lost', () => {

@@ -113,7 +113,7 @@ test('a directory of another node is refused', async () => {
 
   await expect(machine.open({ nodeId: 'n2' })).rejects.toMatchObject({
     code: 'WRONG_NODE',
-    message: expect.stringContaining('belongs to node n1, not to n2'),
+    message: expect.stringMatching(/belongs to node n1, not to n2: check the path and the volume.*Keep the data$/),
   });
   await expect(machine.open()).resolves.toMatchObject({ found: { identity: { run: 2 } } });
 });
