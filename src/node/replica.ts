@@ -224,7 +224,7 @@ export class Replica {
       watches,
       this.connections,
     );
-    const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
+    const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
     this.driver.start([this.#forwarder, this.connections, leader, dueQueries, this.admin, leader.proposals]);

@@ -183,16 +183,19 @@ describe('a restore', () => {
   });
 });
 
-it('a register cannot be read while the cluster is sealed', () => {
-  const cluster = sealedCluster();
-  const failures: unknown[] = [];
-  cluster.runtime('a').query({ kind: 'register', name: 'a', consistency: 'linearizable' }, (outcome) => {
-    failures.push(outcome.ok ? outcome.value : outcome.failure.text);
-  });
-  cluster.time.advance(1_000);
+it.each(['linearizable', 'local'] as const)(
+  'a %s read of a register fails from the start of a sealed cluster',
+  (consistency) => {
+    const cluster = sealedCluster();
+    const failures: unknown[] = [];
+    cluster.runtime('a').query({ kind: 'register', name: 'a', consistency }, (outcome) => {
+      failures.push(outcome.ok ? outcome.value : outcome.failure.text);
+    });
+    cluster.time.advance(1_000);
 
-  expect(failures).toEqual([expect.stringContaining('sealed')]);
-});
+    expect(failures).toEqual([expect.stringContaining('sealed')]);
+  },
+);
 
 it('a local backup is refused on a node that knows of no session yet', () => {
   const cluster = new SimulatedCluster(ids);

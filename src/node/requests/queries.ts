@@ -8,6 +8,12 @@ import { BackupPages } from '../state/backup-pages.ts';
 import { isExpensive, type QuerySlices } from './query-slices.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
+interface QueriedReplica {
+  readonly applier: Applier;
+  /** Also true in a new cluster whose seal is not applied yet. */
+  readonly isSealed: boolean;
+}
+
 type TableQuery = Exclude<Query, { readonly kind: 'status' | 'events' }>;
 
 interface PendingQuery {
@@ -56,19 +62,20 @@ export class Queries {
   }
 
   /** Starts all queries that are due, with one read for all linearizable ones. Call it within a turn. */
-  flush(now: number, reads: ReadBarriers, applier: Applier): void {
+  flush(now: number, reads: ReadBarriers, replica: QueriedReplica): void {
     this.#slices.advance();
-    if (this.#waiting.length > 0) this.#flushDue(now, reads, applier);
+    if (this.#waiting.length > 0) this.#flushDue(now, reads, replica);
   }
 
-  #flushDue(now: number, reads: ReadBarriers, applier: Applier): void {
+  #flushDue(now: number, reads: ReadBarriers, replica: QueriedReplica): void {
+    const { applier } = replica;
     if (!this.#waiting.some(({ from }) => from <= now)) return;
     const due = this.#waiting.filter(({ asked, from }) => from <= now && this.#open.has(asked));
     this.#waiting = this.#waiting.filter(({ from }) => from > now);
     const answer = (asked: PendingQuery): void => {
       const { table, head } = applier;
       const { query } = asked;
-      if (table.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
+      if (replica.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
       if (query.kind === 'backup' && query.from === 0 && isBehind(query, table)) return this.#settle(asked, behind);
       const present = Math.round(this.#clock.wall());
       const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, applier, present);
