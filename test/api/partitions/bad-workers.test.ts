@@ -192,7 +192,11 @@ it('workers follow the plan of release 0.3.0 while it takes part, and keep a cra
   const cluster = await start({ nodes: 1, sessionTtl: ttlMs, networkDelay: 1, logger });
   const crew = new Crew('p', 14);
   const live = ['o1', 'o2', 'o3'];
-  for (const name of live) void crew.join(name, legacy(cluster.client(name)));
+  // That plan favours the oldest workers, so they join one after the other.
+  for (const name of live) {
+    void crew.join(name, legacy(cluster.client(name)));
+    await cluster.advance(200);
+  }
   for (const name of healthy) {
     await cluster.advance(200);
     live.push(name);
