@@ -50,7 +50,10 @@ export const warnOfCallback = (call: string, given: ArrayLike<unknown>, declared
  * has written: an event, an error, the name of a process signal, or an exit code.
  */
 export const isMeantAsOptions = (value: unknown): boolean =>
-  isLiteral(value) || isBuiltIn(value, 'AbortSignal') || (typeof value === 'number' && value > exitCodeMax);
+  isLiteral(value) ||
+  isBuiltIn(value, 'AbortSignal') ||
+  (typeof value === 'number' && value > exitCodeMax) ||
+  (typeof value === 'string' && /^\d+\s*m?s?$/.test(value));
 
 /** For tests that share a process. */
 export const forgetWarnings = (): void => emitted.clear();

@@ -36,6 +36,8 @@ it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
   ['tryAcquireAll ignores', (node, lock) => call(node, 'tryAcquireAll', [{ lock }], {}, () => 1)],
   ['tryAcquireReadLock ignores', (node, name) => call(node, 'tryAcquireReadLock', name, {}, () => 1)],
   ['tryAcquireSemaphore ignores', (node, name) => call(node, 'tryAcquireSemaphore', name, 2, {}, () => 1)],
+  ['campaign ignores its argument 3', (node, name) => call(node.createElection(name), 'campaign', 'v', {}, () => 1)],
+  ['use and useAll ignore', (node, name) => call(node.createLock(name), 'use', {}, () => 1, timeout)],
   ['createReaderWriterLock ignores', (node) => call(node, 'createReaderWriterLock', 'x', timeout)],
   ['createSemaphore ignores its argument 3', (node) => call(node, 'createSemaphore', 'x', 1, timeout)],
   ['createLease ignores', (node) => call(node, 'createLease', 'x', 'id', 5_000)],

@@ -10,7 +10,7 @@ import {
 } from '../../errors.ts';
 import { type Failure, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
-import { type Logger, reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
+import { isMeantAsOptions, type Logger, reasonOf, rethrow, warnOnce, whenAborted } from '../../platform/index.ts';
 import {
   type AbandonReason,
   type AcquireOutcome,
@@ -227,7 +227,10 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
 export function scopeOf<O extends AcquireOptions, H, T>(
   first: O | undefined | Scope<H, T>,
   second: Scope<H, T> | undefined,
+  surplus: unknown,
 ): { readonly options: O | undefined; readonly fn: Scope<H, T> } {
+  if (isMeantAsOptions(surplus))
+    warnOnce('use and useAll ignore what follows the function: pass all options before it');
   const fn = typeof first === 'function' ? first : second;
   if (typeof first === 'function' && second !== undefined) {
     throw wrongType('use and useAll take the options before the function');

@@ -96,7 +96,7 @@ export class DistributedLock {
   /** The same, with options for the acquire. */
   use<T>(options: ReentrantOptions | undefined, fn: Scope<LockHandle, T>): Promise<T>;
   use<T>(first: ReentrantOptions | undefined | Scope<LockHandle, T>, second?: Scope<LockHandle, T>): Promise<T> {
-    const { options, fn } = scopeOf(first, second);
+    const { options, fn } = scopeOf(first, second, arguments[2]);
     return this.acquire(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 }

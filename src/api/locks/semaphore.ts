@@ -127,7 +127,7 @@ export class DistributedSemaphore {
   /** The same, with options for the acquire. */
   use<T>(options: SemaphoreOptions | undefined, fn: Scope<SemaphoreHandle, T>): Promise<T>;
   use<T>(first: SemaphoreOptions | undefined | Scope<SemaphoreHandle, T>, second?: Scope<SemaphoreHandle, T>) {
-    const { options, fn } = scopeOf(first, second);
+    const { options, fn } = scopeOf(first, second, arguments[2]);
     return this.acquire(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 

@@ -261,7 +261,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     first: AcquireOptions | undefined | Scope<CompositeHandle, T>,
     second?: Scope<CompositeHandle, T>,
   ): Promise<T> {
-    const { options, fn } = scopeOf(first, second);
+    const { options, fn } = scopeOf(first, second, arguments[3]);
     return this.acquireAll(requests, options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
