@@ -16,11 +16,8 @@ export interface EventBufferLimits {
   readonly bytesMax: number;
 }
 
-/** The most events in an ordinary page, so that it does not delay other messages or block the event loop. */
-export const pageEventsMax = 256;
-
-/** A long page goes on until its events take about this many bytes. That is over 2,000 events with short names. */
-const longPageBytes = 256 * 1024;
+/** The most events in one answer, so that it does not delay other messages or block the event loop. */
+const pageEventsMax = 256;
 
 /** The initial size of the ring. It doubles when full, so that a quiet cluster uses little memory. */
 const slotsMin = 256;
@@ -107,17 +104,14 @@ export class EventBuffer {
    * The events after a position, at most one page. If some of them have been dropped, the answer says from where on
    * events are available. A position ahead of this node has no events after it.
    */
-  read(after: EventPosition, prefix: string, mayBeLong = false): EventsAnswer {
+  read(after: EventPosition, prefix: string): EventsAnswer {
     const lostUpTo = { index: this.#lostIndex, place: this.#lostPlace };
     if (isBefore(after, lostUpTo)) return { firstIndex: lostUpTo.index + 1 };
     const events: ClusterEvent[] = [];
     let at = this.#firstBehind(after);
-    let bytesLeft = mayBeLong ? longPageBytes : 0;
-    for (; at < this.#next && (events.length < pageEventsMax || bytesLeft > 0); at += 1) {
+    for (; at < this.#next && events.length < pageEventsMax; at += 1) {
       const event = this.#columns.matches(at, prefix) ? this.#columns.eventAt(at) : undefined;
-      if (event === undefined) continue;
-      events.push(event);
-      bytesLeft -= this.#columns.bytesAt(at);
+      if (event !== undefined) events.push(event);
     }
     // If this node lags behind the reader, the reader keeps its own position, or it would get events twice.
     return { events, next: at === this.#next ? laterOf(after, this.head) : this.#positionOf(at - 1) };
