@@ -1,17 +1,11 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import { type Failure, type Query, type QueryOutcome, withdrawnQuery } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
-import {
-  hasLongAnswer,
-  needsQuorum,
-  queryTimeoutMs,
-  queuesReads,
-  readWindowAt,
-  type ServerMessage,
-} from '../protocol/index.ts';
+import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
+import { ReadBudget } from './read-budget.ts';
 import { SendWindow } from './send-window.ts';
 
 /** The query for losses travels as a `list`, so no level names it. It is sent to nodes that know this one. */
@@ -40,12 +34,12 @@ export interface RemoteQueriesDeps {
 const openMax = 10_000;
 
 /**
- * The most queries that are sent at a time. Every node accepts their total, and most accept more reads. Queries with
+ * The most queries that are sent at a time. Every node accepts their total, and `ReadBudget` admits more reads. Queries with
  * long answers are sent one by one, as the node executes them. A query for the events after a position stays
  * open until there is one. The place in `starts` lets readers of events start while the others are taken.
  * `local` is for reads that need no quorum while `short` is full, because those there may all be waiting for one.
  */
-const underWayMax = { short: readWindowAt(undefined), local: 4, long: 1, events: 24, starts: 1 };
+const underWayMax = { short: 32, local: 4, long: 1, events: 24, starts: 1 };
 
 /**
  * The queries of a client. A query is sent to the node that serves the client, and again after each change of the node,
@@ -61,12 +55,14 @@ export class RemoteQueries {
     events: new SendWindow<Query>(underWayMax.events),
     starts: new SendWindow<Query>(underWayMax.starts),
   };
+  #budget: ReadBudget;
   /** See `EventsPage`. */
   #generation = 0;
   #refusal: Failure | undefined;
 
   constructor(deps: RemoteQueriesDeps) {
     this.#deps = deps;
+    this.#budget = new ReadBudget(deps.clock);
   }
 
   /** See `Gateway.query`. */
@@ -79,18 +75,17 @@ export class RemoteQueries {
   connected(isOtherCluster = false): void {
     if (isOtherCluster) this.#loseEvents();
     const windows = Object.values(this.#windows);
-    const { short, local, ...others } = this.#windows;
-    const { levels } = this.#deps.connection;
-    short.restart(readWindowAt(levels));
-    local.restart(queuesReads(levels) ? readWindowAt(levels) : underWayMax.local);
-    for (const window of Object.values(others)) window.restart();
+    this.#budget = new ReadBudget(this.#deps.clock);
+    for (const window of windows) window.restart();
     for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
     for (const window of windows) this.#sendFrom(window);
   }
 
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
+    const pending = this.#open.get(id);
+    if (pending?.window === this.#windows.short) this.#budget.answered(pending.query, json);
     const parsed = outcomeOf(json, appliedIndex);
-    const outcome = this.#open.get(id)?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
+    const outcome = pending?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
     const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
     this.#take(id)?.(outcome);
     for (const sharer of sharers) sharer?.done(outcome);
@@ -98,6 +93,12 @@ export class RemoteQueries {
 
   /** Returns false if `id` does not belong to a query. */
   failed(id: number, failure: Failure): boolean {
+    const pending = this.#open.get(id);
+    if (pending !== undefined && failure.code === 'LIMIT_EXCEEDED' && this.#budget.release(id)) {
+      pending.window.putBack(id, isUrgent(pending.query));
+      this.#sendFrom(pending.window);
+      return true;
+    }
     const done = this.#take(id);
     done?.({ ok: false, failure });
     return done !== undefined;
@@ -132,7 +133,7 @@ export class RemoteQueries {
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
     this.#open.set(id, { query, done, window, timer, signal, forgetSignal });
-    window.add(id, query, query.kind === 'result' && query.isUrgent === true);
+    window.add(id, query, isUrgent(query));
     this.#sendFrom(window);
   }
 
@@ -178,15 +179,22 @@ export class RemoteQueries {
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
   #sendFrom(window: SendWindow<Query>): void {
-    for (let next = window.next(); next !== undefined; next = window.next()) {
-      const { id, item } = next;
-      // An earlier node would end the connection because of the flag.
-      const hidesUrgency = item.kind === 'result' && !queuesReads(this.#deps.connection.levels);
-      const query = hidesUrgency ? { ...item, isUrgent: false } : item;
-      const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
-      if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query });
-      else this.#deps.clock.soon(() => this.failed(id, refusal));
+    for (let next = window.next(); next !== undefined; next = window.next()) this.#send(next.id, next.item);
+    if (window !== this.#windows.short || !queuesReads(this.#deps.connection.levels)) return;
+    while (this.#budget.hasRoom) {
+      const extra = window.nextExtra();
+      if (extra === undefined) return;
+      this.#send(extra.id, extra.item, { answerBytesMax: this.#budget.reserve(extra.id, extra.item) });
     }
+  }
+
+  #send(id: number, item: Query, limit?: { readonly answerBytesMax: number }): void {
+    // An earlier node would end the connection because of the flag.
+    const hidesUrgency = item.kind === 'result' && !queuesReads(this.#deps.connection.levels);
+    const query = hidesUrgency ? { ...item, isUrgent: false } : item;
+    const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
+    if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query, ...limit });
+    else this.#deps.clock.soon(() => this.failed(id, refusal));
   }
 
   /** An older node would end the connection because of a query that it does not know. */
@@ -211,9 +219,12 @@ export class RemoteQueries {
     pending.timer?.cancel();
     pending.forgetSignal?.();
     pending.window.delete(id);
+    this.#budget.release(id);
     return pending;
   }
 }
+
+const isUrgent = (query: Query): boolean => query.kind === 'result' && query.isUrgent === true;
 
 const outcomeOf = (json: string, appliedIndex: number): QueryOutcome => {
   try {

@@ -41,6 +41,7 @@ export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
 export { packageFile, packageVersion } from './own-package.ts';
 export { pooledCopy } from './pooled-copy.ts';
+export { RecentAmounts } from './recent-amounts.ts';
 export { repeat } from './repeat.ts';
 export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';

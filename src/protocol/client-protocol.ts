@@ -31,7 +31,8 @@ export type ClientMessage =
   | { readonly kind: 'end'; readonly session: SessionId }
   /** Like `end`, but the holds leave their lock delays. Only for nodes that announce level 4. */
   | { readonly kind: 'abandon'; readonly session: SessionId }
-  | { readonly kind: 'query'; readonly id: number; readonly query: Query }
+  /** An answer above `answerBytesMax` fails with `LIMIT_EXCEEDED`. That field is only for nodes that announce level 6. */
+  | { readonly kind: 'query'; readonly id: number; readonly query: Query; readonly answerBytesMax?: number }
   | { readonly kind: 'replace'; readonly id: number; readonly nodeId: string }
   /** Answered with `replaced` or `failed`, like `replace`. Only for nodes that announce level 2. */
   | { readonly kind: 'admin'; readonly id: number; readonly request: GeneralAdminRequest }
@@ -138,7 +139,7 @@ export const clientTuple = (message: ClientMessage): Value => {
     case 'abandon':
       return [message.kind, message.session];
     case 'query':
-      return [message.kind, message.id, queryTuple(message.query)];
+      return [message.kind, message.id, queryTuple(message.query), ...optionalCell(message.answerBytesMax)];
     case 'replace':
       return [message.kind, message.id, message.nodeId];
     case 'admin':
@@ -248,3 +249,5 @@ function newerCells({
   if (spreadMs !== undefined) return [level, isSealed === true, spreadMs];
   return isSealed === true ? [level, true] : [level];
 }
+
+const optionalCell = (value: Value | undefined): readonly Value[] => (value === undefined ? [] : [value]);

@@ -100,10 +100,8 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReade
     case 'end':
     case 'abandon':
       return { kind, session: fields.count('session') };
-    case 'query': {
-      const id = fields.count('id');
-      return { kind, id, query: readQuery(fields.any()) };
-    }
+    case 'query':
+      return readQueryMessage(fields);
     case 'replace': {
       const id = fields.count('id');
       return { kind, id, nodeId: fields.text('nodeId', nodeIdCharsMax) };
@@ -161,6 +159,11 @@ const readRequest = (value: Value): SessionRequest => {
     default:
       return command;
   }
+};
+
+const readQueryMessage = (fields: MessageReader): ClientMessage => {
+  const message = { kind: 'query', id: fields.count('id'), query: readQuery(fields.any()) } as const;
+  return fields.hasMore ? { ...message, answerBytesMax: fields.count('answerBytesMax') } : message;
 };
 
 const readQuery = (value: Value): Query => {

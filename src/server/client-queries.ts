@@ -24,6 +24,9 @@ const openMax = 64;
 /** Larger answers do not fit into one message. */
 const resultBytesMax = 3.5 * 1024 * 1024;
 
+/** Short, because it takes the place of a small answer. The client asks again. */
+const aboveLimit: Failure = { code: 'LIMIT_EXCEEDED', text: 'too large' };
+
 /**
  * The queries of one remote client. Answers are sent only as fast as the client reads them, and queries with long
  * answers are executed one at a time. Together, their answers would overflow the send queue. That closes the
@@ -37,6 +40,8 @@ export class ClientQueries {
   #open = 0;
   /** Queries with long answers that wait for their turn. */
   readonly #waiting: PendingQuery[] = [];
+  /** The sizes in bytes to which the client has limited answers, by id. */
+  readonly #answerLimits = new Map<number, number>();
   #isListing = false;
   #isClosed = false;
   readonly #answers: { readonly pending: PendingQuery; readonly outcome: QueryOutcome }[] = [];
@@ -51,7 +56,8 @@ export class ClientQueries {
     };
   }
 
-  ask(id: number, query: Query): void {
+  ask(id: number, query: Query, answerBytesMax?: number): void {
+    if (answerBytesMax !== undefined) this.#answerLimits.set(id, answerBytesMax);
     const bad = whyInvalid(query);
     if (bad !== undefined) return this.#fail(id, { code: 'INVALID_ARGUMENT', text: bad });
     const reads = isQueuedRead(query) ? this.#reads[readKindOf(query)] : undefined;
@@ -112,13 +118,17 @@ export class ClientQueries {
   #answer(id: number, outcome: QueryOutcome): void {
     if (!outcome.ok) return this.#fail(id, outcome.failure);
     const json = JSON.stringify(outcome.value);
-    if (Buffer.byteLength(json) > resultBytesMax) {
+    const bytes = Buffer.byteLength(json);
+    if (bytes > resultBytesMax) {
       return this.#fail(id, { code: 'LIMIT_EXCEEDED', text: 'the answer is too large: ask for fewer rows' });
     }
+    if (bytes > (this.#answerLimits.get(id) ?? bytes)) return this.#fail(id, aboveLimit);
+    this.#answerLimits.delete(id);
     this.#deps.send({ kind: 'result', id, json, appliedIndex: outcome.appliedIndex });
   }
 
   #fail(id: number, failure: Failure): void {
+    this.#answerLimits.delete(id);
     this.#deps.send({ kind: 'failed', id, failure });
   }
 }

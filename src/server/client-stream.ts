@@ -235,7 +235,7 @@ export class ClientStream {
         if (this.#sessions.has(message.session)) node.end(message.session, message.kind === 'abandon');
         return;
       case 'query':
-        return this.#queries.ask(message.id, message.query);
+        return this.#queries.ask(message.id, message.query, message.answerBytesMax);
       case 'replace':
         return this.#administer(message.id, { kind: 'replace', nodeId: message.nodeId });
       case 'admin':

@@ -49,31 +49,35 @@ describe('queries of a client', () => {
     expect(outcomes.filter(({ ok }) => ok)).toHaveLength(100);
   });
 
-  it('are sent in thousands only while the node announces level 6', () => {
-    const { sent, questions, levels } = setUp();
-    for (let at = 1; at <= 5_000; at += 1) questions.ask(inspect(at), () => undefined);
+  it.each([
+    ['grow in number with the answers', 'nothing', 128],
+    ['are counted by the bytes of their names', 'long names', 44],
+    ['start at 32 again after a pause', 'pause', 32],
+    ['start at 32 again at the next node', 'move', 32],
+  ])('%s', (_, change, expected) => {
+    const { clock, sent, questions, answer, levels } = setUp();
+    levels.max = 6;
+    const read = (count: number, name: string): void => {
+      for (let at = 0; at < count; at += 1)
+        questions.ask({ kind: 'register', name, consistency: 'linearizable' }, () => undefined);
+    };
+    read(98, 'n');
+    for (let id = 1; id <= 98; id += 1) answer(id, null);
+    sent.length = 0;
 
-    const counts = [6, 5].map((max) => {
-      levels.max = max;
-      sent.length = 0;
-      questions.connected();
-      return sent.length;
-    });
+    if (change === 'pause') clock.pass(250);
+    if (change === 'move') questions.connected();
+    read(1_000, 'n'.repeat(change === 'long names' ? 270 : 1));
 
-    expect(counts).toEqual([4_096, 32]);
+    expect(sent).toHaveLength(expected);
   });
 
-  it('have further places if they need no quorum, but only four at an earlier node', () => {
-    const { sent, questions, levels } = setUp();
-    levels.max = 6;
-    questions.connected();
+  it('have four further places if they need no quorum', () => {
+    const { sent, questions } = setUp();
 
-    for (let at = 1; at <= 5_000; at += 1) questions.ask({ kind: 'status' }, () => undefined);
-    const atFirst = sent.splice(0).length;
-    levels.max = 5;
-    questions.connected();
+    for (let at = 1; at <= 100; at += 1) questions.ask({ kind: 'status' }, () => undefined);
 
-    expect([atFirst, sent.length]).toEqual([5_000, 36]);
+    expect(sent).toHaveLength(36);
   });
 
   it('are resent in order to the next node', () => {

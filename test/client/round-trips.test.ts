@@ -52,8 +52,9 @@ it.each([
     keptResult: await count(flight),
     job: await count(() => new Promise<void>((begun) => void job(() => begun()))),
     doneJob: await count(() => job(() => undefined)),
-    reads: await count(() => Promise.all(Array.from({ length: 2_000 }, () => provider.verify(held)))),
   };
+  const burst = await count(() => Promise.all(Array.from({ length: 2_000 }, () => provider.verify(held))));
 
-  expect(counts).toEqual({ ...expected, reads: expected.verify });
+  expect(counts).toEqual(expected);
+  expect(burst).toBeLessThanOrEqual(place.startsWith('client') ? 16 : 1);
 });

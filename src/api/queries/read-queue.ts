@@ -1,5 +1,5 @@
 import { ChurnSet } from '../../commands/index.ts';
-import { type Clock, whenAborted } from '../../platform/index.ts';
+import { type Clock, RecentAmounts, whenAborted } from '../../platform/index.ts';
 
 /** This many reads may always be open. A client at a node of an earlier release needs eight round trips for them. */
 const openMin = 256;
@@ -16,13 +16,12 @@ const periodMs = 1_000;
  * answered in this period and the one before. The others wait here, in order and without a time limit.
  */
 export class ReadQueue {
-  readonly #clock: Clock;
+  readonly #answers: RecentAmounts;
   readonly #waiting = new ChurnSet<() => void>();
   #open = 0;
-  #answers = { period: 0, current: 0, previous: 0 };
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#answers = new RecentAmounts(clock, periodMs);
   }
 
   /** Calls `read` when it is its turn. Rejects without calling it if the signal aborts while it waits. */
@@ -45,8 +44,7 @@ export class ReadQueue {
     this.#open += 1;
     try {
       const answer = await read();
-      this.#advancePeriod();
-      this.#answers.current += 1;
+      this.#answers.add(1);
       return answer;
     } finally {
       this.#open -= 1;
@@ -59,13 +57,6 @@ export class ReadQueue {
   }
 
   #hasRoom(): boolean {
-    this.#advancePeriod();
-    return this.#open < Math.min(openMax, openMin + this.#answers.current + this.#answers.previous);
-  }
-
-  #advancePeriod(): void {
-    const period = Math.floor(this.#clock.now() / periodMs);
-    const passed = period - this.#answers.period;
-    if (passed !== 0) this.#answers = { period, current: 0, previous: passed === 1 ? this.#answers.current : 0 };
+    return this.#open < Math.min(openMax, openMin + this.#answers.sum);
   }
 }

@@ -30,6 +30,14 @@ export const readMutants: readonly Mutant[] = [
     killer: queue,
   },
   {
+    id: 'extra-read-with-any-answer',
+    guard: 'small answers admit no burst of large ones, behind which heartbeats would wait',
+    in: 'ClientQueries',
+    find: 'this.#answerLimits.set(id, answerBytesMax)',
+    plant: 'this.#answerLimits.set(id, resultBytesMax)',
+    killer: { tests: ['test/client/narrow-link.test.ts'] },
+  },
+  {
     id: 'read-of-follower-without-quorum',
     guard: "a follower's read skips the round only if it is a quorum with the leader",
     in: 'Leader',

@@ -103,7 +103,7 @@ export class RegisterWorker {
   #readSome(): void {
     this.#read();
     if (this.#access.connection.isHome || !this.#stream.chance(0.1)) return;
-    for (let read = 0; read < lookUpsMax + 4; read += 1) this.#read();
+    for (let read = 0; read < 2 * lookUpsMax + 12; read += 1) this.#read();
     for (let read = 0; read < 4; read += 1) this.#later(this.#stream.between(0, 50), () => this.#read());
   }
 

@@ -1,0 +1,41 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { LockService } from '../../src/server/index.ts';
+import type { Value } from '../../src/transport/index.ts';
+import { codeOf } from '../testing/start.ts';
+import { startAtLevel } from '../testing/start-at-level.ts';
+
+/** A client with a lock that receives 250 kB in a second. The rest waits in the network, where its node does not see it. */
+async function setUp() {
+  const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10 });
+  const { time } = simulation;
+  const link = { freeAt: 0, worstDelayMs: 0 };
+  const { accept } = LockService.prototype;
+  const spy = vi.spyOn(LockService.prototype, 'accept');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: LockService, hello, channel) {
+    const send = (frame: Value): boolean => {
+      link.freeAt = Math.max(link.freeAt, time.now) + JSON.stringify(frame).length / 250;
+      link.worstDelayMs = Math.max(link.worstDelayMs, link.freeAt - time.now);
+      time.at(link.freeAt - time.now, () => channel.send(frame));
+      return true;
+    };
+    return accept.call(this, hello, { ...channel, send });
+  });
+  const client = cluster.client('far', { sessionTtl: 4_000 });
+  const held = await cluster.settle(client.acquireLock('mine'));
+  await cluster.settle(client.createRegister('large').set('x'.repeat(4_000), { guard: held }));
+  return { cluster, client, held, link };
+}
+
+it.each([0, 2_000])('large answers after %i small ones all arrive, and delay others by under 1 s', async (small) => {
+  const { cluster, client, held, link } = await setUp();
+
+  const reads = Array.from({ length: small + 400 }, (_, at) =>
+    client.createRegister(at < small ? 'empty' : 'large').get(),
+  );
+  await cluster.settle(Promise.all(reads.map(codeOf)));
+
+  expect(link.worstDelayMs).toBeLessThan(1_000);
+  expect(held.isHeld).toBe(true);
+  await expect(Promise.all(reads)).resolves.toHaveLength(small + 400);
+});
