@@ -21,6 +21,8 @@ interface PendingQuery {
   readonly timer: Timer | undefined;
   readonly signal: AbortSignal | undefined;
   readonly forgetSignal: (() => void) | undefined;
+  /** It has timed out, and only keeps its place. */
+  readonly isGivenUp?: boolean;
 }
 
 export interface RemoteQueriesDeps {
@@ -75,6 +77,7 @@ export class RemoteQueries {
   connected(isOtherCluster = false): void {
     if (isOtherCluster) this.#loseEvents();
     const windows = Object.values(this.#windows);
+    for (const [id, { isGivenUp }] of this.#open) if (isGivenUp) this.#remove(id);
     this.#budget = new ReadBudget(this.#deps.clock);
     for (const window of windows) window.restart();
     for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
@@ -94,7 +97,7 @@ export class RemoteQueries {
   /** Returns false if `id` does not belong to a query. */
   failed(id: number, failure: Failure): boolean {
     const pending = this.#open.get(id);
-    if (pending !== undefined && failure.code === 'LIMIT_EXCEEDED' && this.#budget.release(id)) {
+    if (pending !== undefined && !pending.isGivenUp && failure.code === 'LIMIT_EXCEEDED' && this.#budget.release(id)) {
       pending.window.putBack(id, isUrgent(pending.query));
       this.#sendFrom(pending.window);
       return true;
@@ -119,22 +122,40 @@ export class RemoteQueries {
   }
 
   #ask(query: Query, done: Done, signal: AbortSignal | undefined): void {
-    const { clock, connection, takeId } = this.#deps;
+    const { clock, takeId } = this.#deps;
     const failure = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (failure !== undefined) return clock.soon(() => done({ ok: false, failure }));
     if (signal?.aborted === true) return clock.soon(() => done({ ok: false, failure: withdrawnQuery }));
     const isOfFormerCluster = query.kind === 'events' && (query.generation ?? this.#generation) !== this.#generation;
     if (isOfFormerCluster) return clock.soon(() => done(eventsLost));
     const id = takeId();
-    const giveUp = (): boolean => this.failed(id, connection.isConnected ? tooLate : connection.failure);
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
     // stops by itself.
-    const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, giveUp);
+    const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, () => this.#giveUp(id));
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
     this.#open.set(id, { query, done, window, timer, signal, forgetSignal });
     window.add(id, query, isUrgent(query));
     this.#sendFrom(window);
+  }
+
+  /**
+   * A read that was sent keeps its place until it is answered, for one more time limit at most. The reads of a burst time out together.
+   * If each made room for the next, all would be sent at once, and a node that queues reads would answer them all.
+   */
+  #giveUp(id: number): void {
+    const { clock, connection } = this.#deps;
+    const { short } = this.#windows;
+    const pending = this.#open.get(id);
+    const isQueuedAtNode = connection.isConnected && queuesReads(connection.levels) && !short.isUnsent(id);
+    if (pending?.window !== short || !isQueuedAtNode) {
+      this.failed(id, connection.isConnected ? tooLate : connection.failure);
+      return;
+    }
+    const timer = clock.after(queryTimeoutMs, () => this.failed(id, tooLate));
+    pending.forgetSignal?.();
+    this.#open.set(id, { ...pending, timer, done: () => undefined, forgetSignal: undefined, isGivenUp: true });
+    pending.done({ ok: false, failure: tooLate });
   }
 
   /** A query that was sent keeps its place in the window, because the node counts it until it has answered. */

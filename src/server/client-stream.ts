@@ -13,13 +13,7 @@ import {
   type UnguardedCommand,
   withoutGuard,
 } from '../commands/index.ts';
-import {
-  type AdminRequest,
-  type Failure,
-  type Gateway,
-  type OpenRequest,
-  type SessionListener,
-} from '../gateway/index.ts';
+import type { AdminRequest, Failure, Gateway, OpenRequest, SessionListener } from '../gateway/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {

@@ -6,7 +6,7 @@ import { startAtLevel } from '../testing/start-at-level.ts';
 
 /** A client with a lock that receives 250 kB in a second. The rest waits in the network, where its node does not see it. */
 async function setUp() {
-  const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10 });
+  const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10, sessionTtl: 4_000 });
   const { time } = simulation;
   const link = { freeAt: 0, worstDelayMs: 0 };
   const { accept } = LockService.prototype;
@@ -21,7 +21,7 @@ async function setUp() {
     };
     return accept.call(this, hello, { ...channel, send });
   });
-  const client = cluster.client('far', { sessionTtl: 4_000 });
+  const client = cluster.client();
   const held = await cluster.settle(client.acquireLock('mine'));
   await cluster.settle(client.createRegister('large').set('x'.repeat(4_000), { guard: held }));
   return { cluster, client, held, link };
@@ -38,4 +38,14 @@ it.each([0, 2_000])('large answers after %i small ones all arrive, and delay oth
   expect(link.worstDelayMs).toBeLessThan(1_000);
   expect(held.isHeld).toBe(true);
   await expect(Promise.all(reads)).resolves.toHaveLength(small + 400);
+});
+
+it('reads that time out make no room for others while their answers are under way', async () => {
+  const { cluster, client, link } = await setUp();
+  const read = () => client.createRegister('large').get();
+
+  await cluster.settle(Promise.all(Array.from({ length: 1_500 }, () => codeOf(read()))));
+  await cluster.settle(read(), 1_000);
+
+  expect(link.worstDelayMs).toBeLessThan(1_000);
 });
