@@ -5,6 +5,7 @@ import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMes
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
+import { PageGrowth } from './page-growth.ts';
 import { ReadBudget } from './read-budget.ts';
 import { SendWindow } from './send-window.ts';
 
@@ -16,6 +17,8 @@ type Done = (outcome: QueryOutcome) => void;
 interface PendingQuery {
   readonly query: Query;
   readonly done: Done;
+  /** When it was asked, if it is for the events after a position. */
+  readonly polledAt: number | undefined;
   readonly window: SendWindow<Query>;
   /** Fails the query when its time limit has passed. Queries for events have none. */
   readonly timer: Timer | undefined;
@@ -58,6 +61,7 @@ export class RemoteQueries {
     starts: new SendWindow<Query>(underWayMax.starts),
   };
   #budget: ReadBudget;
+  #pages: PageGrowth;
   /** See `EventsPage`. */
   #generation = 0;
   #refusal: Failure | undefined;
@@ -65,6 +69,7 @@ export class RemoteQueries {
   constructor(deps: RemoteQueriesDeps) {
     this.#deps = deps;
     this.#budget = new ReadBudget(deps.clock);
+    this.#pages = new PageGrowth(deps.clock);
   }
 
   /** See `Gateway.query`. */
@@ -79,6 +84,7 @@ export class RemoteQueries {
     const windows = Object.values(this.#windows);
     for (const [id, { isGivenUp }] of this.#open) if (isGivenUp) this.#remove(id);
     this.#budget = new ReadBudget(this.#deps.clock);
+    this.#pages = new PageGrowth(this.#deps.clock);
     for (const window of windows) window.restart();
     for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
     for (const window of windows) this.#sendFrom(window);
@@ -87,6 +93,7 @@ export class RemoteQueries {
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
     const pending = this.#open.get(id);
     if (pending?.window === this.#windows.short) this.#budget.answered(pending.query, json);
+    if (pending?.polledAt !== undefined) this.#pages.answered(json, pending.polledAt);
     const parsed = outcomeOf(json, appliedIndex);
     const outcome = pending?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
     const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
@@ -134,7 +141,8 @@ export class RemoteQueries {
     const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, () => this.#giveUp(id));
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
-    this.#open.set(id, { query, done, window, timer, signal, forgetSignal });
+    const polledAt = query.kind === 'events' && query.after !== undefined ? clock.now() : undefined;
+    this.#open.set(id, { query, done, polledAt, window, timer, signal, forgetSignal });
     window.add(id, query, isUrgent(query));
     this.#sendFrom(window);
   }
@@ -200,16 +208,20 @@ export class RemoteQueries {
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
   #sendFrom(window: SendWindow<Query>): void {
-    for (let next = window.next(); next !== undefined; next = window.next()) this.#send(next.id, next.item);
-    if (window !== this.#windows.short || !queuesReads(this.#deps.connection.levels)) return;
+    const takesSizes = queuesReads(this.#deps.connection.levels);
+    for (let next = window.next(); next !== undefined; next = window.next()) {
+      this.#send(next.id, next.item, takesSizes && next.item.kind === 'events' ? this.#pages.take() : undefined);
+    }
+    if (window !== this.#windows.short || !takesSizes) return;
     while (this.#budget.hasRoom) {
       const extra = window.nextExtra();
       if (extra === undefined) return;
-      this.#send(extra.id, extra.item, { answerBytesMax: this.#budget.reserve(extra.id, extra.item) });
+      this.#send(extra.id, extra.item, this.#budget.reserve(extra.id, extra.item));
     }
   }
 
-  #send(id: number, item: Query, limit?: { readonly answerBytesMax: number }): void {
+  #send(id: number, item: Query, answerBytesMax: number | undefined): void {
+    const limit = answerBytesMax === undefined ? undefined : { answerBytesMax };
     // An earlier node would end the connection because of the flag.
     const hidesUrgency = item.kind === 'result' && !queuesReads(this.#deps.connection.levels);
     const query = hidesUrgency ? { ...item, isUrgent: false } : item;

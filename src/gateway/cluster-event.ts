@@ -69,6 +69,8 @@ export interface EventsQuery {
   readonly prefix: string;
   /** Absent: returns no events, but the current position of the node. */
   readonly after: EventPosition | undefined;
+  /** If more events are waiting than an ordinary page has, the page may go on up to about this size. */
+  readonly pageBytes?: number;
   /** That of the page from which `after` comes. It is not sent to nodes. */
   readonly generation?: number | undefined;
 }

@@ -57,6 +57,9 @@ export class ClientQueries {
   }
 
   ask(id: number, query: Query, answerBytesMax?: number): void {
+    // A page of events ends at that size, so it need not be refused.
+    if (answerBytesMax !== undefined && query.kind === 'events')
+      return this.ask(id, { ...query, pageBytes: answerBytesMax });
     if (answerBytesMax !== undefined) this.#answerLimits.set(id, answerBytesMax);
     const bad = whyInvalid(query);
     if (bad !== undefined) return this.#fail(id, { code: 'INVALID_ARGUMENT', text: bad });

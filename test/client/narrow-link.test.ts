@@ -4,8 +4,8 @@ import type { Value } from '../../src/transport/index.ts';
 import { codeOf } from '../testing/start.ts';
 import { startAtLevel } from '../testing/start-at-level.ts';
 
-/** A client with a lock that receives 250 kB in a second. The rest waits in the network, where its node does not see it. */
-async function setUp() {
+/** A client with a lock that receives this many kB in a second. The rest waits in the network, where its node does not see it. */
+async function setUp(kBPerSecond = 250) {
   const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10, sessionTtl: 4_000 });
   const { time } = simulation;
   const link = { freeAt: 0, worstDelayMs: 0 };
@@ -14,7 +14,7 @@ async function setUp() {
   onTestFinished(() => spy.mockRestore());
   spy.mockImplementation(function (this: LockService, hello, channel) {
     const send = (frame: Value): boolean => {
-      link.freeAt = Math.max(link.freeAt, time.now) + JSON.stringify(frame).length / 250;
+      link.freeAt = Math.max(link.freeAt, time.now) + JSON.stringify(frame).length / kBPerSecond;
       link.worstDelayMs = Math.max(link.worstDelayMs, link.freeAt - time.now);
       time.at(link.freeAt - time.now, () => channel.send(frame));
       return true;
@@ -48,4 +48,27 @@ it('reads that time out make no room for others while their answers are under wa
   await cluster.settle(read(), 1_000);
 
   expect(link.worstDelayMs).toBeLessThan(1_000);
+});
+
+it.each([
+  { kBPerSecond: 250, readers: 5, withinMs: 30_000 },
+  { kBPerSecond: 2_000, readers: 20, withinMs: 15_000 },
+  // With 256 events in each round trip, this would take 640 ms.
+  { kBPerSecond: 100_000, readers: 1, withinMs: 250 },
+])('$readers readers of events catch up at $kBPerSecond kB/s, and delay others by under 1 s', async (given) => {
+  const { cluster, client, held, link } = await setUp(given.kBPerSecond);
+  const streams = Array.from({ length: given.readers }, () => client.events({ prefix: 'row/' }));
+  await cluster.advance(100);
+  const names = Array.from({ length: 8_192 }, (_, at) => `row/${at}`);
+  await cluster.settle(Promise.all(names.map((name) => cluster.node('a').acquireLock(name))));
+
+  const reading = streams.map(async (stream) => {
+    const seen = [];
+    for await (const event of stream) if (seen.push('name' in event && event.name) === names.length) break;
+    return seen;
+  });
+
+  for (const seen of await cluster.settle(Promise.all(reading), given.withinMs)) expect(seen).toEqual(names);
+  expect(link.worstDelayMs).toBeLessThan(1_000);
+  expect(held.isHeld).toBe(true);
 });

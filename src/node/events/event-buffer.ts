@@ -16,8 +16,11 @@ export interface EventBufferLimits {
   readonly bytesMax: number;
 }
 
-/** The most events in one answer, so that it does not delay other messages or block the event loop. */
-const pageEventsMax = 256;
+/** The most events in an ordinary page, so that it does not delay other messages or block the event loop. */
+export const pageEventsMax = 256;
+
+/** The longest page has about this many bytes. That is over 2,000 events with short names. */
+const longPageBytes = 256 * 1024;
 
 /** The initial size of the ring. It doubles when full, so that a quiet cluster uses little memory. */
 const slotsMin = 256;
@@ -104,14 +107,17 @@ export class EventBuffer {
    * The events after a position, at most one page. If some of them have been dropped, the answer says from where on
    * events are available. A position ahead of this node has no events after it.
    */
-  read(after: EventPosition, prefix: string): EventsAnswer {
+  read(after: EventPosition, prefix: string, pageBytes = 0): EventsAnswer {
     const lostUpTo = { index: this.#lostIndex, place: this.#lostPlace };
     if (isBefore(after, lostUpTo)) return { firstIndex: lostUpTo.index + 1 };
     const events: ClusterEvent[] = [];
     let at = this.#firstBehind(after);
-    for (; at < this.#next && events.length < pageEventsMax; at += 1) {
+    let bytesLeft = Math.min(pageBytes, longPageBytes);
+    for (; at < this.#next && (events.length < pageEventsMax || bytesLeft > 0); at += 1) {
       const event = this.#columns.matches(at, prefix) ? this.#columns.eventAt(at) : undefined;
-      if (event !== undefined) events.push(event);
+      if (event === undefined) continue;
+      events.push(event);
+      bytesLeft -= this.#columns.bytesAt(at);
     }
     // If this node lags behind the reader, the reader keeps its own position, or it would get events twice.
     return { events, next: at === this.#next ? laterOf(after, this.head) : this.#positionOf(at - 1) };

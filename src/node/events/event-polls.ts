@@ -1,6 +1,6 @@
 import type { EventPosition, EventsAnswer, EventsPage, EventsQuery, QueryOutcome } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
-import type { EventBuffer } from './event-buffer.ts';
+import { type EventBuffer, pageEventsMax } from './event-buffer.ts';
 
 interface EventPoll {
   readonly prefix: string;
@@ -23,21 +23,27 @@ const openMax = 10_000;
 /**
  * Answers queries for events by long polling: as soon as there is a matching event. A reader has no state here between
  * two queries. It sends its position, and has missed what was dropped from the buffer meanwhile.
+ *
+ * A reader gets one page per round trip, so a distant one needs long pages to keep up. Each iteration of the event loop has
+ * one long page to give: an idle node has one for every reader, and a thousand readers at once do not block a busy one.
+ * A poll that has waited gets an ordinary page, because the size that it asked for is out of date.
  */
 export class EventPolls {
   readonly #clock: Clock;
   readonly #open = new Set<EventPoll>();
+  #hasLongPage = true;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  ask({ prefix, after }: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
+  ask({ prefix, after, pageBytes }: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
     if (this.#open.size >= openMax) {
       const failure = { code: 'OVERLOADED', text: `${openMax} readers wait for events already` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
-    const answer = after === undefined ? { events: [], next: buffer.head } : buffer.read(after, prefix);
+    const answer =
+      after === undefined ? { events: [], next: buffer.head } : this.#read({ after, prefix, buffer }, pageBytes);
     const poll: EventPoll = { prefix, after: after ?? buffer.head, buffer, done, release: undefined };
     this.#open.add(poll);
     if (after === undefined || !isEmpty(answer))
@@ -66,8 +72,15 @@ export class EventPolls {
     return { ok: true, value: notLaterThan(Math.round(this.#clock.wall()), answer), appliedIndex: buffer.head.index };
   }
 
-  #read({ after, prefix, buffer }: EventPoll): EventsAnswer {
-    return buffer.read(after, prefix);
+  #read({ after, prefix, buffer }: Pick<EventPoll, 'after' | 'prefix' | 'buffer'>, pageBytes = 0): EventsAnswer {
+    const answer = buffer.read(after, prefix, this.#hasLongPage ? pageBytes : 0);
+    if ('events' in answer && answer.events.length > pageEventsMax) {
+      this.#hasLongPage = false;
+      this.#clock.soon(() => {
+        this.#hasLongPage = true;
+      });
+    }
+    return answer;
   }
 
   #settle(poll: EventPoll, outcome: QueryOutcome): void {
