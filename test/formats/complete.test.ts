@@ -4,7 +4,6 @@ import { decodeBatch } from '../../src/node/state/batch-codec.ts';
 import { levelsOf } from './format-levels.ts';
 import {
   fleetDirectories,
-  inCurrentTerms,
   levelOf,
   loggedEntries,
   logs,
@@ -28,11 +27,7 @@ const firstOf = (value: unknown): unknown => (Array.isArray(value) ? value[0] : 
 const samples = releases.flatMap(wireSamples);
 
 const kindsOfSamples = (...kinds: readonly string[]): ReadonlySet<unknown> =>
-  new Set(
-    samples
-      .filter(({ kind }) => kinds.includes(kind))
-      .map(({ value }) => firstOf(value) ?? kindOf(inCurrentTerms(value))),
-  );
+  new Set(samples.filter(({ kind }) => kinds.includes(kind)).map(({ value }) => firstOf(value) ?? kindOf(value)));
 
 const kindOf = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;

@@ -154,9 +154,3 @@ function revived(value: unknown): unknown {
   if (!('$' in value)) return Object.fromEntries(fields.map(([name, field]) => [name, revived(field)]));
   return tag === 'undefined' ? undefined : new Uint8Array(Buffer.from(String(hex), 'hex'));
 }
-
-/** Release 0.4.0 had no name for `blocked`, so its samples have the `failed` as which that travels. */
-export function inCurrentTerms(value: unknown): unknown {
-  const { kind, id, failure } = Object(value);
-  return kind === 'failed' && id === 2 ** 53 - 2 ? { kind: 'blocked', failure } : value;
-}

@@ -78,7 +78,8 @@ export const knownFormats = {
   request: constantsIn('src/commands/request-body.ts', 'requestLayout'),
   row: constantsIn('src/table/rows.ts', 'rowLetters'),
   'message of Raft': kindsIn('raft/message.ts'),
-  'message of a client or node': kindsIn('src/protocol/client-protocol.ts'),
+  // `blocked` is no format of its own: it travels as `failed`.
+  'message of a client or node': kindsIn('src/protocol/client-protocol.ts').filter((kind) => kind !== 'blocked'),
   'forwarded body': casesIn('src/node/forwarding/forwarder.ts', '#receiveTuple'),
   'snapshot body': casesIn('src/node/snapshots/receiver.ts', 'receive'),
   'snapshot reply': casesIn('src/node/snapshots/sender.ts', 'receive'),
