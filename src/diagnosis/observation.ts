@@ -49,11 +49,11 @@ export const silencesIn = (answers: readonly Answer[]): readonly Silence[] =>
 export const isDistrust = (silence: Silence | undefined): boolean =>
   silence?.cause === 'denied' || silence?.cause === 'expired';
 
-/** Whether credentials keep this client from every node that may listen. */
-export const isLockedOut = (answers: readonly Answer[]): boolean =>
-  repliesIn(answers).length === 0 &&
-  silencesIn(answers).some(isDistrust) &&
-  silencesIn(answers).every((silence) => isDistrust(silence) || silence.cause === 'refused');
+/** Whether no node answers this client, and credentials keep it from most of those that may listen. */
+export function isLockedOut(answers: readonly Answer[]): boolean {
+  const listening = silencesIn(answers).filter(({ cause }) => cause !== 'refused');
+  return repliesIn(answers).length === 0 && 2 * listening.filter(isDistrust).length > listening.length;
+}
 
 /** Leaves out what the error of a client says beside the reason of its only endpoint. */
 export const reasonOf = ({ reason, error }: Silence): string => reason ?? error;

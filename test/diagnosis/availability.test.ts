@@ -270,3 +270,9 @@ it.each([
     expect(advice).not.toMatch(/start c again|network|holdfast replace/);
   }
 });
+
+it('a client that two nodes deny is locked out, also if the third is silent', () => {
+  const causes = ['denied', 'denied', 'timeout'] as const;
+
+  expect(isLockedOut(causes.map((cause, at) => ({ endpoint: `n${at}:7400`, error: 'it fails', cause })))).toBe(true);
+});
