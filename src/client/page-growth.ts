@@ -1,6 +1,6 @@
 import type { Clock } from '../platform/index.ts';
 
-/** Long pages delay heartbeats by about twice this many milliseconds at most. */
+/** On a link with a steady rate, long pages delay heartbeats by about twice this many milliseconds at most. */
 const promptMs = 250;
 
 /**
@@ -10,19 +10,21 @@ const promptMs = 250;
 export class PageGrowth {
   readonly #clock: Clock;
   #allowedBytes: number | undefined;
+  #answeredAt = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   answered(json: string, askedAt: number): void {
-    this.#allowedBytes = this.#clock.now() - askedAt < promptMs ? 2 * json.length : undefined;
+    this.#answeredAt = this.#clock.now();
+    this.#allowedBytes = this.#answeredAt - askedAt < promptMs ? 2 * json.length : undefined;
   }
 
-  /** The size in bytes that the next query may ask for, if any. */
+  /** The size in bytes that the next query may ask for, if any. An old page says nothing about the link now. */
   take(): number | undefined {
     const bytes = this.#allowedBytes;
     this.#allowedBytes = undefined;
-    return bytes;
+    return this.#clock.now() - this.#answeredAt < promptMs ? bytes : undefined;
   }
 }

@@ -187,3 +187,23 @@ it('a query that a connected node leaves unanswered fails with the kind of a sil
 
   expect(outcomes).toMatchObject([{ failure: { code: 'CONNECTION', kind: 'silent' } }]);
 });
+
+it.each([
+  { level: 6, tookMs: 20, pauseMs: 0, size: 204 },
+  { level: 5, tookMs: 20, pauseMs: 0, size: undefined },
+  { level: 6, tookMs: 300, pauseMs: 0, size: undefined },
+  { level: 6, tookMs: 20, pauseMs: 300, size: undefined },
+])('at level $level, $pauseMs ms after a page that took $tookMs ms, one poll asks for the size $size', (given) => {
+  const { clock, sent, questions, answer, levels } = setUp();
+  levels.max = given.level;
+  const poll = () => questions.ask({ kind: 'events', prefix: '', after: { index: 1, place: 0 } }, () => undefined);
+
+  poll();
+  clock.pass(given.tookMs);
+  answer(1, 'x'.repeat(100));
+  clock.pass(given.pauseMs);
+  poll();
+  poll();
+
+  expect(sent.map(({ answerBytesMax }) => answerBytesMax)).toEqual([undefined, given.size, undefined]);
+});
