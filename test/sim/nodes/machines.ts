@@ -5,6 +5,12 @@ import type { NodeSimulation } from './node-simulation.ts';
 
 type Addresses = Readonly<Record<string, string>>;
 
+/** A member, and the address that it had when a joining node was started. */
+interface Contact {
+  readonly nodeId: string;
+  readonly address: string;
+}
+
 /** Knows which members still have their data, and starts nodes that join as an administrator would. */
 export class Machines {
   /** Nodes with lost or damaged data, or that may have been removed. They need an empty disk. */
@@ -13,7 +19,7 @@ export class Machines {
   readonly absent: Set<string> = new Set();
   readonly #simulation: NodeSimulation;
   readonly #stream: RandomStream;
-  readonly #contacts = new Map<string, string>();
+  readonly #contacts = new Map<string, Contact>();
 
   constructor(simulation: NodeSimulation) {
     this.#simulation = simulation;
@@ -86,12 +92,13 @@ export class Machines {
     const isSingle = conditions.faults.includes('single-contacts') && members.length > 0 && this.#stream.chance(0.7);
     if (!isSingle) return Object.fromEntries(cluster.addresses);
     const contact = this.#stream.pick(members);
-    this.#contacts.set(nodeId, contact);
-    return { [contact]: cluster.addresses.get(contact) ?? '' };
+    const address = cluster.addresses.get(contact) ?? '';
+    this.#contacts.set(nodeId, { nodeId: contact, address });
+    return { [contact]: address };
   }
 
   /** The only member whose address a joining node was given; undefined if it got all. */
-  contactOf(nodeId: string): string | undefined {
+  contactOf(nodeId: string): Contact | undefined {
     return this.#contacts.get(nodeId);
   }
 

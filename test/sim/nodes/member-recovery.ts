@@ -14,7 +14,7 @@ const admissionMs = 120_000;
 /** The recovery of the members in a run with an administrator: first by the policy alone, and then by hand. */
 export class MemberRecovery {
   readonly #simulation: NodeSimulation;
-  /** Nodes that were started with the addresses that are right now. */
+  /** Nodes that were started with the addresses that were right during the recovery. */
   readonly #restarted = new Set<string>();
   #isQuiet = false;
 
@@ -108,6 +108,15 @@ export class MemberRecovery {
     requestChange(simulation, probe, { at, done });
   }
 
+  /** Whether the node was given a single contact, and that one has moved since or is no live member. */
+  #isMisled(nodeId: string, current: Configuration): boolean {
+    const { cluster, machines } = this.#simulation;
+    const contact = machines.contactOf(nodeId);
+    if (contact === undefined) return false;
+    const hasMoved = cluster.addresses.get(contact.nodeId) !== contact.address;
+    return hasMoved || !this.#hasPlace(contact.nodeId, { ...current, outgoing: [] });
+  }
+
   /** Gives the node an empty disk if its own is of no use, and the addresses of present members if it has no data. */
   #prepare(nodeId: string, current: Configuration): void {
     const simulation = this.#simulation;
@@ -115,8 +124,7 @@ export class MemberRecovery {
     const member = machines.memberAt(nodeId);
     const mayBeMember = memberChecker.history.possible.some((each) => membersOf(each).some(({ id }) => id === member));
     const isUseless = !mayBeMember && cluster.runtime(nodeId).status().role !== 'blank';
-    const contact = machines.contactOf(nodeId);
-    const isMisled = contact !== undefined && !this.#hasPlace(contact, { ...current, outgoing: [] });
+    const isMisled = this.#isMisled(nodeId, current);
     if (machines.damaged.has(nodeId) || isUseless) {
       machines.renew(nodeId);
     } else if (!this.#restarted.has(nodeId) || isMisled || cluster.failures(nodeId).length > 0) {
