@@ -28,7 +28,8 @@ it('single flights send more reads at a time while those are answered quickly', 
 
   await cluster.settle(Promise.all(Array.from({ length: 1_500 }, (_, key) => client.singleFlight(`k${key}`, () => 1))));
 
-  expect(moments.size).toBe(3);
+  // They double from 32 in each round. If no more than 256 could be open, they would need eight rounds.
+  expect(moments.size).toBe(6);
 });
 
 describe('a scheduled job does not trust the local record', () => {
