@@ -7,7 +7,8 @@ import { clockTime, duration } from './times.ts';
 const levels = {
   good: 'Locks are granted',
   warning: 'Locks are granted, with warnings',
-  bad: 'Locks are not granted',
+  // The other nodes may still grant locks. The sentence below the label says what is known of them.
+  bad: 'Locks are not granted through this node',
 } as const;
 
 /** The state of the cluster in one sentence. */

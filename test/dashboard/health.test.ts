@@ -74,7 +74,7 @@ it.each<readonly [string, Case, string]>([
     '2 of 2 members answer, b leads; the cluster survives no failure.',
   ],
   ['there is one member', { leader: 'b', voters: ['b'] }, 'The only member, b, answers.'],
-  ['two are gone', { gone: ['a', 'c'] }, 'a and c do not answer: nothing is granted until one of them is back.'],
+  ['two are gone', { gone: ['a', 'c'] }, 'a and c do not answer: cannot tell whether locks are granted.'],
   [
     'one of two is gone',
     { voters: ['a', 'b'], gone: ['a'] },
@@ -83,17 +83,28 @@ it.each<readonly [string, Case, string]>([
   [
     'four of five are gone',
     { voters: ['a', 'b', 'c', 'd', 'e'], gone: ['a', 'c', 'd', 'e'] },
-    'a, c, d and e do not answer: nothing is granted until two of them are back.',
+    'a, c, d and e do not answer: cannot tell whether locks are granted.',
   ],
-  ['there is an election', {}, 'The members elect a leader: nothing is granted until then.'],
+  [
+    'two of four are gone, which a third may reach',
+    { voters: ['a', 'b', 'c', 'd'], gone: ['c', 'd'] },
+    'c and d do not answer: cannot tell whether locks are granted.',
+  ],
+  ['the others may have a leader', {}, 'No leader is known: cannot tell whether locks are granted.'],
+  [
+    'there is an election that needs this node',
+    { voters: ['a', 'b'] },
+    'The members elect a leader: nothing is granted until then.',
+  ],
 ])('reports the cluster state when %s', (_when, given, sentence) => {
   expect(healthOf(statusOf(given), 0).sentence).toBe(sentence);
 });
 
 it('does not report an election when connections are open but there has long been no leader', () => {
-  expect(healthOf(statusOf({}), 30_000)).toMatchObject({
+  expect(healthOf(statusOf({}), 30_000).detail).toMatch(/^Check the network/);
+  expect(healthOf(statusOf({ voters: ['a', 'b'] }), 30_000)).toMatchObject({
     level: 'bad',
-    sentence: 'There is no leader: nothing is granted until two of a, b and c reach each other.',
+    sentence: 'There is no leader: nothing is granted until two of a and b reach each other.',
   });
 });
 

@@ -21,7 +21,7 @@ it('a cluster without a quorum is shown in its last known state, with the time i
     const overview = await ask<Overview>(base, 'overview');
     expect(overview.health).toMatchObject({
       level: 'bad',
-      sentence: 'a and c do not answer: nothing is granted until one of them is back.',
+      sentence: 'a and c do not answer: cannot tell whether locks are granted.',
     });
     return overview;
   }, polling);

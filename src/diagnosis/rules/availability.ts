@@ -69,22 +69,29 @@ function withoutMajority(votes: Votes, state: ClusterState): Finding {
     : ['run', 'answer'];
   const count = `${voters.length - missing.length} of ${voters.length} voters ${run}, and ${needed} are needed`;
   const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not ${answer}`;
+  const stop = `nothing is granted until ${backAgain(missing.length, -spare)}`;
   return {
     check: 'majority',
     severity: 'error',
     message: `${verdictOnGrants(votes)} ${count}`,
     remedy: majorityRemedy(votes, state),
-    brief: `${silent}: nothing is granted until ${backAgain(missing.length, -spare)}`,
+    brief: `${silent}: ${unseenIn(votes).length < needed ? stop : cannotTell}`,
   };
 }
 
-/** Voters that nobody hears may be a majority of their own. A firewall can refuse connections as if they had ended. */
-function verdictOnGrants({ missing, needed }: Votes): string {
-  const unseen = missing.filter(({ state }) => state === 'down');
-  if (unseen.length < needed) return 'nothing is granted:';
+const cannotTell = 'cannot tell whether locks are granted';
+
+/** The voters that have not told their status and may work. If they are a majority, they may have a leader of their own. */
+const unseenIn = ({ voters }: Votes): readonly MemberState[] =>
+  voters.filter(({ state, reply }) => reply === undefined && (state === 'down' || state === 'running'));
+
+/** A firewall can refuse connections as if the voters had ended. */
+function verdictOnGrants(votes: Votes): string {
+  const unseen = unseenIn(votes);
+  if (unseen.length < votes.needed) return 'nothing is granted:';
   return unseen.every(({ silence }) => silence?.cause === 'refused')
     ? `nothing is granted, unless a firewall hides ${idsOf(unseen)}:`
-    : `cannot tell whether locks are granted, because ${idsOf(unseen)} cannot be checked. As seen from here,`;
+    : `${cannotTell}, because ${idsOf(unseen)} cannot be checked. As seen from here,`;
 }
 
 function backAgain(missing: number, needed: number): string {
@@ -139,16 +146,21 @@ const beginAnew =
   'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +
   'left: see "The majority is lost" in docs/backup.md';
 
-function withoutLeader({ voters, needed, noun }: Votes, { leaderlessMs, refusals: [refusal] }: ClusterState): Finding {
-  const message = 'nothing is granted at the moment: a majority runs, but has no leader';
-  const found = { check: 'grants', severity: 'error', message } as const;
-  const remedy = refusal !== undefined ? refusalRemedy(refusal) : 'check the network between the nodes, and their logs';
-  if (leaderlessMs === undefined || leaderlessMs <= electionMsMax) {
-    const brief = `the ${noun}s elect a leader: nothing is granted until then`;
-    return { ...found, brief, remedy: `elections usually take one or two seconds. If it lasts, ${remedy}` };
+function withoutLeader(votes: Votes, { leaderlessMs, refusals: [refusal] }: ClusterState): Finding {
+  const { voters, needed, noun } = votes;
+  const isRecent = leaderlessMs === undefined || leaderlessMs <= electionMsMax;
+  const step = refusal !== undefined ? refusalRemedy(refusal) : 'check the network between the nodes, and their logs';
+  const remedy = isRecent ? `elections usually take one or two seconds. If it lasts, ${step}` : step;
+  const found = { check: 'grants', severity: 'error', remedy } as const;
+  const unseen = unseenIn(votes);
+  if (unseen.length >= needed) {
+    const message = `${cannotTell}: no leader is known, and ${idsOf(unseen)} cannot be checked`;
+    return { ...found, message, brief: `no leader is known: ${cannotTell}` };
   }
-  const brief = `there is no leader: nothing is granted until ${numberWord(needed)} of ${idsOf(voters)} reach each other`;
-  return { ...found, brief, remedy };
+  const brief = isRecent
+    ? `the ${noun}s elect a leader: nothing is granted until then`
+    : `there is no leader: nothing is granted until ${numberWord(needed)} of ${idsOf(voters)} reach each other`;
+  return { ...found, message: 'nothing is granted at the moment: a majority runs, but has no leader', brief };
 }
 
 const sealed: Finding = {
