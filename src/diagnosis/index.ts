@@ -14,6 +14,7 @@ export {
   type Reply,
   reasonOf,
   type Silence,
+  unusedAddresses,
 } from './observation.ts';
 export { summaryOf } from './rules/availability.ts';
 export { stopObstacle } from './stop-obstacle.ts';

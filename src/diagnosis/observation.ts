@@ -4,6 +4,8 @@ import type { Checkup, NodeStatus, RecentLosses } from '../gateway/index.ts';
 export interface Observation {
   /** One for each endpoint, or for each node behind a balancer. */
   readonly answers: readonly Answer[];
+  /** What was found at the `unusedAddresses`. Absent if they were not tried. */
+  readonly atUnusedAddresses?: readonly Answer[] | undefined;
   /** For how long there has been no leader, if the observer has watched the cluster. */
   readonly leaderlessMs?: number | undefined;
   /** Why nobody was asked, if the observer's own certificate has expired. */
@@ -60,3 +62,9 @@ export const reasonOf = ({ reason, error }: Silence): string => reason ?? error;
 
 /** Undefined if the node has none, or was not asked for it. */
 export const checkupOf = ({ checkup }: Reply): Checkup | undefined => (checkup === 'unsupported' ? undefined : checkup);
+
+/** The addresses that nodes advertise while a peer reaches them at another one. */
+export function unusedAddresses(answers: readonly Answer[]): readonly string[] {
+  const mismatches = repliesIn(answers).flatMap((reply) => checkupOf(reply)?.addressMismatches ?? []);
+  return [...new Set(mismatches.map(({ advertised }) => advertised))];
+}

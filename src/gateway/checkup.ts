@@ -17,6 +17,10 @@ export interface Checkup {
   readonly revertedMembers?: readonly string[] | undefined;
   /** The peers whose latest handshake with this node was refused. Absent for a simulated node, and before 0.5.0. */
   readonly refusals?: readonly PeerRefusal[] | undefined;
+  /** The peers that it reaches at another address than they advertise. Absent for a simulated node, and before 0.5.0. */
+  readonly addressMismatches?:
+    | readonly { readonly nodeId: string; readonly advertised: string; readonly reachedAt: string }[]
+    | undefined;
   /** The members to which this leader keeps failing to send its snapshot. */
   readonly failedSnapshots: readonly FailedSnapshots[];
   /**
@@ -31,7 +35,7 @@ export interface Checkup {
 }
 
 /** The part that only the host of a node knows. */
-export type HostCheckup = Pick<Checkup, 'process' | 'configuration' | 'refusals'>;
+export type HostCheckup = Pick<Checkup, 'process' | 'configuration' | 'refusals' | 'addressMismatches'>;
 
 const sicknessCauses = ['disk', 'loop', 'links', 'hanging-disk', 'full-disk', 'unreachable-leader'] as const;
 
@@ -103,6 +107,9 @@ const answerSchema = z.object({
     revertedMembers: z.array(z.string()).optional(),
     refusals: z
       .array(z.object({ nodeId: z.string(), by: z.enum(['peer', 'us']), code: z.string(), text: z.string() }))
+      .optional(),
+    addressMismatches: z
+      .array(z.object({ nodeId: z.string(), advertised: z.string(), reachedAt: z.string() }))
       .optional(),
     failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
     stuckHolds: z.object({ count: z.number(), names: z.array(z.string()) }).optional(),

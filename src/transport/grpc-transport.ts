@@ -10,7 +10,7 @@ import {
   type TransportTiming,
 } from './limits.ts';
 import { ConnectionListener } from './listen/connection-listener.ts';
-import { PeerLink } from './peers/peer-link.ts';
+import { type AddressMismatch, PeerLink } from './peers/peer-link.ts';
 import { PeerStreams } from './peers/peer-streams.ts';
 import { RateLimitedLog, silentLogger, type TransportLogger } from './rate-limited-log.ts';
 import type { Outbox } from './streams/outbox.ts';
@@ -97,6 +97,11 @@ export class GrpcTransport implements PeerTransport {
     for (const [nodeId, peer] of wanted) {
       this.#links.set(nodeId, new PeerLink(peer, this.#context, () => this.#peers.originOf(nodeId)));
     }
+  }
+
+  /** The peers that are connected at another address than they advertise. */
+  get addressMismatches(): readonly AddressMismatch[] {
+    return [...this.#links.values()].flatMap((link) => link.addressMismatch ?? []);
   }
 
   disconnect(member: MemberId): void {

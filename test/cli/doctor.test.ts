@@ -265,3 +265,31 @@ describe('a cluster of three', () => {
     await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toEqual(expected), polling);
   });
 });
+
+it('a member that advertises a wrong port is a warning, unlike one with a second address that works', async () => {
+  const cluster = await RealCluster.start();
+  onTestFinished(() => cluster.stop());
+  const polling = { timeout: 4 * quick.readyTimeout, interval: 200 };
+  const id = await cluster.close(await vi.waitFor(() => cluster.follower, polling));
+  const real = cluster.members[id] ?? '';
+  const [port] = await freePorts(1);
+  const advertise = `127.0.0.1:${port}`;
+  const links = async () => (await doctor(cluster.endpoints)).findings.filter(({ check }) => check === 'link');
+
+  const node = await cluster.open(id, { advertise });
+
+  const message = `${id} advertises ${advertise} (tried from here: nobody listens there), but another node reaches it at ${real}`;
+  await vi.waitFor(
+    async () => expect(await links()).toMatchObject([{ severity: 'warning', nodeId: id, message }]),
+    polling,
+  );
+
+  await cluster.close(node);
+  const second = await balancerFor([real]);
+  await cluster.open(id, { advertise: second });
+
+  await vi.waitFor(async () => {
+    expect(cluster.leader.status().members).toContainEqual(expect.objectContaining({ id, address: second }));
+    expect(await links()).toEqual([]);
+  }, polling);
+});

@@ -100,3 +100,26 @@ it('a disk with space but without inodes is a warning', () => {
     { check: 'disk', message: expect.stringContaining('0 inodes left') },
   ]);
 });
+
+it.each([
+  { cause: 'refused', peers: 'use another', found: ['warning'] },
+  { cause: 'timeout', peers: 'use another', found: ['unknown'] },
+  { cause: 'refused', peers: 'use it', found: [] },
+] as const)(
+  'an advertised address with the result $cause, while the peers $peers: $found',
+  ({ cause, peers, found }) => {
+    const addressMismatches = peers === 'use it' ? [] : [{ nodeId: 'b', advertised: 'b:7400', reachedAt: 'b:7040' }];
+    const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], addressMismatches };
+    const answers = three.map((id) => ({
+      endpoint: `tunnel-${id}:7400`,
+      status: cluster.runtime(id).status(),
+      checkup,
+    }));
+
+    const findings = diagnose(
+      stateOf({ answers, atUnusedAddresses: [{ endpoint: 'b:7400', error: 'failed', cause }] }),
+    );
+
+    expect(findings.filter(({ check }) => check === 'link').map(({ severity }) => severity)).toEqual(found);
+  },
+);

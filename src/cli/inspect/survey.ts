@@ -1,7 +1,14 @@
 import { connect } from 'node:net';
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import { isLevelHeld, levelHold } from '../../commands/index.ts';
-import { type Answer, lossesWithinMs, type Observation, type Reply, type Silence } from '../../diagnosis/index.ts';
+import {
+  type Answer,
+  lossesWithinMs,
+  type Observation,
+  type Reply,
+  type Silence,
+  unusedAddresses,
+} from '../../diagnosis/index.ts';
 import { type Failure, failureBehind } from '../../gateway/index.ts';
 import { codeOf, formatAddress, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
@@ -17,8 +24,8 @@ interface SurveyFlags extends ClientFlags {
 const balancerTries = 8;
 
 /**
- * Asks all endpoints, and then all members that they name and that have not answered. It opens no session. Each of the two
- * rounds ends after `--connect-timeout`. Rejects if the flags are wrong.
+ * Asks all endpoints, and then all members that they name and that have not answered. It opens no session. Each
+ * round ends after `--connect-timeout`. Rejects if the flags are wrong.
  */
 export async function survey(flags: SurveyFlags): Promise<Observation> {
   const endpoints = endpointsFrom(flags, process.env);
@@ -31,11 +38,23 @@ export async function survey(flags: SurveyFlags): Promise<Observation> {
     Promise.all(again.map((endpoint) => ask(endpoint, flags))),
   ]);
   const isDefault = (flags.endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined;
+  const answers = withFurtherNodes([...first, ...members], behindBalancers);
   return {
-    answers: withFurtherNodes([...first, ...members], behindBalancers),
+    answers,
+    atUnusedAddresses: flags.isThorough === true ? await tryUnusedAddresses(answers, flags) : undefined,
     defaultEndpoint: isDefault ? endpointsDefault : undefined,
   };
 }
+
+/** A node can have two addresses that work, so only a try shows whether the advertised one is wrong. */
+const tryUnusedAddresses = (answers: readonly Answer[], flags: SurveyFlags): Promise<readonly Answer[]> =>
+  Promise.all(
+    unusedAddresses(answers).map(
+      async (address) =>
+        answers.find(({ endpoint }) => endpoint === address) ??
+        (await askMember(address, { ...flags, isThorough: false })),
+    ),
+  );
 
 function unheardAddresses(replies: readonly Reply[]): readonly string[] {
   const heard = new Set(replies.map(({ status }) => status.nodeId));

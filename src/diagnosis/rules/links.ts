@@ -1,13 +1,15 @@
 import type { ClusterState, MemberState, Refusal } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
+import { checkupOf, reasonOf } from '../observation.ts';
 import { mendCredentials } from '../wording.ts';
 
 const warning = { check: 'link', severity: 'warning' } as const;
 
-/** Nodes that refuse each other, and voters that reach the leader but not each other. */
+/** Nodes that refuse each other or advertise a wrong address, and voters that reach the leader but not each other. */
 export const links = (state: ClusterState): readonly Finding[] => [
   ...state.refusals.map(refused),
   ...brokenLinks(state),
+  ...state.members.flatMap((member) => wrongAddress(member, state) ?? []),
 ];
 
 function refused(refusal: Refusal): Finding {
@@ -48,4 +50,28 @@ function brokenLinks({ members, leader, refusals }: ClusterState): readonly Find
         remedy: `check the network between ${one.address} and ${other.address}`,
       })),
   );
+}
+
+/**
+ * Peers also try the former addresses of a member, so the cluster works with a wrong one, but clients and new members are
+ * sent there. That the observer does not reach it proves nothing alone: it may be outside the network of the nodes.
+ */
+function wrongAddress(
+  { id, address, state }: MemberState,
+  { replies, atUnusedAddresses }: ClusterState,
+): Finding | undefined {
+  const mismatch = replies
+    .flatMap((reply) => checkupOf(reply)?.addressMismatches ?? [])
+    .find(({ nodeId, advertised }) => nodeId === id && advertised === address);
+  const answer = atUnusedAddresses?.find(({ endpoint }) => endpoint === address);
+  if (state !== 'running' || mismatch === undefined || answer === undefined) return undefined;
+  if ('status' in answer && answer.status.nodeId === id) return undefined;
+  const found = 'status' in answer ? `${answer.status.nodeId} answers there` : reasonOf(answer);
+  return {
+    check: 'link',
+    severity: 'status' in answer || answer.cause === 'refused' ? 'warning' : 'unknown',
+    nodeId: id,
+    message: `${id} advertises ${address} (tried from here: ${found}), but another node reaches it at ${mismatch.reachedAt}`,
+    remedy: `clients and new members are sent to ${address}. If that is wrong, correct advertise (--advertise) of ${id}, or else its own entry in members, and restart it when it can be spared. Otherwise check the network to that address`,
+  };
 }

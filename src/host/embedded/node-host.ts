@@ -2,7 +2,14 @@ import { createServer } from 'node:net';
 import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
-import { errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
+import {
+  errorFor,
+  type Failure,
+  type Gateway,
+  type HostCheckup,
+  type NodeStatus,
+  withOutage,
+} from '../../gateway/index.ts';
 import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
 import {
   type Address,
@@ -126,7 +133,7 @@ export class NodeHost implements Host {
       founders: settings.founders,
       onlyFoundersVote: settings.onlyFoundersVote,
       accessRules: () => settings.access.digest,
-      checkup: () => ({ ...checkups.read(), refusals: this.#peers.refusals }),
+      checkup: () => ({ ...checkups.read(), ...this.#linkCheckup() }),
       // No peer can know an address that the system has just chosen.
       foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
       address: this.#address,
@@ -299,6 +306,10 @@ export class NodeHost implements Host {
     if (this.#health !== undefined) await this.#bind(this.#health.listen(), 'healthListen');
     await settled((done) => this.runtime.start(done));
     await this.#bind(this.#listening, 'listen');
+  }
+
+  #linkCheckup(): HostCheckup {
+    return { refusals: this.#peers.refusals, addressMismatches: this.#transport?.addressMismatches };
   }
 
   #open(handlers: ConstructorParameters<typeof GrpcTransport>[0]['handlers']): GrpcTransport {

@@ -22,6 +22,12 @@ type Phase =
   | { readonly kind: 'connected'; readonly connection: PeerConnection; readonly target: ReachedAddress; isUp: boolean }
   | { readonly kind: 'closed' };
 
+export interface AddressMismatch {
+  readonly nodeId: string;
+  readonly advertised: string;
+  readonly reachedAt: string;
+}
+
 /** Maintains the connection to one peer: probes its addresses, connects, and reconnects until it is closed. */
 export class PeerLink {
   readonly peer: PeerAddress;
@@ -36,6 +42,8 @@ export class PeerLink {
    * that its process has ended.
    */
   #home: string;
+  /** The address that the peer has advertised in its last handshake. Empty if there is none. */
+  #advertised = '';
   /** The current or last address to which a connection was attempted. */
   #dialled: string;
   /** The addresses that remain in the current round. */
@@ -65,6 +73,13 @@ export class PeerLink {
   get hosts(): readonly string[] {
     const known = [this.peer.address, ...(this.peer.alternatives?.() ?? [])];
     return known.flatMap((text) => this.#parse(text)?.host ?? []);
+  }
+
+  /** Set while the peer is connected at another address than it advertises. */
+  get addressMismatch(): AddressMismatch | undefined {
+    const isUp = this.#phase.kind === 'connected' && this.#phase.isUp;
+    if (!isUp || this.#advertised === '' || this.#advertised === this.#home) return undefined;
+    return { nodeId: this.peer.nodeId, advertised: this.#advertised, reachedAt: this.#home };
   }
 
   /** The present connection, if it is encrypted. After its `close`, this link connects again. */
@@ -257,6 +272,7 @@ export class PeerLink {
     this.#phase.isUp = true;
     this.#member = member;
     this.#home = this.#dialled;
+    this.#advertised = hello.address;
     this.#untried = [];
     this.#endSearch();
     this.#redialPause.reset();
