@@ -16,6 +16,7 @@ import {
   isLoopback,
   type Logger,
   messageOf,
+  optionAdvice,
   parseAddress,
   silentLogger,
 } from './platform/index.ts';
@@ -425,7 +426,7 @@ const checkMembers = (
   if (!ids.includes(self) && !join) {
     const text = `members: this node, ${JSON.stringify(self)}, is not among ${ids.join(', ')}`;
     const remedy = self === defaultNodeId ? 'set nodeId to one of them' : 'correct nodeId or members';
-    throw wrongType(`${text}: ${remedy}; to join a cluster that exists, set join: true`);
+    throw wrongType(`${text}: ${remedy}; to join a cluster that exists, ${optionAdvice.join}`);
   }
   return checked;
 };
@@ -462,7 +463,7 @@ const checkAddress = (
   const address = parsed(text, what);
   if (insecure || isLoopback(address.host)) return address;
   throw wrongType(
-    `${what}: ${text} is not a loopback address, and plaintext beyond loopback needs the option insecure: true`,
+    `${what}: ${text} is not a loopback address, and plaintext beyond loopback needs ${optionAdvice.insecure}`,
   );
 };
 

@@ -17,16 +17,16 @@ it.each([
 });
 
 it('advice to encrypt names the flag, not the option of the library', () => {
-  expect(messageFor(new CommandFailure(77, 'only encrypted connections: set the option tls'))).toBe(
-    'only encrypted connections: use --tls-dir',
+  expect(messageFor(new CommandFailure(77, 'this node accepts only encrypted connections: set the option tls'))).toBe(
+    'this node accepts only encrypted connections: use --tls-dir',
   );
 });
 
 it('a cause that the message has already is not repeated, even if it was reworded', () => {
-  const cause = new Error('only encrypted connections: set the option tls');
+  const cause = new Error('this node accepts only encrypted connections: set the option tls');
 
   expect(messageFor(new CommandFailure(69, `${inPlainWords(cause.message)}; try again`, { cause }))).toBe(
-    'only encrypted connections: use --tls-dir; try again',
+    'this node accepts only encrypted connections: use --tls-dir; try again',
   );
 });
 

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { inTypedNames } from '../../src/cli/common/typed-names.ts';
 import { typedNames } from '../../src/cli/serve/settings.ts';
+import { Holdfast } from '../../src/index.ts';
+import { messageOf } from '../../src/platform/index.ts';
 
 const environment = { HOLDFAST_SESSION_TTL: '50ms', HOLDFAST_TLS_CERT: 'a.crt' };
 const nameOf = typedNames({ listen: '10.0.0.1:7400' }, environment);
@@ -35,4 +37,15 @@ it.each([
   ['tls: the files do not fit', 'HOLDFAST_TLS_DIR, --tls-key: the files do not fit'],
 ])('an error about a TLS file names the setting that gives this file: %s', (message, shown) => {
   expect(inTypedNames(message, typedNames({ tlsKey: 'no.key' }, { HOLDFAST_TLS_DIR: 'a' }))).toBe(shown);
+});
+
+it.each([
+  [{ sessionTtl: 50 }, /^HOLDFAST_SESSION_TTL .* \d+ms.* 50ms$/],
+  [{ electionTimeout: 200, heartbeatInterval: 100 }, /^--election-timeout \(200ms\).* 5 .*interval \(100ms\)/],
+  [{ listen: '127.0.0.1:7400', members: {} }, /^--members /],
+  [{ listen: '127.0.0.1:7400', members: { b: '127.0.0.1:7401' } }, /^--members: .*pass --join$/],
+])('the error that the library throws for %j is shown with flags and units', async (options, shown) => {
+  const message = await Holdfast.open({ dataDir: 'unused', ...options }).then(() => 'opened', messageOf);
+
+  expect(inTypedNames(message, nameOf)).toMatch(shown);
 });

@@ -1,3 +1,5 @@
+import { optionAdvice } from '../../platform/index.ts';
+
 /** Returns what the user typed for an option of the library: a flag, a variable, or a place in a file. */
 export type NameOf = (option: string) => string | undefined;
 
@@ -22,10 +24,10 @@ export function inTypedNames(message: string, nameOf: NameOf): string {
   const [, first = ''] = /^(?:limits\.)?(\w+)/.exec(message) ?? [];
   const [, tlsFile] = /^tls: (cert|key|ca): /.exec(message) ?? [];
   const named = message
-    .replace(/\. To share its node, set shared: true in all processes/, '')
+    .replace(`. ${optionAdvice.share}`, '')
     .replace(/^limits\./, '')
-    .replace(/the option insecure: true/g, nameOf('insecure') ?? '--insecure')
-    .replace(/\bset join: true/g, `pass ${nameOf('join') ?? '--join'}`)
+    .replaceAll(optionAdvice.insecure, nameOf('insecure') ?? '--insecure')
+    .replaceAll(optionAdvice.join, `pass ${nameOf('join') ?? '--join'}`)
     .replace(/\b[a-z]+(?:[A-Z][a-z]+)*\b/g, (word, at: number) => {
       const isName = words.has(word) ? at === 0 && /^\w+(?::|\.| must| is)/.test(message) : /[A-Z]/.test(word);
       const option = at === 0 && tlsFile !== undefined ? `tls.${tlsFile}` : word;

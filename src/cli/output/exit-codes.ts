@@ -1,4 +1,4 @@
-import { codeOf } from '../../platform/index.ts';
+import { codeOf, encryptionNeeded } from '../../platform/index.ts';
 
 /**
  * Exit codes of `holdfast` itself. Otherwise it exits with the code of the command that it runs, or with 128 + n after
@@ -98,7 +98,7 @@ export const inPlainWords = (text: string): string =>
     .replace('EISDIR: illegal operation on a directory, read', 'it is a directory, not a file')
     .replace(/^spawn (.+) ENOENT$/, 'the program "$1" was not found')
     .replace(/^spawn (.+) EACCES$/, 'the program "$1" cannot be executed: check its permissions')
-    .replaceAll('connections: set the option tls', 'connections: use --tls-dir');
+    .replaceAll(encryptionNeeded(), encryptionNeeded('use --tls-dir'));
 
 /**
  * Replaces the system's text about a file, such as `ENOENT: no such file or directory, open 'a.json'`. Each

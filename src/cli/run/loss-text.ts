@@ -1,3 +1,4 @@
+import { optionAdvice } from '../../platform/index.ts';
 import type { Held } from './lock-kind.ts';
 
 /**
@@ -9,6 +10,6 @@ export function whyKilled({ holds }: Held): string {
   const text = hold?.explainLoss();
   if (text === undefined) return '';
   // This process runs no code of the user that could block it.
-  const withoutBlocks = text.replace('the event loop was blocked or ', '').replace(/; against blocks, .*$/, '');
-  return `: ${withoutBlocks.replace(/(?<=[Rr]aise )sessionTtl(?= \()/, '--ttl')}`;
+  const withoutBlocks = text.replace(optionAdvice.blockedLoop, '').replace(optionAdvice.againstBlocks, '');
+  return `: ${withoutBlocks.replace(/\bsessionTtl(?= \()/, '--ttl')}`;
 }

@@ -10,6 +10,6 @@ export {
   removeHostRecord,
   writeHostRecord,
 } from './host-record.ts';
-export { lockFor, sharingAdvice } from './lock-for.ts';
+export { lockFor } from './lock-for.ts';
 export { leaderlessness, NodeHost } from './node-host.ts';
 export { backupOfStoppedNode, resetDataDir } from './stopped-node.ts';

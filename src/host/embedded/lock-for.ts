@@ -1,6 +1,7 @@
 import { type DirectoryLock, lockDataDir, networkFileSystem } from '../../../storage/index.ts';
 import { errorFor } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
+import { optionAdvice } from '../../platform/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { removeHostRecord } from './host-record.ts';
 
@@ -27,10 +28,7 @@ export async function lockFor(settings: DirectorySettings, signal?: AbortSignal)
   } catch (error) {
     const failure = failureOf(asError(error));
     throw errorFor(
-      failure.code === 'DATA_DIR_IN_USE' ? { ...failure, text: `${failure.text}. ${sharingAdvice}` } : failure,
+      failure.code === 'DATA_DIR_IN_USE' ? { ...failure, text: `${failure.text}. ${optionAdvice.share}` } : failure,
     );
   }
 }
-
-/** What processes do that all need the node of one directory. The command line has no such option. */
-export const sharingAdvice = 'To share its node, set shared: true in all processes';

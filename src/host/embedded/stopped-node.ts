@@ -24,7 +24,7 @@ export async function backupOfStoppedNode(dataDir: string, near: string): Promis
   } catch (error) {
     const text = messageOf(error);
     // A message about the copy must name the directory that was given. The copy is removed, so the original message goes.
-    throw text.includes(copy) ? new BackendError(text.replaceAll(copy, dataDir)) : publicErrorOf(error, text);
+    throw publicErrorOf(error, text.replaceAll(copy, dataDir), text.includes(copy) ? {} : { cause: error });
   } finally {
     await removePath(copy);
   }
@@ -36,5 +36,5 @@ export const resetDataDir = (dataDir: string): Promise<void> =>
     reset(dataDir, (outcome) => (outcome.ok ? resolve() : reject(publicErrorOf(outcome.error, outcome.error.message))));
   });
 
-const publicErrorOf = (cause: unknown, text: string): Error =>
-  new (codeOf(cause) === 'DATA_DIR_IN_USE' ? DataDirInUseError : BackendError)(text, { cause });
+const publicErrorOf = (cause: unknown, text: string, options: ErrorOptions = { cause }): Error =>
+  new (codeOf(cause) === 'DATA_DIR_IN_USE' ? DataDirInUseError : BackendError)(text, options);

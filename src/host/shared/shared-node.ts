@@ -7,6 +7,7 @@ import {
   keepProcessAlive,
   limitOpening,
   messageOf,
+  optionAdvice,
   raceClock,
   repeat,
   report,
@@ -16,7 +17,7 @@ import {
 } from '../../platform/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import type { HostListener } from '../contract/index.ts';
-import { type HostRecord, readHostRecord, readHostRecordSync, sharingAdvice } from '../embedded/index.ts';
+import { type HostRecord, readHostRecord, readHostRecordSync } from '../embedded/index.ts';
 import { SwitchingHost } from '../remote/index.ts';
 import { contradictionWith } from './contradiction.ts';
 import { differenceWarning } from './differing-options.ts';
@@ -277,7 +278,7 @@ export class SharedNode extends SwitchingHost {
     if (this.#refuse === undefined) return;
     this.#silentSince ??= this.clock.now();
     if (this.clock.now() - this.#silentSince < Math.max(silentMs, this.#settings.dataDirTimeout)) return;
-    throw new DataDirInUseError(`${message}. ${sharingAdvice}`, { cause });
+    throw new DataDirInUseError(`${message}. ${optionAdvice.share}`, { cause });
   }
 
   /** The node has stopped by itself. Another process may start it again, but not this one. */

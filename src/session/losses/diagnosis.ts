@@ -1,4 +1,5 @@
 import type { Failure } from '../../gateway/index.ts';
+import { optionAdvice } from '../../platform/index.ts';
 import { heartbeatIntervalOf } from '../session-lease.ts';
 
 /** A period on the monotonic clock, in milliseconds. */
@@ -87,8 +88,8 @@ function stall(evidence: Evidence): Diagnosis | undefined {
   }
   if (!isDecisive(uncoveredStalls(evidence))) return undefined;
   if (thread === undefined) {
-    const remedy = `Raise sessionTtl (${ms(evidence.ttlMs)}); against blocks, set thread: true and maxEventLoopBlock`;
-    return named('the event loop was blocked or this process did not run', loopStalls, remedy);
+    const remedy = `Raise sessionTtl (${ms(evidence.ttlMs)})${optionAdvice.againstBlocks}`;
+    return named(`${optionAdvice.blockedLoop}this process did not run`, loopStalls, remedy);
   }
   const setting =
     thread.blockMsMax === 0 ? 'Set maxEventLoopBlock' : `Raise maxEventLoopBlock (${ms(thread.blockMsMax)})`;

@@ -1,5 +1,6 @@
 import { type Server, status } from '@grpc/grpc-js';
 import type { ReservePart, Timer } from '../../platform/index.ts';
+import { encryptionNeeded } from '../../platform/index.ts';
 import { decodeClientHello, encodeRefusal, encodeServerHello } from '../codec/handshake.ts';
 import { headersWith, levelsIn, tokenIn } from '../codec/headers.ts';
 import type { ConnectionListener } from '../listen/connection-listener.ts';
@@ -72,7 +73,7 @@ export class ClientStreams {
     const { tls, insecure } = this.#context.security;
     const { isEncrypted, certificate, certificateError } = this.#listener.proofOf(call);
     if (tls !== undefined && !isEncrypted && !insecure) {
-      return { code: 'UNAUTHENTICATED', text: 'this node accepts only encrypted connections: set the option tls' };
+      return { code: 'UNAUTHENTICATED', text: encryptionNeeded() };
     }
     return {
       certificate: certificate === undefined ? undefined : clientName(certificate),

@@ -1,6 +1,7 @@
 import { isIP, type Socket } from 'node:net';
 import type { Server } from '@grpc/grpc-js';
 import { type MemberId, memberId } from '../../../raft/index.ts';
+import { encryptionNeeded } from '../../platform/index.ts';
 import { isBulk } from '../bulk/frames.ts';
 import { InboundBulk } from '../bulk/inbound-bulk.ts';
 import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
@@ -131,7 +132,7 @@ export class PeerStreams {
     if (tls === undefined || (!isEncrypted && insecure)) return undefined;
     const claim = { nodeId, hosts: this.#deps.hostsOf(nodeId) };
     const text = !isEncrypted
-      ? 'this node accepts only encrypted connections: set the option tls'
+      ? encryptionNeeded()
       : certificate === undefined
         ? `a node needs a certificate of a trusted authority${certificateError === undefined ? '' : `: ${certificateError}`}`
         : nodeRefusal(certificate, claim, tls.nodeNames);
