@@ -1,26 +1,12 @@
-import { expect, it, onTestFinished, vi } from 'vitest';
-import { LockService } from '../../src/server/index.ts';
-import type { Value } from '../../src/transport/index.ts';
+import { expect, it } from 'vitest';
 import { codeOf } from '../testing/start.ts';
 import { startAtLevel } from '../testing/start-at-level.ts';
+import { narrowLink } from './narrow-link.ts';
 
 /** A client with a lock that receives this many kB in a second. The rest waits in the network, where its node does not see it. */
 async function setUp(kBPerSecond = 250) {
   const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10, sessionTtl: 4_000 });
-  const { time } = simulation;
-  const link = { freeAt: 0, worstDelayMs: 0 };
-  const { accept } = LockService.prototype;
-  const spy = vi.spyOn(LockService.prototype, 'accept');
-  onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(function (this: LockService, hello, channel) {
-    const send = (frame: Value): boolean => {
-      link.freeAt = Math.max(link.freeAt, time.now) + JSON.stringify(frame).length / kBPerSecond;
-      link.worstDelayMs = Math.max(link.worstDelayMs, link.freeAt - time.now);
-      time.at(link.freeAt - time.now, () => channel.send(frame));
-      return true;
-    };
-    return accept.call(this, hello, { ...channel, send });
-  });
+  const link = narrowLink(simulation, kBPerSecond);
   const client = cluster.client();
   const held = await cluster.settle(client.acquireLock('mine'));
   await cluster.settle(client.createRegister('large').set('x'.repeat(4_000), { guard: held }));
