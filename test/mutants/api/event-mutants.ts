@@ -5,6 +5,8 @@ const recorder = { tests: ['test/node/events/event-recorder.test.ts'] };
 const reading = {
   tests: ['test/node/events/events.test.ts', 'test/testing/events.test.ts', 'test/api/queries/events.test.ts'],
 };
+const growth = { tests: ['test/client/client-queries.test.ts'] };
+const polls = { tests: ['test/node/events/event-polls.test.ts'] };
 
 /** Bugs of cluster events. */
 export const eventMutants: readonly Mutant[] = [
@@ -199,5 +201,53 @@ export const eventMutants: readonly Mutant[] = [
     find: '    if (checked.after === undefined && checked.signal?.aborted !== true) pages.begin();\n',
     plant: '',
     killer: reading,
+  },
+  {
+    id: 'long-page-after-slow-page',
+    guard: 'only a page that arrived promptly allows a longer one',
+    in: 'PageGrowth',
+    find: 'askedAt < promptMs',
+    plant: 'askedAt >= 0',
+    killer: growth,
+  },
+  {
+    id: 'long-page-after-pause',
+    guard: 'only a recent page allows a longer one',
+    in: 'PageGrowth',
+    find: 'this.#answeredAt < promptMs',
+    plant: 'this.#answeredAt >= 0',
+    killer: growth,
+  },
+  {
+    id: 'long-page-for-each-reader',
+    guard: 'one page allows only one longer page',
+    in: 'PageGrowth',
+    find: '    this.#allowedBytes = undefined;\n',
+    plant: '',
+    killer: growth,
+  },
+  {
+    id: 'long-page-from-earlier-node',
+    guard: 'an earlier node is not sent the size of a page',
+    in: 'RemoteQueries',
+    find: 'takesSizes && next.item.kind',
+    plant: 'next.item.kind',
+    killer: growth,
+  },
+  {
+    id: 'long-page-without-limit',
+    guard: 'a node limits the size of a page, whatever the client asks for',
+    in: 'EventBuffer',
+    find: 'Math.min(pageBytes, longPageBytes)',
+    plant: 'pageBytes',
+    killer: polls,
+  },
+  {
+    id: 'long-pages-in-one-turn',
+    guard: 'a node gives one long page in each iteration of its event loop',
+    in: 'EventPolls',
+    find: 'this.#hasLongPage ? pageBytes : 0',
+    plant: 'pageBytes',
+    killer: polls,
   },
 ];
