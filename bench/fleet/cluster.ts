@@ -103,10 +103,10 @@ export class Cluster {
   readonly hasSpares: boolean;
   readonly #filesAtStart: number;
 
-  private constructor(nodes: readonly ClusterNode[], target: Target, hasSpares: boolean) {
+  private constructor(nodes: readonly ClusterNode[], target: Target) {
     this.nodes = nodes;
     this.target = target;
-    this.hasSpares = hasSpares;
+    this.hasSpares = target.kind === 'holdfast';
     this.#filesAtStart = this.#openFiles;
   }
 
@@ -126,7 +126,7 @@ export class Cluster {
       await Promise.all(voters.map((node) => node.ready()));
       await service.observers?.admit(voters.map(endpointOf));
       await Promise.all(nodes.map((node) => node.ready()));
-      return await work(new Cluster(nodes, service.target(folders), service.name === 'holdfast'));
+      return await work(new Cluster(nodes, service.target(folders)));
     } finally {
       await Promise.all(nodes.map((node) => node.kill()));
     }
