@@ -63,8 +63,12 @@ export const reasonOf = ({ reason, error }: Silence): string => reason ?? error;
 /** Undefined if the node has none, or was not asked for it. */
 export const checkupOf = ({ checkup }: Reply): Checkup | undefined => (checkup === 'unsupported' ? undefined : checkup);
 
-/** The addresses that nodes advertise while a peer reaches them at another one. */
+/** The addresses of members that a peer reaches at another one. Clients dial them too, so credentials may go there. */
 export function unusedAddresses(answers: readonly Answer[]): readonly string[] {
-  const mismatches = repliesIn(answers).flatMap((reply) => checkupOf(reply)?.addressMismatches ?? []);
-  return [...new Set(mismatches.map(({ advertised }) => advertised))];
+  const addresses = repliesIn(answers).flatMap((reply) =>
+    (checkupOf(reply)?.addressMismatches ?? [])
+      .map(({ advertised }) => advertised)
+      .filter((advertised) => reply.status.members.some(({ address }) => address === advertised)),
+  );
+  return [...new Set(addresses)];
 }
