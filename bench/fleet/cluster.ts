@@ -88,7 +88,7 @@ export class ClusterNode {
     let usedUs = cpuUsOf(this.#server.pid);
     const timer = setInterval(() => {
       usedUs = Math.max(usedUs, cpuUsOf(this.#server.pid));
-    }, 20);
+    }, askEveryMs);
     await end().finally(() => clearInterval(timer));
     this.#earlierUs += usedUs;
     this.#isDown = true;
