@@ -218,7 +218,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'Leader',
     find: ' || isJoint(this.#state.membership.configuration)) return;',
     plant: ') return;',
-    killer: unfinished,
+    killer: { tests: ['test/raft/voter-changes.test.ts'] },
   },
   {
     id: 'founder-ready-as-client',
