@@ -1,5 +1,5 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
-import { type Failure, type Query, type QueryOutcome, withdrawnQuery } from '../gateway/index.ts';
+import { type Failure, type Query, type QueryOutcome, wholeEntry, withdrawnQuery } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
@@ -60,6 +60,11 @@ export class RemoteQueries {
     events: new SendWindow<Query>(underWayMax.events),
     starts: new SendWindow<Query>(underWayMax.starts),
   };
+  /**
+   * The ids of the polls whose readers have a backlog. They share one place beyond the window, because readers without events
+   * keep theirs for seconds.
+   */
+  readonly #catchingUp = new Set<number>();
   #budget: ReadBudget;
   #pages: PageGrowth;
   /** See `EventsPage`. */
@@ -144,6 +149,7 @@ export class RemoteQueries {
     const polledAt = query.kind === 'events' && query.after !== undefined ? clock.now() : undefined;
     this.#open.set(id, { query, done, polledAt, window, timer, signal, forgetSignal });
     window.add(id, query, isUrgent(query));
+    if (followsFullPage(query)) this.#catchingUp.add(id);
     this.#sendFrom(window);
   }
 
@@ -212,7 +218,16 @@ export class RemoteQueries {
     for (let next = window.next(); next !== undefined; next = window.next()) {
       this.#send(next.id, next.item, takesSizes && next.item.kind === 'events' ? this.#pages.take() : undefined);
     }
-    if (window !== this.#windows.short || !takesSizes) return;
+    if (takesSizes && window === this.#windows.events) this.#sendExtraPoll(window);
+    if (takesSizes && window === this.#windows.short) this.#sendExtraReads(window);
+  }
+
+  #sendExtraPoll(window: SendWindow<Query>): void {
+    const extra = window.nextExtraOf(this.#catchingUp);
+    if (extra !== undefined) this.#send(extra.id, extra.item, this.#pages.take());
+  }
+
+  #sendExtraReads(window: SendWindow<Query>): void {
     while (this.#budget.hasRoom) {
       const extra = window.nextExtra();
       if (extra === undefined) return;
@@ -252,12 +267,17 @@ export class RemoteQueries {
     pending.timer?.cancel();
     pending.forgetSignal?.();
     pending.window.delete(id);
+    this.#catchingUp.delete(id);
     this.#budget.release(id);
     return pending;
   }
 }
 
 const isUrgent = (query: Query): boolean => query.kind === 'result' && query.isUrgent === true;
+
+/** Only a position from a page has a generation, and only a full page ends inside a log entry. */
+const followsFullPage = (query: Query): boolean =>
+  query.kind === 'events' && query.generation !== undefined && query.after?.place !== wholeEntry;
 
 const outcomeOf = (json: string, appliedIndex: number): QueryOutcome => {
   try {

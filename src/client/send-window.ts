@@ -66,6 +66,19 @@ export class SendWindow<T> {
     return this.#moveFirst(this.#waiting, this.#extra);
   }
 
+  /** The first of these items that waits, as the only extra one. Undefined while another is unanswered. */
+  nextExtraOf(ids: Iterable<number>): Entry<T> | undefined {
+    if (this.#extra.size > 0) return undefined;
+    for (const id of ids) {
+      const item = this.#waiting.get(id);
+      if (item === undefined) continue;
+      this.delete(id);
+      this.#extra.set(id, item);
+      return { id, item };
+    }
+    return undefined;
+  }
+
   /** An extra item was refused. Only `next` gives it out again. */
   putBack(id: number, isUrgent: boolean): void {
     const item = this.#extra.get(id);

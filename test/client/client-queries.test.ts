@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
-import type { Query, QueryOutcome } from '../../src/gateway/index.ts';
+import { type Query, type QueryOutcome, wholeEntry } from '../../src/gateway/index.ts';
 import type { ClientMessage } from '../../src/protocol/index.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 
@@ -150,6 +150,33 @@ describe('behind 24 polls for events', () => {
 
     expect(sent.slice(56).map(({ id }) => id)).toEqual([65, 66]);
     expect(outcomes).toMatchObject([{ failure }, { value }, { value }, { value }]);
+  });
+
+  it.each([
+    ['polls after a full page are sent one at a time', 6, { ...poll, generation: 0 }, [25, 26]],
+    ['a node of an earlier release gets no further one', 5, { ...poll, generation: 0 }, []],
+    ['a reader that resumes after an event waits', 6, poll, []],
+    ['a reader that has caught up waits', 6, { ...poll, generation: 0, after: { index: 1, place: wholeEntry } }, []],
+  ])('%s', (_, level, further, expected) => {
+    const { sent, questions, answer, levels } = setUp();
+    levels.max = level;
+    for (let at = 1; at <= 30; at += 1) questions.ask(at <= 24 ? poll : further, () => undefined);
+
+    for (const { id } of sent.slice(24)) answer(id, null);
+
+    expect(sent.slice(24).map(({ id }) => id)).toEqual(expected);
+  });
+
+  it('polls after a full page take no turn from the others, also at the next node', () => {
+    const { sent, questions, answer, levels } = setUp();
+    levels.max = 6;
+    for (let at = 1; at <= 30; at += 1) questions.ask(at <= 25 ? poll : { ...poll, generation: 0 }, () => undefined);
+
+    answer(1, null);
+    const atFirst = sent.splice(0);
+    questions.connected();
+
+    expect([atFirst, sent].map((each) => each.slice(24).map(({ id }) => id))).toEqual([[26, 25], [26]]);
   });
 
   it('withdrawn polls are never sent, and those that were sent keep their places', () => {

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
+import { SendWindow } from '../../src/client/send-window.ts';
 import { pageEventsMax } from '../../src/node/events/event-buffer.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import { runs } from '../linearizability/runs.ts';
+import { codeOf } from '../testing/start.ts';
 import { startAtLevel } from '../testing/start-at-level.ts';
 import { narrowLink } from './narrow-link.ts';
 
@@ -18,10 +20,11 @@ type Conditions = typeof conditions extends fc.Arbitrary<infer Given> ? Given : 
 type Run = Awaited<ReturnType<typeof start>>;
 
 const { answered, failed } = RemoteQueries.prototype;
+const { nextExtraOf } = SendWindow.prototype;
 
 /** Counts what reaches clients from now on. */
 function countAnswers() {
-  const counts = { refusedReads: 0, grownPages: 0 };
+  const counts = { refusedReads: 0, grownPages: 0, extraPolls: 0 };
   vi.spyOn(RemoteQueries.prototype, 'failed').mockImplementation(function (this: RemoteQueries, id, failure) {
     if (failure.code === 'LIMIT_EXCEEDED') counts.refusedReads += 1;
     return failed.call(this, id, failure);
@@ -29,6 +32,11 @@ function countAnswers() {
   vi.spyOn(RemoteQueries.prototype, 'answered').mockImplementation(function (this: RemoteQueries, message) {
     if (JSON.parse(message.json)?.events?.length > pageEventsMax) counts.grownPages += 1;
     answered.call(this, message);
+  });
+  vi.spyOn(SendWindow.prototype, 'nextExtraOf').mockImplementation(function (this: SendWindow<unknown>, ids) {
+    const extra = nextExtraOf.call(this, ids);
+    if (extra !== undefined) counts.extraPolls += 1;
+    return extra;
   });
   onTestFinished(() => void vi.restoreAllMocks());
   return counts;
@@ -93,9 +101,19 @@ async function readBacklog({ cluster, writer, reader, random }: Run): Promise<()
   return () => Promise.all(Array.from({ length: random.int(1, 2) }, read));
 }
 
+/** The same, while readers without events take all places for polls. */
+async function readBesideOthers(run: Run): Promise<() => Promise<unknown>> {
+  const work = await readBacklog(run);
+  for (let left = run.random.int(24, 60); left > 0; left -= 1)
+    void codeOf(run.reader.events({ prefix: 'quiet/' }).next());
+  await run.cluster.advance(run.random.int(100, 2_000));
+  return work;
+}
+
 const workloads = [
   { claim: 'gets a current answer to each read', prepare: readInBursts, count: 'refusedReads' },
   { claim: 'gets each event once and in order', prepare: readBacklog, count: 'grownPages' },
+  { claim: 'with many readers gets each event once and in order', prepare: readBesideOthers, count: 'extraPolls' },
 ] as const;
 
 for (const { claim, prepare, count } of workloads) {

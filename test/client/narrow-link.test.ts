@@ -58,3 +58,23 @@ it.each([
   expect(link.worstDelayMs).toBeLessThan(1_000);
   expect(held.isHeld).toBe(true);
 });
+
+it.each([1, 3])('%i readers catch up in their first turn, while 24 others wait for events', async (readers) => {
+  const { cluster, client } = await setUp(100_000);
+  const { appliedIndex: after } = await cluster.settle(client.inspect('mine'));
+  const names = Array.from({ length: 4_096 }, (_, at) => `row/${at}`);
+  await cluster.settle(Promise.all(names.map((name) => cluster.node('a').acquireLock(name))));
+  for (let at = 0; at < 24; at += 1) void codeOf(client.events({ prefix: 'quiet/', after }).next());
+  await cluster.advance(100);
+
+  const reading = Array.from({ length: readers }, async () => {
+    const seen = [];
+    for await (const event of client.events({ prefix: 'row/', after })) {
+      if (seen.push('name' in event && event.name) === names.length) break;
+    }
+    return seen;
+  });
+
+  // The first turn comes after 2 s, and the second after 4 s.
+  for (const seen of await cluster.settle(Promise.all(reading), 3_500)) expect(seen).toEqual(names);
+});
