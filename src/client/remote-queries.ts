@@ -61,8 +61,8 @@ export class RemoteQueries {
     starts: new SendWindow<Query>(underWayMax.starts),
   };
   /**
-   * The ids of the polls whose readers have a backlog. They share one place beyond the window, because readers without events
-   * keep theirs for seconds.
+   * The ids of the polls whose readers probably have a backlog. They share one place beyond the window, because readers without
+   * events keep theirs for seconds.
    */
   readonly #catchingUp = new Set<number>();
   #budget: ReadBudget;
@@ -275,7 +275,7 @@ export class RemoteQueries {
 
 const isUrgent = (query: Query): boolean => query.kind === 'result' && query.isUrgent === true;
 
-/** Only a position from a page has a generation, and only a full page ends inside a log entry. */
+/** Only a position from a page has a generation, and a page that is not full usually ends with a whole log entry. */
 const followsFullPage = (query: Query): boolean =>
   query.kind === 'events' && query.generation !== undefined && query.after?.place !== wholeEntry;
 

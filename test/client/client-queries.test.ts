@@ -167,6 +167,17 @@ describe('behind 24 polls for events', () => {
     expect(sent.slice(24).map(({ id }) => id)).toEqual(expected);
   });
 
+  it('the pages of a reader with a backlog grow', () => {
+    const { sent, questions, answer, levels } = setUp();
+    levels.max = 6;
+    for (let at = 1; at <= 25; at += 1) questions.ask(at <= 24 ? poll : { ...poll, generation: 0 }, () => undefined);
+    answer(25, 'x'.repeat(100));
+
+    questions.ask({ ...poll, generation: 0 }, () => undefined);
+
+    expect(sent.at(-1)).toMatchObject({ id: 26, answerBytesMax: 204 });
+  });
+
   it('polls after a full page take no turn from the others, also at the next node', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
