@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { testSeed } from '../../seed.ts';
-import { mixedScenarios } from '../commands.ts';
+import { type Command, mixedScenarios } from '../commands.ts';
 import { checkHistory, describeVerdict } from '../index.ts';
 import { noBug, type PlantedBug } from '../planted-bugs.ts';
 import { RecordedSimulation } from '../recorded-simulation.ts';
@@ -37,6 +37,23 @@ const classes: readonly string[] = [
   're-entry granted',
   'setLimit done',
 ];
+
+const acquire = { kind: 'acquire', waits: true, limitMs: undefined } as const;
+const [upgradeable, write] = [1, 2];
+
+/** Sequences that the usual number of random runs can miss. */
+const rareSequences: Readonly<Record<string, readonly Command[]>> = {
+  'an upgradeable read is requested after a downgrade to one': [
+    { ...acquire, node: 0, lock: 1, how: write },
+    { kind: 'downgrade', node: 0, which: 0, to: 'U' },
+    { ...acquire, node: 1, lock: 1, how: upgradeable },
+  ],
+  'an owner waits for another of its session, which waits for nothing': [
+    { ...acquire, node: 0, lock: 0, owner: 0 },
+    { ...acquire, node: 0, lock: 3, owner: 1 },
+    { ...acquire, node: 0, lock: 0, owner: 1 },
+  ],
+};
 
 /** Bugs of a cluster that does not check a rule of these locks. */
 const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
@@ -101,6 +118,23 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
     const table = [...outcomes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([words, times]) => `${times} ${words}`);
     if (process.env['HOLDFAST_TEST_COUNTS'] !== undefined) console.log(table.join('\n'));
     expect(missing(), table.join('\n')).toEqual([]);
+  });
+
+  it.each(Object.entries(rareSequences))('are linearizable when %s', (_, sequence) => {
+    const commands = sequence.flatMap((command): Command[] => [command, { kind: 'pass', node: 0, ms: 500 }]);
+    const scenario = {
+      seed: testSeed,
+      nodes: 3,
+      linkMs: 1,
+      ttlMs: 10_000,
+      checkpoints: false,
+      isMixed: true,
+      commands,
+    };
+
+    const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
+
+    expect(verdict.passed, describeVerdict(verdict)).toBe(true);
   });
 
   it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {
