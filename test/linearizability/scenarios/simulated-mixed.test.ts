@@ -48,10 +48,11 @@ const rareSequences: Readonly<Record<string, readonly Command[]>> = {
     { kind: 'downgrade', node: 0, which: 0, to: 'U' },
     { ...acquire, node: 1, lock: 1, how: upgradeable },
   ],
-  'an owner waits for another of its session, which waits for nothing': [
+  'two owners wait for each other': [
     { ...acquire, node: 0, lock: 0, owner: 0 },
     { ...acquire, node: 0, lock: 3, owner: 1 },
     { ...acquire, node: 0, lock: 0, owner: 1 },
+    { ...acquire, node: 0, lock: 3, owner: 0 },
   ],
 };
 
