@@ -33,8 +33,15 @@ const faults = {
   spin() {
     for (;;);
   },
+  /**
+   * Node.js gives a full heap 16 MiB more to end the thread, and aborts the process if one collection keeps more than that. The
+   * young generation of the tests is twice as large, so only an eighth of it is kept.
+   */
   'fill the heap'() {
-    for (let list; ; ) list = [list, new Array(1_000).fill(0)];
+    for (let list, count = 0; ; count += 1) {
+      const block = new Array(1_000).fill(0);
+      if (count % 8 === 0) list = [list, block];
+    }
   },
   /**
    * Opening a named pipe hangs like a write to a broken disk, until someone opens its other end. A thread that ends cancels
