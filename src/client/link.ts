@@ -303,19 +303,26 @@ export class Link {
       if (this.#clock.wall() - dueAt > pings.missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
       this.#quiet += 1;
       if (this.#hasWaited(pings.owingIntervals.usual)) this.#lateAt = this.#clock.now();
-      if (!this.#isPingDue) return this.#schedulePing();
-      this.#misses += 1;
-      if (this.#misses > pings.missesMax) {
-        const silent = this.#isAfterPause
-          ? 'since a pause of this process'
-          : `for at least ${Math.round(pings.missesMax * intervalMs)} ms`;
-        this.#closed({ kind: 'timeout', text: `silent ${silent}`, code: undefined });
-        return this.#channel.close();
-      }
-      this.ping();
-      this.#schedulePing();
-      if (this.isSilent) this.#events.silent(this, this.#misses === pings.missesMax);
+      // If this process was busy, the answer has arrived, and is read first. After a pause, it may be an old one.
+      if (this.#isPingDue && !this.#isAfterPause) this.#clock.soon(() => this.#pingIfDue(intervalMs));
+      else this.#pingIfDue(intervalMs);
     });
+  }
+
+  #pingIfDue(intervalMs: number): void {
+    if (this.#isClosed) return;
+    if (!this.#isPingDue) return this.#schedulePing();
+    this.#misses += 1;
+    if (this.#misses > pings.missesMax) {
+      const silent = this.#isAfterPause
+        ? 'since a pause of this process'
+        : `for at least ${Math.round(pings.missesMax * intervalMs)} ms`;
+      this.#closed({ kind: 'timeout', text: `silent ${silent}`, code: undefined });
+      return this.#channel.close();
+    }
+    this.ping();
+    this.#schedulePing();
+    if (this.isSilent) this.#events.silent(this, this.#misses === pings.missesMax);
   }
 
   get #isPingDue(): boolean {

@@ -42,7 +42,7 @@ export function clientAt(cluster: SimulatedCluster, name: string, route: ClientR
         record.sent.push(...kindsIn(frame));
         return channel.send(frame);
       };
-      return { ...channel, send };
+      return { send, close: () => channel.close() };
     };
   const { gateway, clock } = cluster.connect(name, 1, {
     pingIntervalMs: ttlMs / 10,
@@ -53,7 +53,7 @@ export function clientAt(cluster: SimulatedCluster, name: string, route: ClientR
   const holds = ask(pool, [plain(name)]);
   const open = () => dials.filter(({ isOpen }) => isOpen).map(({ endpoint }) => endpoint.replace(':7400', ''));
   const node = () => gateway.server?.nodeId ?? '';
-  return { gateway, pool, holds, dials, open, node, spare: () => open().find((id) => id !== node()) ?? '' };
+  return { gateway, clock, pool, holds, dials, open, node, spare: () => open().find((id) => id !== node()) ?? '' };
 }
 
 export type Client = ReturnType<typeof clientAt>;

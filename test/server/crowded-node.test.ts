@@ -167,6 +167,22 @@ describe('the many clients of a node', () => {
     expect([sentBy(staying, 'ping'), sentBy(staying, 'beat')]).toEqual([0, 2 * staying.length]);
   });
 
+  it('do not ping it for an answer that has arrived while their own process was busy', () => {
+    const { cluster, clients } = crowdedCluster();
+    const pings = clients.slice(0, 10).map((client) => {
+      forgetMessages([client]);
+      cluster.time.until(() => sentBy([client], 'beat') > 0, 2_100, 'a heartbeat');
+      const serving = client.dials.find(({ sent }) => sent.includes('beat'));
+      client.clock.pause();
+      cluster.time.advance(1_200);
+      client.clock.resume();
+      cluster.time.advance(10);
+      return serving?.sent.includes('ping');
+    });
+
+    expect(new Set(pings)).toEqual(new Set([false]));
+  });
+
   it('do not send heartbeats twice as often while those are not acknowledged', () => {
     const { cluster, clients } = crowdedCluster();
 
