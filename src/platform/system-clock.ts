@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { uptime } from 'node:os';
 import { outsideCallers } from './async-context.ts';
 import type { Clock, Random, Timer } from './clock.ts';
@@ -52,6 +52,6 @@ export const clockOf = (timers: Timers): Clock => ({
 export const systemClock: Clock = clockOf(unpatchedTimers);
 
 export const systemRandom: Random = {
-  u32: () => randomBytes(4).readUInt32LE(),
+  u32: () => randomInt(2 ** 32),
   hex: (bytes) => randomBytes(bytes).toString('hex'),
 };
