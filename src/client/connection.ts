@@ -34,6 +34,7 @@ type State =
   /** The node serves until another one has attached the sessions. */
   | { readonly kind: 'moving'; readonly link: Link; readonly move: Move };
 
+const stopping: LinkFailure = { text: 'it is stopping', code: undefined };
 const lowDisk: LinkFailure = { text: 'it has too little disk space', code: 'NOT_READY' };
 
 /**
@@ -286,15 +287,28 @@ export class Connection {
   }
 
   #onClusterView(link: Link, view: NodeView): void {
-    if (this.#search.isCandidate(link)) return this.#onCandidateView(link, view);
-    if (link !== this.#link) return;
+    if (this.#search.isCandidate(link)) this.#onCandidateView(link, view);
+    else if (link === this.#link) this.#onServingView(link, view);
+    if (view.role === 'stopped') this.#onStopAnnounced(link);
+  }
+
+  #onServingView(link: Link, view: NodeView): void {
     this.#learnFrom(link, view);
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
   }
 
+  #onStopAnnounced(link: Link): void {
+    if (link !== this.#comparableLink) return this.#search.giveUp(link, stopping);
+    this.#spare.dialIfMissing();
+    this.#leaveStoppingNode();
+  }
+
   #onCandidateView(link: Link, view: NodeView): void {
     const search = this.#search;
-    if (this.#canServe(link) && !this.#needsNode) return this.#keepAsSpare(link);
+    if (this.#canServe(link) && !this.#needsNode) {
+      this.#keepAsSpare(link);
+      return this.#leaveStoppingNode();
+    }
     search.endpoints.learn(view, link.endpoint);
     if (!this.#canServe(link)) {
       // A balancer has chosen the node that this client is waiting for already.
@@ -333,6 +347,7 @@ export class Connection {
 
   #onConfirmation(link: Link, confirmation: Confirmation): void {
     const reason = this.#spare.confirmed(link, confirmation);
+    this.#leaveStoppingNode();
     if (link !== this.#spare.link || !confirmation.isCurrent || !this.#canServe(link)) return;
     if (reason === undefined && !this.#needsNode) return;
     this.#spare.take();
@@ -372,7 +387,20 @@ export class Connection {
     if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
       this.replacement.failed(link.endpoint, failure, link.clusterId !== undefined);
     }
-    if (this.#needsNode) this.#search.run();
+    if (!this.#needsNode) return this.#leaveStoppingNode();
+    // The dial that began with the announcement of the stop has had no head start yet.
+    const hasDialled = link === serving && link.view?.role === 'stopped' && this.#spare.link === undefined;
+    if (hasDialled && this.#search.isDialling) this.#search.runLater();
+    else this.#search.run();
+  }
+
+  /** A node that has sent this client away goes on serving it, so that it can get its spare link ready first. */
+  #leaveStoppingNode(): void {
+    const [link, spare] = [this.#comparableLink, this.#spare.link];
+    if (link?.view?.role !== 'stopped') return;
+    const { action } = this.#choose({ kind: 'sent-away', isDialling: this.#search.isDialling });
+    if (action === 'stay') spare?.confirm();
+    else this.#search.giveUp(link, stopping);
   }
 
   #enter(state: State): void {

@@ -149,6 +149,11 @@ export class SpareLink {
     this.#reviewSooner(spreadMs);
   }
 
+  /** The link in use is about to end. */
+  dialIfMissing(): void {
+    this.#chooseAndAct({ kind: 'stop-announced' });
+  }
+
   /** The node at this endpoint has refused a link, because it stops. The dials were spread already, so the next need not wait. */
   refusedDuringStop(endpoint: string): void {
     const view = this.#deps.serving()?.view;

@@ -86,7 +86,7 @@ export const blockedId: number = Number.MAX_SAFE_INTEGER - 1;
 /** The state of the cluster. A node sends it at first and after a change, at the latest ahead of its next message. */
 export interface ClusterView {
   readonly nodeId: string;
-  /** `stopped` only in the last view of a stream, from a node that sends its clients away gradually. */
+  /** `stopped` once a node that sends its clients away gradually has reached this stream. */
   readonly role: NodeStatus['role'];
   /** Whether this node can serve requests: it has caught up and knows the leader. */
   readonly isReady: boolean;

@@ -85,6 +85,9 @@ const waiting: ReadonlySet<UnguardedCommand['kind']> = new Set(['acquire', 'acqu
  */
 const answeredLocally: ReadonlySet<UnguardedCommand['kind']> = new Set(['release', 'abandon', 'upgrade'] as const);
 
+/** A client that announces this level ends its stream when it learns that the node stops, at any level of the cluster. */
+const leavesByItselfLevel = 6;
+
 /** How long to wait before an unknown session is looked up again, in milliseconds. */
 const barrierRetryMs = 200;
 
@@ -118,6 +121,8 @@ export class ClientStream {
   readonly #queries: ClientQueries;
   #isClosed = false;
   #isDisconnected = false;
+  /** What the views say since this node has announced its stop. */
+  #stopNotice: Pick<ClusterView, 'role' | 'spreadMs'> | undefined;
   /** This node has sent the client away, so the end of the stream says nothing about the client. */
   #isDismissed = false;
 
@@ -184,22 +189,29 @@ export class ClientStream {
     this.#sentView = view;
     const level = this.#deps.levelMax < abandonLevel ? undefined : view.level;
     const spreadMs = this.#hint(this.#exemption?.spreadMs ?? view.spreadMs);
-    this.#send({ kind: 'cluster', view: { ...view, level, spreadMs } });
+    this.#send({ kind: 'cluster', view: { ...view, level, spreadMs, ...this.#stopNotice } });
+  }
+
+  /** Ends the stream. The client first gets the latest members, so that it can connect to another node. */
+  dismiss(): void {
+    this.#isDismissed = true;
+    this.sendView();
+    this.#batcher.flush();
+    this.#deps.channel.close();
   }
 
   /**
-   * Ends the stream. The client first gets the latest members, so that it can connect to another node. `spreadMs` is given if
-   * the node stops gradually: within that time the client should replace this connection.
+   * Tells the client that this node stops, and that it should replace this connection within `spreadMs`. Returns whether the
+   * client will end the stream by itself. One of an earlier release must be dismissed.
    */
-  dismiss(spreadMs?: number): void {
+  announceStop(spreadMs: number): boolean {
     this.#isDismissed = true;
-    this.sendView();
-    const view = this.#sentView;
-    if (view !== undefined && this.#hint(spreadMs) !== undefined) {
-      this.#send({ kind: 'cluster', view: { ...view, role: 'stopped', spreadMs } });
+    if (this.#stopNotice === undefined && this.#hint(spreadMs) !== undefined) {
+      this.#stopNotice = { role: 'stopped', spreadMs };
+      this.#sentView = undefined;
+      this.sendView();
     }
-    this.#batcher.flush();
-    this.#deps.channel.close();
+    return this.#deps.levelMax >= leavesByItselfLevel;
   }
 
   /** A client of an earlier release would end the stream at a message with a time. */

@@ -70,6 +70,8 @@ export class LockService implements ClientAcceptor {
   readonly #views: ViewFeed;
   readonly #dismissals: Pacer<ClientStream>;
   readonly #streams = new Map<ClientStream, ClientChannel>();
+  /** Their clients have been sent away, and are served until they have another node, or the last client is sent away. */
+  readonly #leaving = new Set<ClientStream>();
   /** Clients that connected before this node belonged to a cluster. They do not know the cluster id. */
   readonly #early = new Set<ClientChannel>();
   /** Whether clients have connected while the cluster had no founders. */
@@ -80,7 +82,7 @@ export class LockService implements ClientAcceptor {
   readonly #denialWarnings = new LogLimit({ periodMs: noticeMs, keysMax: denialsMax });
   /** Set by `retire`: when the last client is sent away. */
   #closesAt: number | undefined;
-  /** See `ClientStream.dismiss`. */
+  /** See `ClientStream.announceStop`. */
   #spreadMsAfterDismissal: number | undefined;
   #extension: Extension | undefined;
   readonly #crowdWaiters: (() => void)[] = [];
@@ -272,16 +274,31 @@ export class LockService implements ClientAcceptor {
   }
 
   #dismiss(stream: ClientStream): void {
-    stream.dismiss(this.#spreadMsAfterDismissal);
+    const spreadMs = this.#spreadMsAfterDismissal;
+    const leavesByItself = spreadMs !== undefined && stream.announceStop(spreadMs);
+    if (leavesByItself && !this.#dismissals.isIdle) this.#leaving.add(stream);
+    else this.#end(stream);
+  }
+
+  #end(stream: ClientStream): void {
+    stream.dismiss();
     this.#forget(stream);
   }
 
   #forget(stream: ClientStream): void {
     this.#views.delete(stream);
     this.#dismissals.delete(stream);
+    this.#leaving.delete(stream);
+    if (this.#dismissals.isIdle) this.#endLeaving();
     if (this.#streams.delete(stream) && this.#streams.size === 0) this.#allGone();
     if (this.#closesAt === undefined && this.#load.spreadMs !== this.#views.current?.spreadMs) this.announce();
     if (this.#crowdWaiters.length > 0 && this.#dismissals.isIdle) this.#onCrowdGone();
+  }
+
+  #endLeaving(): void {
+    const streams = [...this.#leaving];
+    this.#leaving.clear();
+    for (const stream of streams) this.#end(stream);
   }
 
   /** The clients may have left before their time, and the own process needs none. */

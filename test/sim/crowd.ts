@@ -19,6 +19,7 @@ export type StreamEvent =
   | 'views with other messages'
   | 'streams that a crowded node ends'
   | 'clients sent away gradually'
+  | 'clients that wait at a stopping node'
   | 'heartbeats that a new leader acknowledges';
 
 /** Counts what happens on the streams of a client when nodes have many clients. */
@@ -27,12 +28,14 @@ export function countingStreamEvents(dial: Dial, count: (event: StreamEvent) => 
     let view: ClusterView | undefined;
     /** The last heartbeat, and the leader that the client knew then. */
     let sent: { readonly counter: number; readonly leader: string | undefined } | undefined;
+    let announcedAt: number | undefined;
     const receive: typeof options.handlers.receive = (frame) => {
       const messages = (messagesOf(frame) ?? []).map(parseServerMessage);
       for (const message of messages) {
         if (message.kind === 'later' && message.retryAfterMs !== undefined) count('shed requests');
         if (message.kind === 'cluster' && isCrowded(view) && messages.length > 1) count('views with other messages');
         if (message.kind === 'cluster') view = message.view;
+        if (view?.role === 'stopped') announcedAt ??= options.clock.now();
         if (message.kind === 'beat' && message.counter === sent?.counter && sent.leader === undefined) {
           count('heartbeats that a new leader acknowledges');
         }
@@ -41,8 +44,8 @@ export function countingStreamEvents(dial: Dial, count: (event: StreamEvent) => 
     };
     const closed: typeof options.handlers.closed = (reason) => {
       const isGradual = view?.role === 'stopped';
-      const wasCrowded = isGradual || isCrowded(view);
-      if (wasCrowded && reason.text.includes('ended the stream')) count('streams that a crowded node ends');
+      const isEnded = isGradual || (isCrowded(view) && reason.text.includes('ended the stream'));
+      if (isEnded) count('streams that a crowded node ends');
       if (isGradual) count('clients sent away gradually');
       options.handlers.closed(reason);
     };
@@ -52,6 +55,12 @@ export function countingStreamEvents(dial: Dial, count: (event: StreamEvent) => 
       if (beat?.kind === 'beat') sent = { counter: beat.counter, leader: view?.leader };
       return channel.send(frame);
     };
-    return { ...channel, send };
+    const close = (): void => {
+      const hasWaited = announcedAt !== undefined && options.clock.now() - announcedAt >= 1;
+      if (hasWaited) count('clients that wait at a stopping node');
+      announcedAt = undefined;
+      channel.close();
+    };
+    return { ...channel, send, close };
   };
 }

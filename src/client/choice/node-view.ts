@@ -10,5 +10,8 @@ export interface NodeView extends ClusterView {
 }
 
 export function decodeView(view: ClusterView): NodeView {
-  return { ...view, spreadMs: view.spreadMs ?? 0, isCrowded: isCrowded(view), isLegacy: view.spreadMs === undefined };
+  const { spreadMs, role } = view;
+  // Only a crowded node announces its stop, and `spreadMs` has another meaning then.
+  const hasCrowd = isCrowded(view) || role === 'stopped';
+  return { ...view, spreadMs: spreadMs ?? 0, isCrowded: hasCrowd, isLegacy: spreadMs === undefined };
 }

@@ -5,6 +5,7 @@ const sick = { tests: ['test/client/sick-node.test.ts'] };
 const spare = { tests: ['test/client/spare-link.test.ts'] };
 const gateway = { tests: ['test/client/remote-gateway.test.ts'] };
 const crowd = { tests: ['test/server/crowded-node.test.ts'] };
+const rolling = { tests: ['test/server/scenarios/rolling-update.test.ts'] };
 const overload = { tests: ['test/server/overload.test.ts'] };
 
 /** Bugs of clients with two links, and of nodes with many clients. */
@@ -200,5 +201,37 @@ export const spareLinkMutants: readonly Mutant[] = [
     find: 'this.#lowDisks.length <= failover.lowDisksMax',
     plant: 'this.#lowDisks.length < 0',
     killer: sick,
+  },
+  {
+    id: 'stop-cuts-every-client',
+    guard: 'a stopping node serves a client that it has sent away until that has another node',
+    in: 'LockService',
+    find: 'leavesByItself && !this.#dismissals.isIdle',
+    plant: 'leavesByItself && false',
+    killer: rolling,
+  },
+  {
+    id: 'stop-waits-for-earlier-release',
+    guard: 'a client of an earlier release does not wait at a stopping node until the end',
+    in: 'ClientStream',
+    find: 'this.#deps.levelMax >= leavesByItselfLevel',
+    plant: 'leavesByItselfLevel > 0',
+    killer: rolling,
+  },
+  {
+    id: 'stop-waits-for-slow-client',
+    guard: 'a client that does not leave cannot delay the stop of its node',
+    in: 'LockService',
+    find: '    if (this.#dismissals.isIdle) this.#endLeaving();\n',
+    plant: '',
+    killer: rolling,
+  },
+  {
+    id: 'stop-causes-second-dial',
+    guard: 'the dial of a client that was sent away gets its head start',
+    in: 'Connection',
+    find: 'hasDialled && this.#search.isDialling',
+    plant: 'hasDialled && false',
+    killer: rolling,
   },
 ];

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { type ClientRoute, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import { type Client, countsAt, dialsOf, fleetAt, holders } from '../../client/many-clients.ts';
 import { openOn, three } from '../../node/client.ts';
 import { balancerAddress, SimulatedBalancer } from '../../sim/balancer.ts';
+import { distant } from '../../sim/distance.ts';
 import { FleetSimulation } from '../../sim/fleet/fleet-simulation.ts';
 
 /** Those of `serve`. */
@@ -97,14 +99,22 @@ describe('a rolling update of served nodes with very many clients', () => {
     expect([refused.length > 0, refused.filter(lacksSpare).length]).toEqual([true, 0]);
   });
 
-  it('with a kill after 10 s leaves fewer clients without a node than stops within 5 s', () => {
-    const [killed, quick] = [crowdedCluster(), crowdedCluster()];
+  it('with a kill after 10 s leaves at most a third of the clients without a node at a time', () => {
+    const { cluster, clients } = crowdedCluster();
 
-    const afterKills = update(killed.cluster, killed.clients, stopLikeServe, 10_000);
-    const afterQuickStops = update(quick.cluster, quick.clients, stopLikeClose);
+    const strandedAt = update(cluster, clients, stopLikeServe, 10_000);
 
-    expect(peakOf(afterKills)).toBeLessThan(peakOf(afterQuickStops));
-    expect(holders(killed.clients)).toBe(size);
+    expect(peakOf(strandedAt)).toBeLessThanOrEqual(size / 3);
+    expect(holders(clients)).toBe(size);
+  });
+
+  it('with stops within 5 s leaves only the last client of each node without one', () => {
+    const { cluster, clients } = crowdedCluster();
+
+    const strandedAt = update(cluster, clients, stopLikeClose);
+
+    expect(strandedAt.length).toBeLessThanOrEqual(three.length);
+    expect(holders(clients)).toBe(size);
   });
 
   it('spreads the connections of clients that reach the nodes only through a balancer', () => {
@@ -117,6 +127,70 @@ describe('a rolling update of served nodes with very many clients', () => {
     const strandedAt = update(cluster, clients);
 
     expect(peakOf(strandedAt)).toBeLessThanOrEqual(size / 3);
+    expect(holders(clients)).toBe(size);
+  });
+});
+
+describe('a client without a spare link at a node that stops', () => {
+  /** Each connection takes `dialMs`, and the clients know the levels up to `max`. Many have just lost a link to `a`. */
+  function withoutSpares(dialMs: number, max = knownLevels.max) {
+    const distance = { stepsMs: [0] };
+    const { cluster, clients } = crowdedCluster(() => ({
+      through: (dial, clock) => (options) =>
+        distant(dial, clock, distance)({ ...options, hello: { ...options.hello, levels: { min: 1, max } } }),
+    }));
+    cluster.kill('a');
+    cluster.start('a');
+    cluster.untilReady();
+    distance.stepsMs = [dialMs];
+    return { cluster, clients, lacking: clients.filter(({ node, open }) => node() === 'b' && open().length === 1) };
+  }
+
+  /** Stops `b`, and returns the clients that had no node at some time. */
+  function strandedByStop(cluster: SimulatedCluster, clients: readonly Client[], stop = stopLikeServe) {
+    const stranded = new Set<Client>();
+    stop(cluster, 'b');
+    const haveLeft = (): boolean => {
+      for (const client of clients) if (client.node() === '') stranded.add(client);
+      return !cluster.isAlive('b') && countsAt(clients, ['b'])[0] === 0;
+    };
+    cluster.time.until(haveLeft, 25_000, 'the node has ended');
+    return [...stranded];
+  }
+
+  it('is served there until it has connected to another node', () => {
+    const { cluster, clients, lacking } = withoutSpares(300);
+
+    const stranded = strandedByStop(cluster, lacking, stopLikeClose);
+
+    // The node does not wait for the clients that it sends away last.
+    expect(lacking.length).toBeGreaterThan(6);
+    expect(stranded.length).toBeLessThanOrEqual(2);
+    cluster.time.advance(10_000);
+    expect(holders(clients)).toBe(size);
+  });
+
+  it('does not delay the stop if its connection is slow, and begins no second one because of that', () => {
+    const { cluster, clients, lacking } = withoutSpares(3_400);
+    const start = cluster.time.now;
+
+    const stranded = strandedByStop(cluster, lacking, stopLikeClose);
+    const tookMs = cluster.time.now - start;
+    cluster.time.advance(10);
+
+    expect([stranded.length > 0, tookMs < 0.75 * limits.stopMs]).toEqual([true, true]);
+    expect(Math.max(...stranded.map(({ open }) => open().length))).toBe(1);
+    cluster.time.advance(10_000);
+    expect(holders(clients)).toBe(size);
+  });
+
+  it('loses its connection at once if it runs an earlier release, which would not leave by itself', () => {
+    const { cluster, clients, lacking } = withoutSpares(300, 5);
+
+    const stranded = strandedByStop(cluster, lacking, stopLikeClose);
+
+    expect(stranded.length).toBeGreaterThan(lacking.length / 2);
+    cluster.time.advance(10_000);
     expect(holders(clients)).toBe(size);
   });
 });

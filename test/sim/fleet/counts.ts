@@ -10,6 +10,7 @@ export const expectedFleetEvents = [
   'views with other messages',
   'streams that a crowded node ends',
   'clients sent away gradually',
+  'clients that wait at a stopping node',
   'rolling updates with disks',
   'rolling updates without disks',
   'rollouts with surge',
