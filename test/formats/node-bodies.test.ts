@@ -99,6 +99,7 @@ function sentFrom(store: LevelDbStore, level: number): Promise<readonly Value[]>
   return new Promise((resolve, reject) => {
     const sent = new Sent((body) => {
       const [kind, id, number]: readonly unknown[] = Array.isArray(body) ? body : [];
+      if (kind === 'start') setImmediate(() => sender.receive('b/2', ['got', id, 0]));
       if (kind === 'chunk') setImmediate(() => sender.receive('b/2', ['got', id, number]));
       if (kind === 'end') setImmediate(() => sender.receive('b/2', ['done', id]));
     });

@@ -31,8 +31,11 @@ interface SnapshotSenderDeps {
   readonly unreadable: (to: MemberId, error: Error) => void;
 }
 
-/** The most unacknowledged chunks: enough to hide a round trip, without filling the memory of the peer. */
-const windowChunks = 4;
+/**
+ * The most chunks that the receiver has not stored yet. That is 4 MiB, as for log entries. It only bounds the memory at both
+ * ends: the transport decides how much of it is on the link, so that heartbeats are not delayed.
+ */
+const windowChunks = 16;
 
 /** Sends the newest checkpoint to peers that need entries which are no longer in the log. One transfer per peer. */
 export class SnapshotSender {
@@ -54,7 +57,10 @@ export class SnapshotSender {
     return oldest;
   }
 
-  /** Starts a transfer as the leader of `term`, unless one to this peer is under way. */
+  /**
+   * Starts a transfer as the leader of `term`, unless one to this peer is under way. Chunks follow when the receiver has
+   * answered. Those of a failed transfer may still fill a narrow link, and each new attempt would add to them.
+   */
   start(to: MemberId, term: number): void {
     if (this.#transfers.has(to)) return;
     const reader = this.#deps.store.readSnapshot();
@@ -75,7 +81,6 @@ export class SnapshotSender {
     const start = ['start', id, term, headTuple(reader.head)];
     // Release 0.1.0 sends no level. It is a member only at the first one.
     this.#send(to, level === firstLevel ? start : [...start, level]);
-    this.#pump(to);
   }
 
   /** Handles a reply of the receiver. Replies to earlier transfers are ignored. */

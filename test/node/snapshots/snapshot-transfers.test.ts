@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { defaultCoreLimits } from '../../../raft/index.ts';
 import type { QueryOutcome } from '../../../src/gateway/index.ts';
+import { defaultNodeLimits } from '../../../src/node/options.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Packet } from '../../../src/transport/index.ts';
 import { type SnapshotReader, StorageError } from '../../../storage/index.ts';
@@ -106,6 +108,41 @@ describe('the chunks of a snapshot (S68)', () => {
     expect(transfers > 1).toBe(isFutile);
     expect(digestOf(cluster, lagging)).toBe(digestOf(cluster, cluster.leader() ?? ''));
     expect(three.flatMap((id) => cluster.failures(id))).toEqual([]);
+  });
+});
+
+describe('a snapshot for a distant follower', () => {
+  /** Delays what the receiver answers. The list grows with each message of a transfer that the leader sends. */
+  function delayReplies(replyMs: (count: unknown) => number): LaggingFollower & { readonly sent: readonly unknown[] } {
+    const harness = laggingFollower();
+    for (let n = 0; n < 100; n += 1) grantedTo(harness.cluster, harness.client, `more-${n}`);
+    const sent: unknown[] = [];
+    harness.cluster.linkMs = (_from, _to, packet) => {
+      if (packet?.kind !== 'snapshot' || !Array.isArray(packet.body)) return 1;
+      if (packet.isReply) return replyMs(packet.body[2]);
+      sent.push(packet.body[0]);
+      return 1;
+    };
+    harness.cluster.heal();
+    harness.cluster.time.until(() => sent.length > 0, 5_000, 'the transfer starts');
+    return { ...harness, sent };
+  }
+
+  it('has as many bytes under way as log entries may have, and no more while none are stored', () => {
+    const { cluster, sent } = delayReplies((count) => (count === 0 ? 1 : 2_000));
+
+    cluster.time.advance(1_000);
+
+    const chunks = sent.filter((kind) => kind === 'chunk').length;
+    expect(chunks * defaultNodeLimits.snapshotChunkBytes).toBe(defaultCoreLimits.inflightBytesMax);
+  });
+
+  it('adds no chunks to a link that is too full to deliver its start, however often it is tried', () => {
+    const { cluster, sent } = delayReplies(() => 20_000);
+
+    cluster.time.advance(12_000);
+
+    expect(sent).toEqual(['start', 'start', 'start']);
   });
 });
 
