@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { BackupPages } from '../../src/node/state/backup-pages.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { start } from '../testing/start.ts';
@@ -57,4 +58,24 @@ it.each([
 
   expect(counts).toEqual(expected);
   expect(burst).toBeLessThanOrEqual(place.startsWith('client') ? 16 : 1);
+});
+
+it('each further page of a backup takes one round trip, because only the first waits for a quorum', async () => {
+  const cluster = await start({ networkDelay: roundTripMs / 2 });
+  const client = cluster.client();
+  const guard = await cluster.settle(client.acquireLock('guard'));
+  const write = (at: number) => client.createRegister(`${at}`).set('x'.repeat(4_000), { guard });
+  await cluster.settle(Promise.all(Array.from({ length: 200 }, (_, at) => write(at))));
+  const readAt: number[] = [];
+  const { read } = BackupPages.prototype;
+  const spy = vi.spyOn(BackupPages.prototype, 'read').mockImplementation(function (this: BackupPages, ...given) {
+    readAt.push(cluster.now);
+    return read.apply(this, given);
+  });
+  onTestFinished(() => spy.mockRestore());
+
+  await cluster.settle(client.backup()[Symbol.asyncIterator]().next());
+
+  const [first = 0] = readAt;
+  expect(readAt.map((at) => Math.round((at - first) / roundTripMs))).toEqual([0, 1, 2, 3]);
 });

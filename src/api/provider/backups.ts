@@ -135,16 +135,17 @@ export class BackupReader {
     throw new ConnectionError('the client changed to another node again and again: try again');
   }
 
-  async #pages(consistency: Consistency): Promise<readonly [BackupPage, ...BackupPage[]] | undefined> {
+  async #pages(ofFirstPage: Consistency): Promise<readonly [BackupPage, ...BackupPage[]] | undefined> {
     const backup = systemRandom.hex(16);
-    const ask = async (from: number): Promise<BackupPage | undefined> =>
+    const ask = async (from: number, consistency: Consistency): Promise<BackupPage | undefined> =>
       backupPageOf((await this.#ask({ kind: 'backup', backup, from, consistency })).value);
-    const first = await ask(0);
+    const first = await ask(0, ofFirstPage);
     if (first === undefined) return undefined;
     const pages: [BackupPage, ...BackupPage[]] = [first];
     let from = first.facts.length;
     for (let last = first; last.hasMore; from += last.facts.length) {
-      const next = await ask(from);
+      // Further pages show the table at the time of the first, so a quorum has nothing to confirm.
+      const next = await ask(from, 'local');
       if (next === undefined) return undefined;
       pages.push(next);
       last = next;
