@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { BackupPages } from '../../src/node/state/backup-pages.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
+import { BackupPages } from '../../src/node/state/backup-pages.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { start } from '../testing/start.ts';
 
