@@ -29,7 +29,7 @@ type State =
   | { readonly kind: 'leaderless'; readonly link: Link }
   /** The node has been silent or without a leader for too long. Any node that can serve is taken, unless it recovers. */
   | { readonly kind: 'failing'; readonly link: Link; readonly since: number }
-  /** The node is not among the targets any more, and serves until one of them does. */
+  /** The node is stopping or not among the targets any more, and serves until another one does. */
   | { readonly kind: 'redirected'; readonly link: Link }
   /** The node serves until another one has attached the sessions. */
   | { readonly kind: 'moving'; readonly link: Link; readonly move: Move };
@@ -289,7 +289,7 @@ export class Connection {
   #onClusterView(link: Link, view: NodeView): void {
     if (this.#search.isCandidate(link)) this.#onCandidateView(link, view);
     else if (link === this.#link) this.#onServingView(link, view);
-    if (view.role === 'stopped') this.#onStopAnnounced(link);
+    if (view.role === 'stopped') this.#onStopAnnounced(link, view);
   }
 
   #onServingView(link: Link, view: NodeView): void {
@@ -297,18 +297,18 @@ export class Connection {
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
   }
 
-  #onStopAnnounced(link: Link): void {
-    if (link !== this.#comparableLink) return this.#search.giveUp(link, stopping);
-    this.#spare.dialIfMissing();
-    this.#leaveStoppingNode();
+  /** A node that stops goes on serving for a while, so a client that has to dial keeps its link meanwhile. */
+  #onStopAnnounced(link: Link, view: NodeView): void {
+    this.#spare.dismissed(view);
+    if (link === this.#link && this.#isIn('redirected', 'moving')) return;
+    const mustDial = link === this.#comparableLink && this.#choose({ kind: 'serving-ended' }).action === 'search';
+    if (mustDial) this.#startSearch({ kind: 'redirected', link });
+    else this.#search.giveUp(link, stopping);
   }
 
   #onCandidateView(link: Link, view: NodeView): void {
     const search = this.#search;
-    if (this.#canServe(link) && !this.#needsNode) {
-      this.#keepAsSpare(link);
-      return this.#leaveStoppingNode();
-    }
+    if (this.#canServe(link) && !this.#needsNode) return this.#keepAsSpare(link);
     search.endpoints.learn(view, link.endpoint);
     if (!this.#canServe(link)) {
       // A balancer has chosen the node that this client is waiting for already.
@@ -347,7 +347,6 @@ export class Connection {
 
   #onConfirmation(link: Link, confirmation: Confirmation): void {
     const reason = this.#spare.confirmed(link, confirmation);
-    this.#leaveStoppingNode();
     if (link !== this.#spare.link || !confirmation.isCurrent || !this.#canServe(link)) return;
     if (reason === undefined && !this.#needsNode) return;
     this.#spare.take();
@@ -364,6 +363,8 @@ export class Connection {
 
   #onLinkEnded(link: Link, failure: LinkFailure): void {
     const [serving, move] = [this.#link, this.#move];
+    // Another dial at once would take the head start of the one that is under way.
+    const searchGoesOn = link === serving && this.#isIn('redirected');
     if (this.#search.isCandidate(link)) this.#search.failed(link);
     else if (![serving, this.#spare.link, move?.target].includes(link)) return;
     else if (link.view !== undefined) this.#sick.linkEnded(link.view.nodeId, link === serving);
@@ -372,7 +373,6 @@ export class Connection {
     this.#options.logger.debug({ endpoint: link.endpoint, text: failure.text }, 'a link to a node ended');
     if (!this.#hasBeenServed && this.#search.endpoints.areAllDenying) this.#options.denied?.();
     if (this.#isIn('closed')) return;
-    if (link.view?.role === 'stopped') this.#spare.dismissed(link.view);
     if (failure.code === 'SHUTTING_DOWN') this.#spare.refusedDuringStop(link.endpoint);
     if (link === this.#spare.link) this.#spare.take();
     if (link === move?.target && serving !== undefined) return this.#cancelMove(serving, move, failure.text);
@@ -387,20 +387,7 @@ export class Connection {
     if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
       this.replacement.failed(link.endpoint, failure, link.clusterId !== undefined);
     }
-    if (!this.#needsNode) return this.#leaveStoppingNode();
-    // The dial that began with the announcement of the stop has had no head start yet.
-    const hasDialled = link === serving && link.view?.role === 'stopped' && this.#spare.link === undefined;
-    if (hasDialled && this.#search.isDialling) this.#search.runLater();
-    else this.#search.run();
-  }
-
-  /** A node that has sent this client away goes on serving it, so that it can get its spare link ready first. */
-  #leaveStoppingNode(): void {
-    const [link, spare] = [this.#comparableLink, this.#spare.link];
-    if (link?.view?.role !== 'stopped') return;
-    const { action } = this.#choose({ kind: 'sent-away', isDialling: this.#search.isDialling });
-    if (action === 'stay') spare?.confirm();
-    else this.#search.giveUp(link, stopping);
+    if (this.#needsNode && !searchGoesOn) this.#search.run();
   }
 
   #enter(state: State): void {
@@ -485,7 +472,7 @@ export class Connection {
   #cancelMove(link: Link, { target, reason, outcome }: Move, why: string): void {
     this.#options.logger.debug({ endpoint: target.endpoint, outcome, why }, 'a move to another node is cancelled');
     if (outcome === 'open') this.#placement.failed(target.endpoint);
-    if (reason.kind === 'redirected') this.#startSearch({ kind: 'redirected', link });
+    if (reason.kind === 'redirected' || link.view?.role === 'stopped') this.#startSearch({ kind: 'redirected', link });
     else this.#stayAt(link);
     target.close();
   }

@@ -79,15 +79,10 @@ export class NodeSearch {
     this.#deps.searching();
     if (this.#wait?.kind === 'pause' || this.#endpoints.isEmpty) return;
     if (this.#attempts.links.some(awaitsElection)) return;
-    if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.runLater();
+    if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.#runLater();
     const { endpoint, pauseMs } = this.#endpoints.next(this.#deps.isSick);
     if (pauseMs === 0) this.#tryEndpoint(endpoint);
     else this.#startWait('pause', pauseMs, () => this.#tryEndpoint(endpoint));
-  }
-
-  /** Like `run`, after a head start for the dials that are under way. */
-  runLater(): void {
-    this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => this.run());
   }
 
   /** Ends the search. Only the attempt for a spare link goes on. */
@@ -101,14 +96,10 @@ export class NodeSearch {
 
   /** Dials once. Unless it `isUrgent`, that is left out while there is any other candidate. */
   dialSpare(endpoint: string, isUrgent: boolean): void {
-    const hasRoom = isUrgent ? this.#attempts.hasRoomAt(endpoint) : !this.isDialling;
+    const hasRoom = isUrgent ? this.#attempts.hasRoomAt(endpoint) : this.#attempts.links.length === 0;
     if (!hasRoom) return;
     this.#spareEndpoint = endpoint;
     this.#dial(endpoint);
-  }
-
-  get isDialling(): boolean {
-    return this.#attempts.links.length > 0;
   }
 
   isCandidate(link: Link): boolean {
@@ -154,7 +145,7 @@ export class NodeSearch {
   #tryEndpoint(endpoint: string): void {
     if (!this.#mayDial(endpoint)) return this.run();
     this.#dial(endpoint);
-    this.runLater();
+    this.#runLater();
   }
 
   /** The endpoint of an open link is dialled as well, if it may lead to other nodes. */
@@ -162,6 +153,10 @@ export class NodeSearch {
     const isTakenBy = (link: Link | undefined): boolean =>
       link?.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, link.view);
     return !this.#deps.links().some(isTakenBy) && this.#attempts.hasRoomAt(endpoint);
+  }
+
+  #runLater(): void {
+    this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => this.run());
   }
 
   #startWait(kind: 'pause' | 'head-start', ms: number, next: () => void): void {

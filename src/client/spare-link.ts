@@ -141,17 +141,12 @@ export class SpareLink {
   }
 
   /**
-   * A node that stops has ended one of the two links, and said within what time to replace it. The next node may be stopped
+   * A node that stops is about to end one of the two links, and said within what time to replace it. The next node may be stopped
    * soon. The endpoint may be a balancer, which is not dialled again at once.
    */
   dismissed({ nodeId, spreadMs }: NodeView): void {
     this.#deps.placement.foundStopping(nodeId);
     this.#reviewSooner(spreadMs);
-  }
-
-  /** The link in use is about to end. */
-  dialIfMissing(): void {
-    this.#chooseAndAct({ kind: 'stop-announced' });
   }
 
   /** The node at this endpoint has refused a link, because it stops. The dials were spread already, so the next need not wait. */

@@ -9,7 +9,6 @@ import { type Changes, measurements, membersOf } from './measurements.ts';
 const check: Occasion = { kind: 'spare-check' };
 const opened: Occasion = { kind: 'spare-opened' };
 const ended: Occasion = { kind: 'serving-ended' };
-const sentAway = (isDialling: boolean): Occasion => ({ kind: 'sent-away', isDialling });
 const review = (slowReviews = 0): Occasion => ({ kind: 'review', slowReviews });
 const late = (waitedMs: number): Occasion => ({ kind: 'late-result', waitedMs });
 const overdue = (waitedMs: number): Occasion => ({ kind: 'leader-overdue', waitedMs });
@@ -169,15 +168,6 @@ const table: Record<string, [situation: string, occasion: Occasion, changes: Cha
     ['the spare node owes an answer', ended, { spare: { isAwaitingAnswer: true } }, 'search'],
     ['the spare node was sick', ended, { spare: avoided }, 'search'],
     ['the same in a crowd', ended, { spare: { ...avoided, ...crowded } }, 'move ended'],
-  ],
-  'a node that announces its stop': [
-    ['there is a spare link', { kind: 'stop-announced' }, {}, 'stay'],
-    ['there is none', { kind: 'stop-announced' }, alone, 'dial any'],
-    ['the spare link is ready', sentAway(false), {}, 'move ended'],
-    ['it is, and another one is dialled', sentAway(true), {}, 'move ended'],
-    ['the spare node owes an answer', sentAway(false), { spare: { isAwaitingAnswer: true } }, 'stay'],
-    ['the spare link is being dialled', sentAway(true), alone, 'stay'],
-    ['that has failed', sentAway(false), alone, 'move ended'],
   ],
   'a node without a leader': [
     ['the spare node is ready', overdue(2_000), { serving: unready }, 'search'],

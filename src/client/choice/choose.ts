@@ -6,9 +6,7 @@ import {
   onAttachment,
   onLeaderOverdue,
   onNodeFound,
-  onSentAway,
   onServingEnded,
-  onStopAnnounced,
 } from './failover.ts';
 import { isServed, type Measurements } from './measurements.ts';
 import { onReview, onSpareCheck, onSpareOpened } from './review.ts';
@@ -20,8 +18,6 @@ export type Occasion =
   | { readonly kind: 'spare-check' }
   | { readonly kind: 'spare-opened' }
   | { readonly kind: 'serving-ended' }
-  | { readonly kind: 'stop-announced' }
-  | { readonly kind: 'sent-away'; readonly isDialling: boolean }
   | { readonly kind: 'late-result'; readonly waitedMs: number }
   | { readonly kind: 'leader-overdue'; readonly waitedMs: number }
   | { readonly kind: 'serving-read-failed'; readonly tookMs: number }
@@ -54,10 +50,6 @@ export function choose(occasion: Occasion, measured: Measurements): Decision {
       return onSpareCheck(measured);
     case 'spare-opened':
       return onSpareOpened(measured);
-    case 'stop-announced':
-      return onStopAnnounced(measured);
-    case 'sent-away':
-      return onSentAway(measured, occasion.isDialling);
     case 'late-result':
       return onLateResult(measured, occasion.waitedMs);
     case 'spare-read':

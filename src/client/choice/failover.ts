@@ -28,16 +28,6 @@ export function onServingEnded({ spare }: Measurements): Decision {
   return move({ kind: 'ended' }, 'nothing speaks against the spare node');
 }
 
-export function onStopAnnounced({ spare }: Served): Decision {
-  if (spare !== undefined) return stay('there is a spare link');
-  return { action: 'dial', targets: ['any'], isUrgent: false, alsoProbes: false, why: 'the node in use is stopping' };
-}
-
-export function onSentAway({ spare }: Served, isDialling: boolean): Decision {
-  const isSpareComing = spare === undefined ? isDialling : spare.isAwaitingAnswer;
-  return isSpareComing ? stay('the spare link is not ready') : move({ kind: 'ended' }, 'waiting gains nothing');
-}
-
 export function onLeaderOverdue(measured: Served, waitedMs: number): Decision {
   if (waitedMs < measured.thresholds.outageMs && isOutageShared(measured)) return probe('no node can have a leader');
   return { action: 'search', why: 'another node may have a leader' };

@@ -230,8 +230,8 @@ export const spareLinkMutants: readonly Mutant[] = [
     id: 'stop-causes-second-dial',
     guard: 'the dial of a client that was sent away gets its head start',
     in: 'Connection',
-    find: 'hasDialled && this.#search.isDialling',
-    plant: 'hasDialled && false',
+    find: "link === serving && this.#isIn('redirected')",
+    plant: 'false',
     killer: rolling,
   },
 ];

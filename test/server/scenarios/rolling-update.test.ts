@@ -117,14 +117,17 @@ describe('a rolling update of served nodes with very many clients', () => {
     expect(holders(clients)).toBe(size);
   });
 
-  it('spreads the connections of clients that reach the nodes only through a balancer', () => {
+  it.each([
+    ['20 s', stopLikeServe],
+    ['5 s', stopLikeClose],
+  ])('spreads the connections of clients that reach the nodes only through a balancer, in stops of %s', (_, stop) => {
     const { cluster, clients } = crowdedCluster((each) => {
       const conditions = { choice: 'at random', checkMs: 500, otherAddresses: 'silent' } as const;
       const balancer = new SimulatedBalancer(each, conditions, new RandomStream(1, 'balancer'));
       return { endpoints: [balancerAddress], through: (dial, clock) => balancer.before(dial, clock) };
     });
 
-    const strandedAt = update(cluster, clients);
+    const strandedAt = update(cluster, clients, stop);
 
     expect(peakOf(strandedAt)).toBeLessThanOrEqual(size / 3);
     expect(holders(clients)).toBe(size);
@@ -170,7 +173,7 @@ describe('a client without a spare link at a node that stops', () => {
     expect(holders(clients)).toBe(size);
   });
 
-  it('does not delay the stop if its connection is slow, and begins no second one because of that', () => {
+  it('does not delay the stop if its connection is slow, and does not dial again when the node ends', () => {
     const { cluster, clients, lacking } = withoutSpares(3_400);
     const start = cluster.time.now;
 
@@ -178,8 +181,9 @@ describe('a client without a spare link at a node that stops', () => {
     const tookMs = cluster.time.now - start;
     cluster.time.advance(10);
 
-    expect([stranded.length > 0, tookMs < 0.75 * limits.stopMs]).toEqual([true, true]);
-    expect(Math.max(...stranded.map(({ open }) => open().length))).toBe(1);
+    expect([stranded.length > 3, tookMs < 0.75 * limits.stopMs]).toEqual([true, true]);
+    // The last client is sent away at that moment.
+    expect(dialsOf(stranded).filter(({ at }) => at > cluster.time.now - 30).length).toBeLessThanOrEqual(1);
     cluster.time.advance(10_000);
     expect(holders(clients)).toBe(size);
   });
