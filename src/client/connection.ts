@@ -34,6 +34,8 @@ type State =
   /** The node serves until another one has attached the sessions. */
   | { readonly kind: 'moving'; readonly link: Link; readonly move: Move };
 
+const isStopping = ({ view }: Link): boolean => view?.role === 'stopped';
+
 const stopping: LinkFailure = { text: 'it is stopping', code: undefined };
 const lowDisk: LinkFailure = { text: 'it has too little disk space', code: 'NOT_READY' };
 
@@ -136,7 +138,7 @@ export class Connection {
     if (spare !== undefined && !(isSameCluster && endpoints.includes(spare.endpoint))) this.#spare.drop();
     this.#move?.target.close();
     if (link === undefined) this.#search.run();
-    else if (!endpoints.includes(link.endpoint)) this.#startSearch({ kind: 'redirected', link });
+    else if (!endpoints.includes(link.endpoint) || isStopping(link)) this.#startSearch({ kind: 'redirected', link });
     else if (this.#canServe(link)) this.#stayAt(link);
     else this.#startSearch({ kind: 'failing', link, since: this.#options.clock.now() });
   }
@@ -289,7 +291,7 @@ export class Connection {
   #onClusterView(link: Link, view: NodeView): void {
     if (this.#search.isCandidate(link)) this.#onCandidateView(link, view);
     else if (link === this.#link) this.#onServingView(link, view);
-    if (view.role === 'stopped') this.#onStopAnnounced(link, view);
+    if (isStopping(link)) this.#onStopAnnounced(link, view);
   }
 
   #onServingView(link: Link, view: NodeView): void {
@@ -472,7 +474,7 @@ export class Connection {
   #cancelMove(link: Link, { target, reason, outcome }: Move, why: string): void {
     this.#options.logger.debug({ endpoint: target.endpoint, outcome, why }, 'a move to another node is cancelled');
     if (outcome === 'open') this.#placement.failed(target.endpoint);
-    if (reason.kind === 'redirected' || link.view?.role === 'stopped') this.#startSearch({ kind: 'redirected', link });
+    if (reason.kind === 'redirected' || isStopping(link)) this.#startSearch({ kind: 'redirected', link });
     else this.#stayAt(link);
     target.close();
   }

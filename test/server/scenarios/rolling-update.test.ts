@@ -188,6 +188,19 @@ describe('a client without a spare link at a node that stops', () => {
     expect(holders(clients)).toBe(size);
   });
 
+  it('goes on searching if it is given the same endpoints again meanwhile', () => {
+    const { cluster, lacking } = withoutSpares(300);
+    stopLikeServe(cluster, 'b');
+    const sentAway = () => lacking.find(({ gateway }) => gateway.view?.role === 'stopped');
+    cluster.time.until(() => sentAway() !== undefined, 10_000, 'a client is sent away');
+    const client = sentAway();
+
+    client?.gateway.redirect({ endpoints: Object.values(cluster.members) });
+    cluster.time.advance(1_000);
+
+    expect(client?.node()).toMatch(/^[ac]$/);
+  });
+
   it('loses its connection at once if it runs an earlier release, which would not leave by itself', () => {
     const { cluster, clients, lacking } = withoutSpares(300, 5);
 
