@@ -96,6 +96,7 @@ export class Connection {
       clusterAt: (endpoint) => this.replacement.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
       links: () => [this.#link, this.#spare.link],
       crowdWaitMs: () => this.#crowdWaitMs,
+      isPatient: () => this.#link !== undefined && isStopping(this.#link),
       searching: () => this.#confirmSpare(),
     });
     this.#spare = new SpareLink({
@@ -299,13 +300,16 @@ export class Connection {
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
   }
 
-  /** A node that stops goes on serving for a while, so a client that has to dial keeps its link meanwhile. */
+  /** A node that stops goes on serving for a while, so the client keeps its link until another one is ready. */
   #onStopAnnounced(link: Link, view: NodeView): void {
     this.#spare.dismissed(view);
     if (link === this.#link && this.#isIn('redirected', 'moving')) return;
-    const mustDial = link === this.#comparableLink && this.#choose({ kind: 'serving-ended' }).action === 'search';
-    if (mustDial) this.#startSearch({ kind: 'redirected', link });
-    else this.#search.giveUp(link, stopping);
+    const mustWait = link === this.#comparableLink && this.#choose({ kind: 'serving-ended' }).action === 'search';
+    if (!mustWait) return this.#search.giveUp(link, stopping);
+    if (this.#spare.link === undefined) return this.#startSearch({ kind: 'redirected', link });
+    this.#enter({ kind: 'redirected', link });
+    this.#confirmSpare();
+    this.#search.runLater();
   }
 
   #onCandidateView(link: Link, view: NodeView): void {
@@ -365,8 +369,7 @@ export class Connection {
 
   #onLinkEnded(link: Link, failure: LinkFailure): void {
     const [serving, move] = [this.#link, this.#move];
-    // Another dial at once would take the head start of the one that is under way.
-    const searchGoesOn = link === serving && this.#isIn('redirected');
+    const wasSearching = link === serving && this.#isIn('redirected');
     if (this.#search.isCandidate(link)) this.#search.failed(link);
     else if (![serving, this.#spare.link, move?.target].includes(link)) return;
     else if (link.view !== undefined) this.#sick.linkEnded(link.view.nodeId, link === serving);
@@ -389,7 +392,9 @@ export class Connection {
     if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
       this.replacement.failed(link.endpoint, failure, link.clusterId !== undefined);
     }
-    if (this.#needsNode && !searchGoesOn) this.#search.run();
+    if (!this.#needsNode) return;
+    if (wasSearching) this.#search.resume();
+    else this.#search.run();
   }
 
   #enter(state: State): void {

@@ -19,6 +19,8 @@ interface NodeSearchDeps {
   readonly links: () => readonly (Link | undefined)[];
   /** How much longer to wait before dialling again, because the cluster has many clients. */
   readonly crowdWaitMs: () => number;
+  /** Whether a slow dial stays the only one, because the client is served meanwhile. Call `resume` when that ends. */
+  readonly isPatient: () => boolean;
   /** Called before each step of a search. */
   readonly searching: () => void;
 }
@@ -79,10 +81,22 @@ export class NodeSearch {
     this.#deps.searching();
     if (this.#wait?.kind === 'pause' || this.#endpoints.isEmpty) return;
     if (this.#attempts.links.some(awaitsElection)) return;
-    if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.#runLater();
+    if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.runLater();
     const { endpoint, pauseMs } = this.#endpoints.next(this.#deps.isSick);
     if (pauseMs === 0) this.#tryEndpoint(endpoint);
     else this.#startWait('pause', pauseMs, () => this.#tryEndpoint(endpoint));
+  }
+
+  /** Like `run`, after a head start for the links that may answer. */
+  runLater(): void {
+    this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => {
+      if (this.#attempts.links.length === 0 || !this.#deps.isPatient()) this.run();
+    });
+  }
+
+  /** Like `run`, but it does not end a head start. */
+  resume(): void {
+    if (this.#wait === undefined) this.run();
   }
 
   /** Ends the search. Only the attempt for a spare link goes on. */
@@ -145,7 +159,7 @@ export class NodeSearch {
   #tryEndpoint(endpoint: string): void {
     if (!this.#mayDial(endpoint)) return this.run();
     this.#dial(endpoint);
-    this.#runLater();
+    this.runLater();
   }
 
   /** The endpoint of an open link is dialled as well, if it may lead to other nodes. */
@@ -153,10 +167,6 @@ export class NodeSearch {
     const isTakenBy = (link: Link | undefined): boolean =>
       link?.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, link.view);
     return !this.#deps.links().some(isTakenBy) && this.#attempts.hasRoomAt(endpoint);
-  }
-
-  #runLater(): void {
-    this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => this.run());
   }
 
   #startWait(kind: 'pause' | 'head-start', ms: number, next: () => void): void {

@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Link } from '../../../src/client/link.ts';
 import { knownLevels } from '../../../src/commands/index.ts';
 import { type ClientRoute, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import { type Client, countsAt, dialsOf, fleetAt, holders } from '../../client/many-clients.ts';
@@ -173,7 +174,21 @@ describe('a client without a spare link at a node that stops', () => {
     expect(holders(clients)).toBe(size);
   });
 
-  it('does not delay the stop if its connection is slow, and does not dial again when the node ends', () => {
+  it('begins no second connection while it is served, even if the first is slow', () => {
+    const { cluster, lacking } = withoutSpares(4_000);
+    const isSentAway = ({ gateway }: Client): boolean => gateway.view?.role === 'stopped';
+    const sentAway = () => lacking.find((client) => isSentAway(client) && client.open().length === 2);
+    stopLikeServe(cluster, 'b');
+    cluster.time.until(() => sentAway() !== undefined, 10_000, 'a client is sent away');
+    const client = sentAway();
+    const dials = client?.dials.length;
+
+    cluster.time.until(() => client?.node() !== 'b', 4_100, 'it has left');
+
+    expect([client?.node() === '', client?.dials.length]).toEqual([false, dials]);
+  });
+
+  it('does not delay the stop if its connection is slow, and gives that its head start when the node ends', () => {
     const { cluster, clients, lacking } = withoutSpares(3_400);
     const start = cluster.time.now;
 
@@ -182,10 +197,25 @@ describe('a client without a spare link at a node that stops', () => {
     cluster.time.advance(10);
 
     expect([stranded.length > 3, tookMs < 0.75 * limits.stopMs]).toEqual([true, true]);
-    // The last client is sent away at that moment.
-    expect(dialsOf(stranded).filter(({ at }) => at > cluster.time.now - 30).length).toBeLessThanOrEqual(1);
+    const recentDials = stranded.map(({ dials }) => dials.filter(({ at }) => at > cluster.time.now - 1_900).length);
+    expect(Math.max(...recentDials)).toBe(1);
     cluster.time.advance(10_000);
     expect(holders(clients)).toBe(size);
+  });
+
+  it('waits for a spare link that owes an answer, and does not dial', () => {
+    const { cluster, clients } = crowdedCluster();
+    const sentAway = () => clients.find(({ gateway }) => gateway.view?.role === 'stopped');
+    const owing = vi.spyOn(Link.prototype, 'isAwaitingAnswer', 'get').mockReturnValue(true);
+    onTestFinished(() => owing.mockRestore());
+    stopLikeServe(cluster, 'b');
+    cluster.time.until(() => sentAway() !== undefined, 20_000, 'a client is sent away');
+    const client = sentAway();
+    const spare = client?.spare();
+
+    cluster.time.advance(100);
+
+    expect([client?.node(), client?.dials.filter(({ at }) => at > cluster.time.now - 200)]).toEqual([spare, []]);
   });
 
   it('goes on searching if it is given the same endpoints again meanwhile', () => {
