@@ -96,7 +96,7 @@ export class Connection {
       clusterAt: (endpoint) => this.replacement.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
       links: () => [this.#link, this.#spare.link],
       crowdWaitMs: () => this.#crowdWaitMs,
-      isPatient: () => this.#link !== undefined && isStopping(this.#link),
+      isPatient: () => this.#isServedDuringStop,
       searching: () => this.#confirmSpare(),
     });
     this.#spare = new SpareLink({
@@ -252,6 +252,11 @@ export class Connection {
     return this.#mayChoose && this.#isIn('served', 'leaderless') ? this.#link : undefined;
   }
 
+  get #isServedDuringStop(): boolean {
+    const link = this.#link;
+    return link !== undefined && isStopping(link) && this.#canServe(link) && !link.isSilent;
+  }
+
   get #needsNode(): boolean {
     return this.#isIn('searching', 'failing', 'redirected');
   }
@@ -298,6 +303,7 @@ export class Connection {
   #onServingView(link: Link, view: NodeView): void {
     this.#learnFrom(link, view);
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
+    else if (this.#isIn('redirected') && !this.#canServe(link)) this.#search.resume();
   }
 
   /** A node that stops goes on serving for a while, so the client keeps its link until another one is ready. */
@@ -362,7 +368,9 @@ export class Connection {
   }
 
   #onSilence(link: Link, isLast: boolean): void {
-    if (link !== this.#link || !this.#isIn('served', 'leaderless')) return;
+    if (link !== this.#link) return;
+    if (this.#isIn('redirected')) return this.#search.resume();
+    if (!this.#isIn('served', 'leaderless')) return;
     if (isLast) this.#startSearch({ kind: 'failing', link, since: this.#options.clock.now() - link.silentMs });
     else this.#spare.probe();
   }

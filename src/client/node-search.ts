@@ -94,9 +94,9 @@ export class NodeSearch {
     });
   }
 
-  /** Like `run`, but it does not end a head start. */
+  /** Like `run`, but it does not end the head start of a dial. */
   resume(): void {
-    if (this.#wait === undefined) this.run();
+    if (this.#wait === undefined || this.#attempts.links.length === 0) this.run();
   }
 
   /** Ends the search. Only the attempt for a spare link goes on. */

@@ -218,6 +218,37 @@ describe('a client without a spare link at a node that stops', () => {
     expect([client?.node(), client?.dials.filter(({ at }) => at > cluster.time.now - 200)]).toEqual([spare, []]);
   });
 
+  it('dials at once if the stream ends while that spare link is still silent', () => {
+    const { cluster, clients } = crowdedCluster();
+    const owing = vi.spyOn(Link.prototype, 'isAwaitingAnswer', 'get').mockReturnValue(true);
+    onTestFinished(() => owing.mockRestore());
+    for (const [at, { node, spare }] of clients.entries()) if (node() === 'b') cluster.cut(`client-${at}`, spare());
+    const sentAway = () => clients.find(({ gateway }) => gateway.view?.role === 'stopped');
+    stopLikeServe(cluster, 'b');
+    cluster.time.until(() => sentAway() !== undefined, 20_000, 'a client is sent away');
+    const client = sentAway();
+
+    cluster.retire('b');
+    cluster.time.advance(100);
+
+    expect(client?.node()).toMatch(/^[ac]$/);
+  });
+
+  it.each(['freezes', 'is cut off'])('begins a second connection if the stopping node %s', (fault) => {
+    const { cluster, lacking } = withoutSpares(5_500);
+    const isSentAway = ({ gateway }: Client): boolean => gateway.view?.role === 'stopped';
+    const sentAway = () => lacking.find((client) => isSentAway(client) && client.open().length === 2);
+    stopLikeServe(cluster, 'b');
+    cluster.time.until(() => sentAway() !== undefined, 10_000, 'a client is sent away');
+    const client = sentAway();
+
+    if (fault === 'freezes') cluster.pause('b');
+    else for (const id of three) cluster.cut('b', id);
+    cluster.time.until(() => client?.open().length !== 2, 5_400, 'it dials or loses its link');
+
+    expect([client?.node(), client?.open().length]).toEqual(['b', 3]);
+  });
+
   it('goes on searching if it is given the same endpoints again meanwhile', () => {
     const { cluster, lacking } = withoutSpares(300);
     stopLikeServe(cluster, 'b');
