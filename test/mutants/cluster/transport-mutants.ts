@@ -117,7 +117,7 @@ export const transportMutants: readonly Mutant[] = [
     id: 'network-hung-alone',
     guard: 'another endpoint is dialled in parallel with an unresponsive one',
     in: 'NodeSearch',
-    find: '    this.#dial(endpoint);\n    this.#runLater();\n',
+    find: '    this.#dial(endpoint);\n    this.runLater();\n',
     plant: '    this.#dial(endpoint);\n',
     killer: hung,
   },
