@@ -1,5 +1,12 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
-import { type Failure, type Query, type QueryOutcome, wholeEntry, withdrawnQuery } from '../gateway/index.ts';
+import {
+  type Failure,
+  longPollMs,
+  type Query,
+  type QueryOutcome,
+  wholeEntry,
+  withdrawnQuery,
+} from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
@@ -237,12 +244,19 @@ export class RemoteQueries {
 
   #send(id: number, item: Query, answerBytesMax: number | undefined): void {
     const limit = answerBytesMax === undefined ? undefined : { answerBytesMax };
-    // An earlier node would end the connection because of the flag.
-    const hidesUrgency = item.kind === 'result' && !queuesReads(this.#deps.connection.levels);
-    const query = hidesUrgency ? { ...item, isUrgent: false } : item;
+    const query = queuesReads(this.#deps.connection.levels) ? this.#withFairWait(item) : withoutUrgency(item);
     const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
     if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query, ...limit });
     else this.#deps.clock.soon(() => this.failed(id, refusal));
+  }
+
+  /**
+   * Readers that take turns share the wait, so that each polls as often as with a place of its own. With 240 readers for 24
+   * places, a poll waits 200 ms. Otherwise a reader would be away for 20 s, and the node might drop its events meanwhile.
+   */
+  #withFairWait(query: Query): Query {
+    const share = underWayMax.events / this.#windows.events.size;
+    return query.kind === 'events' && share < 1 ? { ...query, waitMs: Math.floor(share * longPollMs) } : query;
   }
 
   /** An older node would end the connection because of a query that it does not know. */
@@ -274,6 +288,9 @@ export class RemoteQueries {
 }
 
 const isUrgent = (query: Query): boolean => query.kind === 'result' && query.isUrgent === true;
+
+/** A node before 0.5.0 would end the connection because of the flag. */
+const withoutUrgency = (query: Query): Query => (query.kind === 'result' ? { ...query, isUrgent: false } : query);
 
 /** Only a position from a page has a generation, and a page that is not full usually ends with a whole log entry. */
 const followsFullPage = (query: Query): boolean =>

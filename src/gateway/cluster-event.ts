@@ -62,6 +62,9 @@ export type ClusterEvent = EventPosition &
     readonly time: number;
   };
 
+/** How long a query waits for an event. An empty answer moves the reader's position on, and frees polls of lost readers. */
+export const longPollMs = 2_000;
+
 /** Asks for the events after a position. The answer is an `EventsAnswer`. */
 export interface EventsQuery {
   readonly kind: 'events';
@@ -71,6 +74,8 @@ export interface EventsQuery {
   readonly after: EventPosition | undefined;
   /** If more events are waiting than an ordinary page has, the page may go on up to about this size. */
   readonly pageBytes?: number;
+  /** Shortens the wait for an event from `longPollMs` to this many milliseconds. Only for nodes that announce level 6. */
+  readonly waitMs?: number;
   /** That of the page from which `after` comes. It is not sent to nodes. */
   readonly generation?: number | undefined;
 }

@@ -46,6 +46,7 @@ export {
   type EventsQuery,
   isBefore,
   laterOf,
+  longPollMs,
   wholeEntry,
 } from './cluster-event.ts';
 export { errorFor, failureBehind } from './errors.ts';

@@ -215,7 +215,13 @@ const queryTuple = (query: Query): readonly Value[] => {
     case 'losses':
       return lossesTuple(query);
     case 'events':
-      return [query.kind, query.prefix, query.after?.index ?? null, query.after?.place ?? 0];
+      return [
+        query.kind,
+        query.prefix,
+        query.after?.index ?? null,
+        query.after?.place ?? 0,
+        ...optionalCell(query.waitMs),
+      ];
     case 'sessions':
       return [query.kind, query.consistency];
     case 'session-page':

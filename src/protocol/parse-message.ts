@@ -219,7 +219,8 @@ const readQueryBody = (kind: Exclude<Query['kind'], 'losses'>, fields: MessageRe
       const prefix = fields.text('prefix', nameCharsMax);
       const index = fields.optionalCount('index');
       const place = fields.count('place');
-      return { kind, prefix, after: index === undefined ? undefined : { index, place } };
+      const after = index === undefined ? undefined : { index, place };
+      return fields.hasMore ? { kind, prefix, after, waitMs: fields.count('waitMs') } : { kind, prefix, after };
     }
     case 'status':
       return { kind };

@@ -1,4 +1,11 @@
-import type { EventPosition, EventsAnswer, EventsPage, EventsQuery, QueryOutcome } from '../../gateway/index.ts';
+import {
+  type EventPosition,
+  type EventsAnswer,
+  type EventsPage,
+  type EventsQuery,
+  longPollMs,
+  type QueryOutcome,
+} from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import { type EventBuffer, pageEventsMax } from './event-buffer.ts';
 
@@ -11,11 +18,6 @@ interface EventPoll {
   /** Cancels the timer and the listener. */
   release: (() => void) | undefined;
 }
-
-/**
- * How long a poll waits for an event. An empty answer moves the reader's position on, and frees polls of lost readers.
- */
-const longPollMs = 2_000;
 
 /** The most polls that wait. More are refused at once. */
 const openMax = 10_000;
@@ -37,7 +39,8 @@ export class EventPolls {
     this.#clock = clock;
   }
 
-  ask({ prefix, after, pageBytes }: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
+  ask(query: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
+    const { prefix, after, pageBytes, waitMs = longPollMs } = query;
     if (this.#open.size >= openMax) {
       const failure = { code: 'OVERLOADED', text: `${openMax} readers wait for events already` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
@@ -49,7 +52,9 @@ export class EventPolls {
     if (after === undefined || !isEmpty(answer))
       return this.#clock.soon(() => this.#settle(poll, this.#outcomeOf(answer, buffer)));
     poll.after = answer.next;
-    const timer = this.#clock.after(longPollMs, () => this.#settle(poll, this.#outcomeOf(this.#read(poll), buffer)));
+    const timer = this.#clock.after(Math.min(waitMs, longPollMs), () =>
+      this.#settle(poll, this.#outcomeOf(this.#read(poll), buffer)),
+    );
     const stop = buffer.whenMore(() => this.#check(poll));
     poll.release = () => {
       timer.cancel();
