@@ -229,9 +229,9 @@ export class Link {
     this.#askedAt ??= this.#clock.now();
     // Only requests wait here. Heartbeats and other messages are sent before them.
     if (this.#batcher.isSlow && message.kind === 'submit') this.#waiting.push(message);
-    else this.#batcher.send(clientTuple(message), isLarge(message));
     // The batcher sends at the end of this turn of the event loop, and the application may block it before that.
-    if (message.kind === 'beat') this.#batcher.flush();
+    else if (message.kind === 'beat') this.#batcher.sendNow(clientTuple(message));
+    else this.#batcher.send(clientTuple(message), isLarge(message));
   }
 
   close(): void {

@@ -20,6 +20,7 @@ export class Placement {
   readonly #postponed = new BoundedMap<string, { readonly until: number; readonly failures: number }>(rememberedMax);
   /** By node id: the shortest round trip so far, in milliseconds. */
   readonly #roundTrips = new BoundedMap<string, number>(rememberedMax);
+  #nearestMs = 0;
   #requests = 0;
   #countedSince = 0;
   #busyUntil = Number.NEGATIVE_INFINITY;
@@ -83,8 +84,7 @@ export class Placement {
 
   /** The round trip to the nearest node, in milliseconds. 0 until two are known, because the only one may be sick. */
   get nearestMs(): number {
-    const roundTrips = [...this.#roundTrips.values()];
-    return roundTrips.length < 2 ? 0 : Math.min(...roundTrips);
+    return this.#nearestMs;
   }
 
   /** A usable node has been found there. */
@@ -94,6 +94,8 @@ export class Placement {
 
   measured(nodeId: string, roundTripMs: number): void {
     this.#roundTrips.set(nodeId, Math.min(roundTripMs, this.#roundTrips.get(nodeId) ?? roundTripMs));
+    const roundTrips = [...this.#roundTrips.values()];
+    if (roundTrips.length > 1) this.#nearestMs = Math.min(...roundTrips);
   }
 
   failed(endpoint: string): void {

@@ -40,6 +40,12 @@ export class FrameBatcher {
     });
   }
 
+  /** Sends the message at once, behind those that are pending. */
+  sendNow(message: Value): void {
+    this.#frame.push(message);
+    this.flush();
+  }
+
   /** Sends all pending messages. Must be called before the channel is closed; otherwise they are lost. */
   flush(): void {
     if (this.#frame.length === 0) return;

@@ -299,8 +299,9 @@ export class Session implements AcquiringSession {
   }
 
   #acknowledged(extend: () => void): void {
-    // Notice a clock jump first: a heartbeat sent before the jump must not count after it.
-    this.check();
+    // Notice a clock jump first: a heartbeat sent before the jump must not count after it. Outside jeopardy, an
+    // acknowledgement reports nothing, and the next check finds a suspend. So the uptime of the heartbeat is recent enough.
+    this.check(this.#isInJeopardy ? undefined : this.#lease.intervalMs);
     if (!this.isOpen) return;
     extend();
     this.#evidence.onAcknowledged();

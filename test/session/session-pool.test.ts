@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { drifting } from '../api/virtual-clock.ts';
 import { three } from '../node/client.ts';
 import { Process, simulatedProcesses, ttlMs } from './process.ts';
@@ -262,6 +262,40 @@ describe('jeopardy', () => {
     clock.pass(1_500);
 
     expect(asked.hold.isHeld).toBe(false);
+  });
+
+  it.each([
+    ['that is on time', 0],
+    ['that would end it', 4_000],
+  ])('follows a jump of the uptime alone during a heartbeat %s', (_, lostMs) => {
+    const { clock, process } = simulatedProcesses();
+    const a = process();
+    const asked = a.acquire('x');
+    a.gateway.ackDelayMs = 300;
+    a.gateway.losesBeats = true;
+    clock.pass(1_950 + lostMs);
+    a.gateway.losesBeats = false;
+    clock.pass(150);
+
+    clock.jump({ uptimeMs: 60_000 });
+    a.gateway.losesBeats = true;
+    clock.pass(500);
+
+    expect(asked.hold.isHeld).toBe(false);
+    expect(a.events).toEqual(['jeopardy']);
+  });
+
+  it('costs one reading of the uptime for each heartbeat', () => {
+    const { clock, process } = simulatedProcesses();
+    const a = process();
+    a.acquire('x');
+    a.gateway.ackDelayMs = 30;
+    clock.pass(1_000);
+    const uptime = vi.spyOn(clock, 'uptime');
+
+    clock.pass(6_000);
+
+    expect(uptime).toHaveBeenCalledTimes(3);
   });
 
   it('is not caused by backward clock jumps or small corrections', () => {
