@@ -105,8 +105,10 @@ export class RemoteQueries {
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
     const pending = this.#open.get(id);
     if (pending?.window === this.#windows.short) this.#budget.answered(pending.query, json);
-    if (pending?.polledAt !== undefined) this.#pages.answered(json, pending.polledAt);
     const parsed = outcomeOf(json, appliedIndex);
+    if (pending?.query.kind === 'events' && pending.polledAt !== undefined && !isEmptyPage(parsed)) {
+      this.#pages.answered(pending.query.prefix, json, pending.polledAt);
+    }
     const outcome = pending?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
     const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
     this.#take(id)?.(outcome);
@@ -223,7 +225,7 @@ export class RemoteQueries {
   #sendFrom(window: SendWindow<Query>): void {
     const takesSizes = queuesReads(this.#deps.connection.levels);
     for (let next = window.next(); next !== undefined; next = window.next()) {
-      this.#send(next.id, next.item, takesSizes && next.item.kind === 'events' ? this.#pages.take() : undefined);
+      this.#send(next.id, next.item, takesSizes ? this.#pageBytesFor(next.item) : undefined);
     }
     if (takesSizes && window === this.#windows.events) this.#sendExtraPoll(window);
     if (takesSizes && window === this.#windows.short) this.#sendExtraReads(window);
@@ -231,7 +233,11 @@ export class RemoteQueries {
 
   #sendExtraPoll(window: SendWindow<Query>): void {
     const extra = window.nextExtraOf(this.#catchingUp);
-    if (extra !== undefined) this.#send(extra.id, extra.item, this.#pages.take());
+    if (extra !== undefined) this.#send(extra.id, extra.item, this.#pageBytesFor(extra.item));
+  }
+
+  #pageBytesFor(query: Query): number | undefined {
+    return query.kind === 'events' ? this.#pages.take(query.prefix) : undefined;
   }
 
   #sendExtraReads(window: SendWindow<Query>): void {
@@ -295,6 +301,11 @@ const withoutUrgency = (query: Query): Query => (query.kind === 'result' ? { ...
 /** Only a position from a page has a generation, and a page that is not full usually ends with a whole log entry. */
 const followsFullPage = (query: Query): boolean =>
   query.kind === 'events' && query.generation !== undefined && query.after?.place !== wholeEntry;
+
+function isEmptyPage(outcome: QueryOutcome): boolean {
+  const events: unknown = outcome.ok ? Reflect.get(Object(outcome.value), 'events') : undefined;
+  return Array.isArray(events) && events.length === 0;
+}
 
 const outcomeOf = (json: string, appliedIndex: number): QueryOutcome => {
   try {

@@ -178,6 +178,22 @@ describe('behind 24 polls for events', () => {
     expect(sent.at(-1)).toMatchObject({ id: 26, answerBytesMax: 204 });
   });
 
+  it('they also grow if a reader without events has its turn in between', () => {
+    const { sent, questions, answer, levels } = setUp();
+    levels.max = 6;
+    for (let at = 1; at <= 30; at += 1) questions.ask({ ...poll, prefix: `idle/${at}` }, () => undefined);
+    questions.ask({ ...poll, generation: 0 }, () => undefined);
+    answer(31, 'x'.repeat(100));
+
+    answer(1, { events: [], next: poll.after });
+    questions.ask({ ...poll, generation: 0 }, () => undefined);
+
+    expect(sent.slice(-2).map(({ id, answerBytesMax }) => [id, answerBytesMax])).toEqual([
+      [25, undefined],
+      [32, 204],
+    ]);
+  });
+
   it('polls after a full page take no turn from the others, also at the next node', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
