@@ -285,6 +285,19 @@ describe('jeopardy', () => {
     expect(a.events).toEqual(['jeopardy']);
   });
 
+  it('is reported to a holder that only listens by the next heartbeat after a jump of the uptime alone', () => {
+    const { clock, process } = simulatedProcesses();
+    const a = process();
+    a.acquire('x');
+    a.gateway.ackDelayMs = 300;
+    clock.pass(2_100);
+
+    clock.jump({ uptimeMs: 60_000 });
+    clock.pass(2_000);
+
+    expect(a.events).toEqual(['jeopardy']);
+  });
+
   it('costs one reading of the uptime for each heartbeat', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
