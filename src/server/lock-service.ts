@@ -35,15 +35,8 @@ export interface LockServiceOptions {
 export interface StopLimits {
   /** That of an ordinary stop. */
   readonly stopMs: number;
-  /** For sending clients away while another node leads. */
+  /** For sending the clients away. */
   readonly longestMs: number;
-}
-
-/** More time for sending clients away. It `isInForce` while the node follows a leader. */
-interface Extension {
-  readonly endsAt: number;
-  readonly stopMs: number;
-  isInForce: boolean;
 }
 
 /** The share of the time for a stop in which a crowded node sends its clients away. The rest is for the transfer of leadership. */
@@ -84,7 +77,6 @@ export class LockService implements ClientAcceptor {
   #closesAt: number | undefined;
   /** See `ClientStream.announceStop`. */
   #spreadMsAfterDismissal: number | undefined;
-  #extension: Extension | undefined;
   readonly #crowdWaiters: (() => void)[] = [];
   readonly #closeWaiters: (() => void)[] = [];
   readonly #violationWarnings = new LogLimit({ periodMs: noticeMs });
@@ -139,7 +131,6 @@ export class LockService implements ClientAcceptor {
    * has to stop. A later call can shorten it.
    */
   retire(stopMs: number): void {
-    this.#extension = undefined;
     this.#pace([...this.#streams.keys()], this.#beginStop(stopMs));
     if (this.#streams.size === 0) this.#allGone();
   }
@@ -157,22 +148,17 @@ export class LockService implements ClientAcceptor {
 
   /** Sends away at once those whom `dismissCrowd` has not reached yet. */
   dismissCrowdNow(): void {
-    this.#extension = undefined;
     this.#pace(this.#remoteStreams, this.#options.clock.now());
   }
 
   /**
-   * Like `dismissCrowd`, but only if the clients need more than `stopMs` for new connections. They get up to `longestMs` while
-   * this node follows a leader. A node that cannot transfer leadership, or finds no leader, may have no other node for them.
+   * Like `dismissCrowd`, but only if the clients need more than `stopMs` for new connections. They get up to `longestMs`, also
+   * during an election or a slow transfer of leadership: the other nodes have least time for connections then.
    */
   dismissLargeCrowd({ stopMs, longestMs }: StopLimits, done: () => void): void {
-    const wantedMs = Math.min(this.#wantedMs(), longestMs);
     const isLarge = this.#load.msFor(this.#remoteStreams.length) > stopMs;
-    if (!isLarge || wantedMs === 0 || this.#closesAt !== undefined) return done();
-    const endsAt = this.#options.clock.now() + wantedMs;
-    this.dismissCrowd(stopMs, done);
-    this.#extension = { endsAt, stopMs, isInForce: false };
-    this.#reviewExtension();
+    if (!isLarge || this.#closesAt !== undefined) return done();
+    this.dismissCrowd(longestMs / dismissalShare, done);
   }
 
   /**
@@ -213,16 +199,6 @@ export class LockService implements ClientAcceptor {
     if (withinMs === 0) this.#spreadMsAfterDismissal = undefined;
     else this.#spreadMsAfterDismissal = isSpread ? uncrowdedSpreadMsMax : this.#load.msFor(streams.length);
     this.#dismissals.add(inDismissalOrder(streams), withinMs);
-  }
-
-  /** When the extension ends, the rest get the time of an ordinary stop, which also outlasts an election. */
-  #reviewExtension(): void {
-    const [extension, view] = [this.#extension, this.#views.current];
-    const followsLeader = view?.isReady === true && view.leader !== view.nodeId;
-    if (extension === undefined || extension.isInForce === followsLeader) return;
-    extension.isInForce = followsLeader;
-    const ordinaryEnd = this.#options.clock.now() + extension.stopMs * dismissalShare;
-    this.#pace(this.#remoteStreams, followsLeader ? extension.endsAt : Math.min(extension.endsAt, ordinaryEnd));
   }
 
   #serve(
@@ -304,7 +280,6 @@ export class LockService implements ClientAcceptor {
   /** The clients may have left before their time, and the own process needs none. */
   #onCrowdGone(): void {
     const { clock } = this.#options;
-    this.#extension = undefined;
     this.#closesAt = clock.now();
     for (const done of this.#crowdWaiters.splice(0)) clock.soon(done);
   }
@@ -323,7 +298,6 @@ export class LockService implements ClientAcceptor {
     if (this.#early.size > 0 && status.clusterId !== undefined) this.#endEarly();
     if (this.#hasClientsOfPlainCluster && node.fleetTtlMs !== undefined) this.#announceFounders();
     this.#views.update(node, status);
-    this.#reviewExtension();
     if (this.#closesAt !== undefined && status.role === 'failed') this.retire(0);
   }
 

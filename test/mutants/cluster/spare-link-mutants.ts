@@ -99,6 +99,14 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: crowd,
   },
   {
+    id: 'large-crowd-sent-away-in-haste',
+    guard: 'serve gives a large crowd more time than that of an ordinary stop',
+    in: 'LockService',
+    find: 'longestMs / dismissalShare',
+    plant: 'Math.min(stopMs, longestMs)',
+    killer: rolling,
+  },
+  {
     id: 'crowd-served-after-stop',
     guard: 'a node that has to stop, such as beside a rival cluster, serves no client any more',
     in: 'LockService',
