@@ -6,7 +6,7 @@ const promptMs = 250;
 /**
  * Sizes the pages of events on one connection. A reader gets one page per round trip, so a distant one needs long pages. But
  * heartbeats wait behind them. So each page that arrives promptly allows one of twice its size, to a reader of the same
- * prefix. Readers without events poll often, and would otherwise use that up.
+ * prefix or with a backlog. Readers without events poll often, and would otherwise use that up.
  */
 export class PageGrowth {
   readonly #clock: Clock;
@@ -26,8 +26,8 @@ export class PageGrowth {
   }
 
   /** The size in bytes that the next query may ask for, if any. An old page says nothing about the link now. */
-  take(prefix: string): number | undefined {
-    if (prefix !== this.#prefix) return undefined;
+  take(prefix: string, hasBacklog: boolean): number | undefined {
+    if (prefix !== this.#prefix && !hasBacklog) return undefined;
     const bytes = this.#allowedBytes;
     this.#allowedBytes = undefined;
     return this.#clock.now() - this.#answeredAt < promptMs ? bytes : undefined;

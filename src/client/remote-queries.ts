@@ -237,7 +237,7 @@ export class RemoteQueries {
   }
 
   #pageBytesFor(query: Query): number | undefined {
-    return query.kind === 'events' ? this.#pages.take(query.prefix) : undefined;
+    return query.kind === 'events' ? this.#pages.take(query.prefix, followsFullPage(query)) : undefined;
   }
 
   #sendExtraReads(window: SendWindow<Query>): void {

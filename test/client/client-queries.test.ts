@@ -178,6 +178,17 @@ describe('behind 24 polls for events', () => {
     expect(sent.at(-1)).toMatchObject({ id: 26, answerBytesMax: 204 });
   });
 
+  it('they also grow if two such readers take turns', () => {
+    const { sent, questions, answer, levels } = setUp();
+    levels.max = 6;
+    for (let at = 1; at <= 24; at += 1) questions.ask(poll, () => undefined);
+    for (const prefix of 'ab') questions.ask({ ...poll, prefix, generation: 0 }, () => undefined);
+
+    answer(25, 'x'.repeat(100));
+
+    expect(sent.at(-1)).toMatchObject({ id: 26, answerBytesMax: 204 });
+  });
+
   it('they also grow if a reader without events has its turn in between', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
