@@ -1,7 +1,7 @@
 import { AccessControl } from '../access/index.ts';
 import { firstLevel } from '../commands/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
-import { type Clock, type Logger, LogLimit } from '../platform/index.ts';
+import { type Clock, type Logger, LogLimit, type Timer } from '../platform/index.ts';
 import { isCrowded, uncrowdedSpreadMsMax } from '../protocol/index.ts';
 import type {
   ClientAcceptor,
@@ -35,9 +35,19 @@ export interface LockServiceOptions {
 export interface StopLimits {
   /** That of an ordinary stop. */
   readonly stopMs: number;
-  /** For sending the clients away. */
+  /** For sending clients away if another node leads. */
   readonly longestMs: number;
 }
+
+/** More time for sending clients away. It ends when the node has followed no leader for `patienceMs`. */
+interface Extension {
+  readonly patienceMs: number;
+  /** Runs while the node follows no leader. */
+  timer: Timer | undefined;
+}
+
+/** How often a node that stops and still leads tries to transfer leadership, in milliseconds. */
+const transferRetryMs = 500;
 
 /** The share of the time for a stop in which a crowded node sends its clients away. The rest is for the transfer of leadership. */
 const dismissalShare = 0.7;
@@ -77,6 +87,7 @@ export class LockService implements ClientAcceptor {
   #closesAt: number | undefined;
   /** See `ClientStream.announceStop`. */
   #spreadMsAfterDismissal: number | undefined;
+  #extension: Extension | undefined;
   readonly #crowdWaiters: (() => void)[] = [];
   readonly #closeWaiters: (() => void)[] = [];
   readonly #violationWarnings = new LogLimit({ periodMs: noticeMs });
@@ -131,6 +142,7 @@ export class LockService implements ClientAcceptor {
    * has to stop. A later call can shorten it.
    */
   retire(stopMs: number): void {
+    this.#extension = undefined;
     this.#pace([...this.#streams.keys()], this.#beginStop(stopMs));
     if (this.#streams.size === 0) this.#allGone();
   }
@@ -148,17 +160,21 @@ export class LockService implements ClientAcceptor {
 
   /** Sends away at once those whom `dismissCrowd` has not reached yet. */
   dismissCrowdNow(): void {
+    this.#extension = undefined;
     this.#pace(this.#remoteStreams, this.#options.clock.now());
   }
 
   /**
-   * Like `dismissCrowd`, but only if the clients need more than `stopMs` for new connections. They get up to `longestMs`, also
-   * during an election or a slow transfer of leadership: the other nodes have least time for connections then.
+   * Like `dismissCrowd`, but only if the clients need more than `stopMs` for new connections. They get up to `longestMs`. A node
+   * that cannot transfer leadership, or finds no leader, within the time of an ordinary stop may have no other node for them.
+   * It then ends. Until then it keeps its pace, because the other nodes have least time for connections during an election.
    */
   dismissLargeCrowd({ stopMs, longestMs }: StopLimits, done: () => void): void {
     const isLarge = this.#load.msFor(this.#remoteStreams.length) > stopMs;
-    if (!isLarge || this.#closesAt !== undefined) return done();
+    if (!isLarge || this.#wantedMs() === 0 || this.#closesAt !== undefined) return done();
+    this.#extension = { patienceMs: stopMs * dismissalShare, timer: undefined };
     this.dismissCrowd(longestMs / dismissalShare, done);
+    this.#reviewExtension();
   }
 
   /**
@@ -199,6 +215,28 @@ export class LockService implements ClientAcceptor {
     if (withinMs === 0) this.#spreadMsAfterDismissal = undefined;
     else this.#spreadMsAfterDismissal = isSpread ? uncrowdedSpreadMsMax : this.#load.msFor(streams.length);
     this.#dismissals.add(inDismissalOrder(streams), withinMs);
+  }
+
+  #reviewExtension(): void {
+    const [extension, view] = [this.#extension, this.#views.current];
+    if (extension === undefined) return;
+    if (view?.isReady === true && view.leader !== view.nodeId) {
+      extension.timer?.cancel();
+      extension.timer = undefined;
+    } else if (extension.timer === undefined) {
+      this.#awaitOtherLeader(extension, this.#options.clock.now() + extension.patienceMs);
+    }
+  }
+
+  /** On busy processors, a transfer can fail only because the voters answer late. */
+  #awaitOtherLeader(extension: Extension, until: number): void {
+    const { clock } = this.#options;
+    extension.timer = clock.after(Math.min(transferRetryMs, until - clock.now()), () => {
+      if (extension !== this.#extension) return;
+      if (clock.now() >= until) return this.dismissCrowdNow();
+      this.#awaitOtherLeader(extension, until);
+      this.#transferLeadership();
+    });
   }
 
   #serve(
@@ -280,6 +318,7 @@ export class LockService implements ClientAcceptor {
   /** The clients may have left before their time, and the own process needs none. */
   #onCrowdGone(): void {
     const { clock } = this.#options;
+    this.#extension = undefined;
     this.#closesAt = clock.now();
     for (const done of this.#crowdWaiters.splice(0)) clock.soon(done);
   }
@@ -298,6 +337,7 @@ export class LockService implements ClientAcceptor {
     if (this.#early.size > 0 && status.clusterId !== undefined) this.#endEarly();
     if (this.#hasClientsOfPlainCluster && node.fleetTtlMs !== undefined) this.#announceFounders();
     this.#views.update(node, status);
+    this.#reviewExtension();
     if (this.#closesAt !== undefined && status.role === 'failed') this.retire(0);
   }
 

@@ -107,6 +107,14 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: rolling,
   },
   {
+    id: 'transfer-at-stop-not-repeated',
+    guard: 'a leader that stops tries again to transfer leadership',
+    in: 'LockService',
+    find: '      this.#transferLeadership();\n    });',
+    plant: '    });',
+    killer: rolling,
+  },
+  {
     id: 'crowd-served-after-stop',
     guard: 'a node that has to stop, such as beside a rival cluster, serves no client any more',
     in: 'LockService',

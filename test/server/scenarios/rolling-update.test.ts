@@ -311,16 +311,14 @@ describe('a served node with very many clients', () => {
     expect(cluster.leader()).toBe(other);
   });
 
-  it.each([
-    ['is slow', 2_000],
-    ['fails', Number.POSITIVE_INFINITY],
-  ])('keeps its pace if the transfer of leadership %s', (_, delayMs) => {
+  it.each([1, 1_000, 2_900])('keeps its pace if transfers of leadership fail for %i ms', (delayMs) => {
     const { cluster, clients } = crowdedCluster();
     const leader = cluster.untilReady();
+    const start = cluster.time.now;
     const runtime = cluster.runtime(leader);
     const administer = runtime.administer.bind(runtime);
-    vi.spyOn(runtime, 'administer').mockImplementationOnce((request, done) => {
-      if (Number.isFinite(delayMs)) cluster.time.at(delayMs, () => administer(request, done));
+    vi.spyOn(runtime, 'administer').mockImplementation((request, done) => {
+      if (cluster.time.now >= start + delayMs) administer(request, done);
     });
     const connected = () => clients.filter(({ open }) => open().includes(leader)).length;
     const before = connected();
@@ -334,12 +332,24 @@ describe('a served node with very many clients', () => {
     expect(holders(clients)).toBe(size);
   });
 
-  it('ends in time if all nodes are stopped at once', () => {
+  it('ends within the ordinary time if it cannot transfer leadership', () => {
+    const { cluster, clients } = crowdedCluster();
+    const leader = cluster.untilReady();
+    vi.spyOn(cluster.runtime(leader), 'administer').mockImplementation(() => undefined);
+
+    stopLikeServe(cluster, leader);
+
+    expect(untilEnded(cluster, [leader])).toBeLessThan(limits.stopMs);
+    cluster.time.advance(10_000);
+    expect(holders(clients)).toBe(size);
+  });
+
+  it('stops sooner if all nodes are stopped at once', () => {
     const { cluster } = crowdedCluster();
 
     for (const id of three) stopLikeServe(cluster, id);
 
-    expect(untilEnded(cluster, three)).toBeLessThan(limits.longestMs + limits.stopMs);
+    expect(untilEnded(cluster, three)).toBeLessThan(12_000);
   });
 
   it('ends all streams at once if it must stop granting meanwhile, as beside another cluster of its fleet', () => {
@@ -375,7 +385,7 @@ describe('a served node with very many clients', () => {
 
   it('ends in time whatever happens to the others, and no lock is lost beside a majority', () => {
     const seeds = 16;
-    const counts = { undisturbed: 0, disturbed: 0 };
+    const counts = { extended: 0, shortened: 0 };
     for (let seed = 1; seed <= seeds; seed += 1) {
       const stream = new RandomStream(seed, 'stop');
       const { cluster, clients } = crowdedCluster();
@@ -397,15 +407,13 @@ describe('a served node with very many clients', () => {
       const tookMs = faultMs + untilEnded(cluster, [victim]);
       cluster.time.advance(11_000);
 
-      if (fault !== 'kill') counts[fault === 'none' ? 'undisturbed' : 'disturbed'] += 1;
-      if (fault !== 'kill' && fault !== 'isolation') {
-        expect(tookMs, `seed ${seed}`).toBeGreaterThan(0.9 * limits.longestMs);
-      }
+      if (tookMs > 0.9 * limits.longestMs) counts.extended += 1;
+      else if (fault !== 'kill') counts.shortened += 1;
       expect(tookMs, `seed ${seed}`).toBeLessThanOrEqual(limits.longestMs + limits.stopMs);
       expect(countsAt(clients, [victim]), `seed ${seed}`).toEqual([0]);
       if (!fault.startsWith('second')) expect(holders(clients), `seed ${seed}`).toBe(size);
     }
-    expect(Math.min(counts.undisturbed, counts.disturbed)).toBeGreaterThan(0);
+    expect(Math.min(counts.extended, counts.shortened)).toBeGreaterThan(0);
   }, 120_000);
 });
 
