@@ -39,9 +39,9 @@ export interface StopLimits {
   readonly longestMs: number;
 }
 
-/** More time for sending clients away. It ends when the node has followed no leader for `patienceMs`. */
+/** More time for sending clients away. It ends when the node has followed no leader for most of `stopMs`. */
 interface Extension {
-  readonly patienceMs: number;
+  readonly stopMs: number;
   /** Runs while the node follows no leader. */
   timer: Timer | undefined;
 }
@@ -172,7 +172,7 @@ export class LockService implements ClientAcceptor {
   dismissLargeCrowd({ stopMs, longestMs }: StopLimits, done: () => void): void {
     const isLarge = this.#load.msFor(this.#remoteStreams.length) > stopMs;
     if (!isLarge || this.#wantedMs() === 0 || this.#closesAt !== undefined) return done();
-    this.#extension = { patienceMs: stopMs * dismissalShare, timer: undefined };
+    this.#extension = { stopMs, timer: undefined };
     this.dismissCrowd(longestMs / dismissalShare, done);
     this.#reviewExtension();
   }
@@ -224,7 +224,7 @@ export class LockService implements ClientAcceptor {
       extension.timer?.cancel();
       extension.timer = undefined;
     } else if (extension.timer === undefined) {
-      this.#awaitOtherLeader(extension, this.#options.clock.now() + extension.patienceMs);
+      this.#awaitOtherLeader(extension, this.#options.clock.now() + extension.stopMs * dismissalShare);
     }
   }
 
@@ -233,10 +233,17 @@ export class LockService implements ClientAcceptor {
     const { clock } = this.#options;
     extension.timer = clock.after(Math.min(transferRetryMs, until - clock.now()), () => {
       if (extension !== this.#extension) return;
-      if (clock.now() >= until) return this.dismissCrowdNow();
+      if (clock.now() >= until) return this.#endExtension(extension);
       this.#awaitOtherLeader(extension, until);
       this.#transferLeadership();
     });
+  }
+
+  /** The remaining clients get the rest of the time of an ordinary stop. */
+  #endExtension({ stopMs }: Extension): void {
+    const endsAt = this.#options.clock.now() + stopMs * (1 - dismissalShare);
+    this.#extension = undefined;
+    this.#pace(this.#remoteStreams, Math.min(endsAt, this.#closesAt ?? endsAt));
   }
 
   #serve(

@@ -311,7 +311,7 @@ describe('a served node with very many clients', () => {
     expect(cluster.leader()).toBe(other);
   });
 
-  it.each([1, 1_000, 2_900])('keeps its pace if transfers of leadership fail for %i ms', (delayMs) => {
+  it.each([1, 1_000, 2_900])('keeps its pace if no voter agrees to lead for %i ms', (delayMs) => {
     const { cluster, clients } = crowdedCluster();
     const leader = cluster.untilReady();
     const start = cluster.time.now;
@@ -332,14 +332,18 @@ describe('a served node with very many clients', () => {
     expect(holders(clients)).toBe(size);
   });
 
-  it('ends within the ordinary time if it cannot transfer leadership', () => {
+  it('sends the rest away one after the other, within the ordinary time, if it cannot transfer leadership', () => {
     const { cluster, clients } = crowdedCluster();
     const leader = cluster.untilReady();
     vi.spyOn(cluster.runtime(leader), 'administer').mockImplementation(() => undefined);
+    const connected = () => clients.filter(({ open }) => open().includes(leader)).length;
+    const before = connected();
 
     stopLikeServe(cluster, leader);
+    cluster.time.advance(4_250);
 
-    expect(untilEnded(cluster, [leader])).toBeLessThan(limits.stopMs);
+    expect(connected() / before).toBeCloseTo(0.45, 0.3);
+    expect(untilEnded(cluster, [leader])).toBeLessThan(1_500);
     cluster.time.advance(10_000);
     expect(holders(clients)).toBe(size);
   });
