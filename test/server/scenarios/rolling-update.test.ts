@@ -353,7 +353,7 @@ describe('a served node with very many clients', () => {
 
     for (const id of three) stopLikeServe(cluster, id);
 
-    expect(untilEnded(cluster, three)).toBeLessThan(12_000);
+    expect(untilEnded(cluster, three)).toBeLessThan(three.length * limits.stopMs + 500);
   });
 
   it('ends all streams at once if it must stop granting meanwhile, as beside another cluster of its fleet', () => {
