@@ -166,8 +166,8 @@ export class LockService implements ClientAcceptor {
 
   /**
    * Like `dismissCrowd`, but only if the clients need more than `stopMs` for new connections. They get up to `longestMs`. A node
-   * that cannot transfer leadership, or finds no leader, within the time of an ordinary stop may have no other node for them.
-   * It then ends. Until then it keeps its pace, because the other nodes have least time for connections during an election.
+   * that cannot transfer leadership, or finds no leader, may have no other node for them, and ends within `stopMs`.
+   * For most of that time it keeps its pace, because the other nodes have least time for connections during an election.
    */
   dismissLargeCrowd({ stopMs, longestMs }: StopLimits, done: () => void): void {
     const isLarge = this.#load.msFor(this.#remoteStreams.length) > stopMs;
