@@ -83,7 +83,7 @@ class Client {
   #send(sent: ClientMessage): boolean {
     const message = parseClientMessage(clientTuple(sent));
     if (message.kind !== 'query' || message.query.kind !== 'events') throw new Error(`unexpected: ${message.kind}`);
-    const [link, { id, query }] = [this.#link, message];
+    const [link, id, query] = [this.#link, message.id, message.query];
     link.open += 1;
     this.counts.polls += 1;
     this.counts.mostAtNode = Math.max(this.counts.mostAtNode, link.open);
