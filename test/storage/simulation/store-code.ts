@@ -35,8 +35,18 @@ function simulatedModules(host: LevelDbHost): ReadonlyMap<string, object> {
     ['node:path', posix],
     ['node:fs', host.calls.callbacks],
     ['node:fs/promises', host.calls.promises],
-    // Only for the names of temporary files, which must be the same whenever a seed runs.
-    ['node:crypto', { randomBytes: (length: number) => Buffer.alloc(length) }],
+    ['node:crypto', { randomBytes: (length: number) => nextName(host.files, length) }],
     ['level', { Level: MirroredLevelDb.bind(undefined, host) }],
   ]);
+}
+
+const nameCounts = new WeakMap<LevelDbHost['files'], number>();
+
+/** Bytes for the name of a temporary file. They are the same whenever a seed runs, and differ from those that a crash has left. */
+function nextName(files: LevelDbHost['files'], length: number): Buffer {
+  const count = (nameCounts.get(files) ?? 0) + 1;
+  nameCounts.set(files, count);
+  const bytes = Buffer.alloc(length);
+  bytes.writeUInt32BE(count);
+  return bytes;
 }
