@@ -17,6 +17,8 @@ export interface Ticket {
   readonly secret: string;
   /** The token of the hold when it was acquired. */
   readonly token: number;
+  /** The hold may have several entries, so a release need not end it. */
+  mayBeReentered?: boolean;
 }
 
 /** The parts of a worker that are used here. */
@@ -80,10 +82,15 @@ export class TransferWorker {
       this.#simulation.tickets.push({ name, secret: options.secret, token });
   }
 
-  /** The hold was released, so its ticket is no longer valid. */
+  /** This worker asks for another entry into its hold of this lock. */
+  reenters(name: string): void {
+    for (const ticket of this.#simulation.tickets) if (ticket.name === name) ticket.mayBeReentered = true;
+  }
+
+  /** An entry was released. If it was the only one, the ticket is no longer valid. */
   released({ name, options }: Hold): void {
     const ticket = this.#simulation.tickets.find((each) => each.name === name && each.secret === options?.secret);
-    if (ticket !== undefined) this.#simulation.forget(ticket);
+    if (ticket !== undefined && ticket.mayBeReentered !== true) this.#simulation.forget(ticket);
   }
 
   /** Takes over a hold. Some timeouts are so short that the outcome is unknown. */

@@ -273,6 +273,7 @@ export class Worker implements HolderProcess {
   /** Requests another lock while holding one, which can lead to deadlocks. An entry may replace the first one. */
   #acquireNested(drawn: DrawnRequest, claims: readonly Claim[], holdMs: number): void {
     const isReplaced = drawn.reenters === true && this.#entries.chance(0.5);
+    if (drawn.reenters === true) this.#transferWorker.reenters(drawn.name);
     this.acquire({ ...drawn, waits: true, limitMs: holdMsMax }, (more = []) => {
       this.#connection.clock.after(this.#simulation.isOver ? 0 : holdMs, () =>
         this.release([...more, ...(isReplaced ? [] : claims)], () => this.#pauseThenAct()),
