@@ -30,13 +30,14 @@ export function checkRest(
 ): void {
   const { cluster, gateways } = simulation;
   const { leaving } = cluster;
-  const termsTransferred = new Set<number>();
+  const transfers = new Set<number | 'from an avoiding node'>();
+  const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
   cluster.leaving = (from, to, packet) => {
     leaving(from, to, packet);
     if (packet.kind !== 'raft' || packet.message.kind !== 'timeout-now' || simulation.isOver) return;
-    termsTransferred.add(packet.message.term);
-    if (termsTransferred.size > 1)
-      journal.violate('H4', `${from} hands on to ${to}, as number ${termsTransferred.size}`);
+    // A node that avoids leadership can win one election after another, and must hand it on each time. These count as one.
+    transfers.add(avoids(from) && !avoids(to) ? 'from an avoiding node' : packet.message.term);
+    if (transfers.size > 1) journal.violate('H4', `${from} hands on to ${to}, as number ${transfers.size}`);
   };
   const { pingIntervalMs, timings } = simulation.conditions;
   if (pauseMsOf(sickness, timings.diskStallTimeoutMs) > silentIntervals * pingIntervalMs) return;
