@@ -388,37 +388,51 @@ describe('a served node with very many clients', () => {
   });
 
   it('ends in time whatever happens to the others, and no lock is lost beside a majority', () => {
-    const seeds = 16;
-    const counts = { extended: 0, shortened: 0 };
+    const seeds = 32;
+    const counts = { extended: 0, shortened: 0, 'repeated transfers': 0, 'gradual ends without a leader': 0 };
     for (let seed = 1; seed <= seeds; seed += 1) {
       const stream = new RandomStream(seed, 'stop');
       const { cluster, clients } = crowdedCluster();
-      const victim = stream.pick(three);
-      const other = stream.pick(three.filter((id) => id !== victim));
+      const victim = stream.chance(0.6) ? cluster.untilReady() : stream.pick(cluster.followers());
+      const others = three.filter((id) => id !== victim);
+      const other = stream.pick(others);
       const faults = {
         none: () => undefined,
         kill: () => cluster.kill(victim),
         isolation: () => cluster.isolate(victim),
+        'pause of the others': () => {
+          for (const id of others) cluster.pause(id);
+          cluster.time.at(stream.int(300, 2_500), () => others.map((id) => cluster.resume(id)));
+        },
         'second stop': () => stopLikeServe(cluster, other),
         'second crash': () => cluster.kill(other),
       };
-      const fault = stream.pick(['none', 'kill', 'isolation', 'second stop', 'second crash'] as const);
-      const faultMs = stream.pick([0, 100, 2_000, 9_000]);
+      const fault = stream.pick(Object.keys(faults) as (keyof typeof faults)[]);
+      const faultMs = stream.pick([0, 0, 100, 2_000, 9_000]);
+      const administer = vi.spyOn(cluster.runtime(victim), 'administer');
+      const connected = () => clients.filter(({ open }) => open().includes(victim)).length;
+      /** How many clients were connected in the last second of an ordinary stop, counted from the fault. */
+      const lastCounts = new Set<number>();
 
       stopLikeServe(cluster, victim);
       cluster.time.advance(faultMs);
       faults[fault]();
+      for (const ms of [4_000, 4_400, 4_800]) cluster.time.at(ms, () => lastCounts.add(connected()));
       const tookMs = faultMs + untilEnded(cluster, [victim]);
       cluster.time.advance(11_000);
 
-      if (tookMs > 0.9 * limits.longestMs) counts.extended += 1;
+      const isExtended = tookMs > 0.9 * limits.longestMs;
+      if (isExtended) counts.extended += 1;
       else if (fault !== 'kill') counts.shortened += 1;
+      if (administer.mock.calls.filter(([{ kind }]) => kind === 'transfer').length > 1)
+        counts['repeated transfers'] += 1;
+      if (!isExtended && lastCounts.size === 3) counts['gradual ends without a leader'] += 1;
       expect(tookMs, `seed ${seed}`).toBeLessThanOrEqual(limits.longestMs + limits.stopMs);
       expect(countsAt(clients, [victim]), `seed ${seed}`).toEqual([0]);
       if (!fault.startsWith('second')) expect(holders(clients), `seed ${seed}`).toBe(size);
     }
-    expect(Math.min(counts.extended, counts.shortened)).toBeGreaterThan(0);
-  }, 120_000);
+    expect(Object.entries(counts).filter(([, count]) => count === 0)).toEqual([]);
+  }, 240_000);
 });
 
 /** The founders p0 to p2 and the standby p3. Eight clients use the node `name`. */
