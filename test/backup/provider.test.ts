@@ -4,12 +4,7 @@ import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/inde
 import { outcomeOf } from '../api/pair.ts';
 import { quick } from '../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
-
-const collected = async (lines: AsyncIterable<string>): Promise<readonly string[]> => {
-  const all: string[] = [];
-  for await (const line of lines) all.push(line);
-  return all;
-};
+import { collected } from './collected.ts';
 
 describe('a backup', () => {
   let directory: TemporaryDirectory;

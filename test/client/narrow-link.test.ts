@@ -1,4 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { BackupPages } from '../../src/node/state/backup-pages.ts';
+import { collected } from '../backup/collected.ts';
 import { codeOf } from '../testing/start.ts';
 import { startAtLevel } from '../testing/start-at-level.ts';
 import { narrowLink } from './narrow-link.ts';
@@ -77,4 +79,29 @@ it.each([1, 3])('%i readers catch up in their first turn, while 24 others wait f
 
   // The first turn comes after 2 s, and the second after 4 s.
   for (const seen of await cluster.settle(Promise.all(reading), 3_500)) expect(seen).toEqual(names);
+});
+
+it.each([
+  // Pages of 256 KiB.
+  { kBPerSecond: 500, letter: 'x', pages: 32 },
+  // Every other one has twice that size.
+  { kBPerSecond: 1_300, letter: 'x', pages: 21 },
+  // All but the first two have the largest size, which must fit into a message with the longest letters too.
+  { kBPerSecond: 100_000, letter: 'x', pages: 10 },
+  { kBPerSecond: 100_000, letter: '語', pages: 10 },
+])('a backup of $letter takes $pages pages at $kBPerSecond kB/s, and delays others by under 600 ms', async (given) => {
+  const { cluster, client, held, link } = await setUp(given.kBPerSecond);
+  const value = given.letter.repeat(1_300);
+  const write = (at: number) => client.createRegister(`row/${at}`).set(value, { guard: held });
+  await cluster.settle(Promise.all(Array.from({ length: 6_000 }, (_, at) => write(at))));
+  const read = vi.spyOn(BackupPages.prototype, 'read');
+  onTestFinished(() => read.mockRestore());
+  link.worstDelayMs = 0;
+
+  const lines = await cluster.settle(collected(client.backup()));
+
+  expect(new Set(lines.filter((line) => line.includes(`"${value}"`))).size).toBe(6_000);
+  expect(read).toHaveBeenCalledTimes(given.pages);
+  expect(link.worstDelayMs).toBeLessThan(600);
+  expect(held.isHeld).toBe(true);
 });

@@ -1,6 +1,6 @@
 import type { Position } from '../../../raft/index.ts';
 import { type Fact, factText } from '../../commands/index.ts';
-import type { BackupPage } from '../../gateway/index.ts';
+import type { BackupPage, Query } from '../../gateway/index.ts';
 import { BoundedMap, type Clock, type Timer } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { Applier } from './applier.ts';
@@ -16,8 +16,11 @@ const snapshotsMax = 4;
 /** How long a backup is kept after its last page was read, in milliseconds. */
 const keptMs = 30_000;
 
-/** The size of a page in characters, approximately. Larger pages would delay other messages. */
-const pageCharsMax = 256 * 1024;
+/** The size of an ordinary page in characters, approximately. On a slow link, larger pages would delay other messages. */
+const pageChars = 256 * 1024;
+
+/** Larger pages would hold up the event loop. At three bytes for each character, this still fits into one answer. */
+const longPageChars = 1024 * 1024;
 
 /** Answers queries for backups. All pages of a backup show the table at the time of the first, whatever happens since. */
 export class BackupPages {
@@ -30,16 +33,17 @@ export class BackupPages {
 
   /** Null: this node does not have the backup any more, or never had it. */
   read(
-    { backup, from }: { readonly backup: string; readonly from: number },
+    { backup, from, pageBytes = 0 }: Query & { readonly kind: 'backup' },
     { table, head }: Pick<Applier, 'table' | 'head'>,
   ): BackupPage | null {
     const snapshot = from === 0 ? this.#take(backup, table, head.position) : this.#snapshots.get(backup);
     if (snapshot === undefined) return null;
     snapshot.timer.cancel();
     snapshot.timer = this.#expiry(backup);
+    const charsMax = Math.max(pageChars, Math.min(pageBytes, longPageChars));
     const facts: string[] = [];
     let chars = 0;
-    for (let at = from; at < snapshot.facts.length && chars < pageCharsMax; at += 1) {
+    for (let at = from; at < snapshot.facts.length && chars < charsMax; at += 1) {
       const fact = snapshot.facts[at];
       if (fact === undefined) break;
       const text = factText(fact);
