@@ -20,10 +20,10 @@ export class PageGrowth {
   }
 
   /** A page has arrived that is not empty. */
-  answered(topic: string, json: string, askedAt: number): void {
+  answered(topic: string, bytes: number, askedAt: number): void {
     this.#topic = topic;
     this.#answeredAt = this.#clock.now();
-    this.#allowedBytes = this.#answeredAt - askedAt < promptMs ? 2 * json.length : undefined;
+    this.#allowedBytes = this.#answeredAt - askedAt < promptMs ? 2 * bytes : undefined;
   }
 
   /** The size in bytes that the next query may ask for, if any. An old page says nothing about the link now. */

@@ -238,8 +238,8 @@ export class RemoteQueries {
   }
 
   #onPage(query: Query, json: string, askedAt: number): void {
-    if (query.kind === 'events') this.#eventPages.answered(query.prefix, json, askedAt);
-    else if (query.kind === 'backup') this.#backupPages.answered(query.backup, json, askedAt);
+    if (query.kind === 'events') this.#eventPages.answered(query.prefix, json.length, askedAt);
+    else if (query.kind === 'backup') this.#backupPages.answered(query.backup, Buffer.byteLength(json), askedAt);
   }
 
   #pageBytesFor(query: Query): number | undefined {

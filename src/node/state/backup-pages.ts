@@ -16,11 +16,11 @@ const snapshotsMax = 4;
 /** How long a backup is kept after its last page was read, in milliseconds. */
 const keptMs = 30_000;
 
-/** The size of an ordinary page in characters, approximately. On a slow link, larger pages would delay other messages. */
-const pageChars = 256 * 1024;
+/** The approximate size of an ordinary page, as it is sent. On a slow link, larger pages would delay other messages. */
+const ordinaryPageBytes = 256 * 1024;
 
-/** Larger pages would hold up the event loop. At three bytes for each character, this still fits into one answer. */
-const longPageChars = 1024 * 1024;
+/** Larger pages would hold up the event loop. */
+const longPageBytes = 1024 * 1024;
 
 /** Answers queries for backups. All pages of a backup show the table at the time of the first, whatever happens since. */
 export class BackupPages {
@@ -40,15 +40,14 @@ export class BackupPages {
     if (snapshot === undefined) return null;
     snapshot.timer.cancel();
     snapshot.timer = this.#expiry(backup);
-    const charsMax = Math.max(pageChars, Math.min(pageBytes, longPageChars));
     const facts: string[] = [];
-    let chars = 0;
-    for (let at = from; at < snapshot.facts.length && chars < charsMax; at += 1) {
+    let bytesLeft = Math.max(ordinaryPageBytes, Math.min(pageBytes, longPageBytes));
+    for (let at = from; at < snapshot.facts.length && bytesLeft > 0; at += 1) {
       const fact = snapshot.facts[at];
       if (fact === undefined) break;
       const text = factText(fact);
       facts.push(text);
-      chars += text.length;
+      bytesLeft -= Buffer.byteLength(JSON.stringify(text));
     }
     const { level, term, index, sessionTtlMax } = snapshot;
     return { level, term, index, sessionTtlMax, facts, hasMore: from + facts.length < snapshot.facts.length };

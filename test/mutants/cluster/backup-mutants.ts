@@ -114,7 +114,7 @@ export const backupMutants: readonly Mutant[] = [
     id: 'long-backup-page-without-limit',
     guard: 'a node limits the size of a page of a backup, whatever the client asks for',
     in: 'BackupPages',
-    find: 'Math.min(pageBytes, longPageChars)',
+    find: 'Math.min(pageBytes, longPageBytes)',
     plant: 'pageBytes',
     killer: { tests: ['test/client/narrow-link.test.ts'] },
   },
