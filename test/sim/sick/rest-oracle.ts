@@ -30,16 +30,18 @@ export function checkRest(
 ): void {
   const { cluster, gateways } = simulation;
   const { leaving } = cluster;
+  const { pingIntervalMs, timings } = simulation.conditions;
+  const forcesElections =
+    sickness.kind === 'slow-disk' && sickness.writeMs >= timings.diskStallTimeoutMs + timings.electionTimeoutMs;
   const transfers = new Set<number | 'from an avoiding node'>();
   const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
   cluster.leaving = (from, to, packet) => {
     leaving(from, to, packet);
     if (packet.kind !== 'raft' || packet.message.kind !== 'timeout-now' || simulation.isOver) return;
-    // A node that avoids leadership can win one election after another, and must hand it on each time. These count as one.
-    transfers.add(avoids(from) && !avoids(to) ? 'from an avoiding node' : packet.message.term);
+    // If disks force leaders to step down, a node that avoids leadership can win again and again, and may hand it on each time.
+    transfers.add(forcesElections && avoids(from) && !avoids(to) ? 'from an avoiding node' : packet.message.term);
     if (transfers.size > 1) journal.violate('H4', `${from} hands on to ${to}, as number ${transfers.size}`);
   };
-  const { pingIntervalMs, timings } = simulation.conditions;
   if (pauseMsOf(sickness, timings.diskStallTimeoutMs) > silentIntervals * pingIntervalMs) return;
   /** The one client that may have found its node worse than another by chance. */
   let unlucky: string | undefined;
