@@ -411,13 +411,17 @@ describe('a served node with very many clients', () => {
       const faultMs = stream.pick([0, 0, 100, 2_000, 9_000]);
       const administer = vi.spyOn(cluster.runtime(victim), 'administer');
       const connected = () => clients.filter(({ open }) => open().includes(victim)).length;
-      /** How many clients were connected in the last second of an ordinary stop, counted from the fault. */
+      /** The numbers of connected clients from 4 to 5 s after the fault, while the node followed no leader. */
       const lastCounts = new Set<number>();
+      const sample = (): void => {
+        const status = cluster.isAlive(victim) ? cluster.runtime(victim).status() : undefined;
+        if (status !== undefined && (status.leader ?? victim) === victim) lastCounts.add(connected());
+      };
 
       stopLikeServe(cluster, victim);
       cluster.time.advance(faultMs);
       faults[fault]();
-      for (const ms of [4_000, 4_400, 4_800]) cluster.time.at(ms, () => lastCounts.add(connected()));
+      for (const ms of [4_000, 4_400, 4_800]) cluster.time.at(ms, sample);
       const tookMs = faultMs + untilEnded(cluster, [victim]);
       cluster.time.advance(11_000);
 
