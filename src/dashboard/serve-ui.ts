@@ -67,7 +67,6 @@ export async function serveUi(provider: WatchedProvider, options: ServeUiOptions
   const page = pageHandler(provider, { operate: options.operate, hosts }, { isAnyHost });
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, withToken(page, token));
   limitConnections(server, systemClock);
-  server.on('clientError', (_error, socket) => socket.destroy());
   const bound = await listening(server, host, port);
   const close = (): Promise<void> =>
     new Promise((resolve) => {

@@ -110,8 +110,6 @@ export class Health {
       (request, response) => this.#answer(request, response),
     );
     limitConnections(this.#server, options.clock);
-    // Connections that do not speak HTTP are closed without an answer.
-    this.#server.on('clientError', (_error, socket) => socket.destroy());
     this.#sample();
   }
 

@@ -66,6 +66,14 @@ describe('health', () => {
     expect(ready).toMatchObject({ code: 200, body: { status: 'ok', role: 'leader' } });
   });
 
+  it('lets a client that takes this port for a node find its mistake', async () => {
+    const { port } = await alone();
+
+    const connecting = Holdfast.connect({ endpoints: [`127.0.0.1:${port}`], readyTimeout: 2_000 });
+
+    await expect(connecting).rejects.toThrow('this port speaks HTTP');
+  });
+
   it('answers each of many requests for /can-stop, with 503 at the only voter', async () => {
     const { port } = await alone();
 
@@ -200,7 +208,7 @@ describe('health', () => {
 
   it('survives input that is not HTTP', async () => {
     const { port } = await alone();
-    const socket = connect({ host: '127.0.0.1', port });
+    const socket = connect({ host: '127.0.0.1', port }).resume();
     const closed = new Promise((resolve) => socket.on('close', resolve).on('error', () => undefined));
 
     socket.write('\u0000\u0001 nothing of the kind\r\n\r\n');
