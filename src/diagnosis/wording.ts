@@ -8,11 +8,11 @@ export const mendCredentials = (nodes: string): string =>
 
 /** The remedy for nodes at whose address nobody listens. */
 export const startAgain = (nodes: string): string =>
-  `start ${nodes} again. The log of a node says why it has ended; if it runs, check its listen address and the firewall`;
+  `start ${nodes} again, unless the log of a node, which says why it has ended, names another step. If it runs, check its listen address and the firewall`;
 
 /** The remedy for nodes that give no sign at all. */
 export const lookAt = (nodes: string): string =>
-  `check the machine, the process and the network of ${nodes}: from here, a node that has ended looks like one that hangs or is cut off`;
+  `check the machine, the process and the network of ${nodes}: from here, a machine that is down looks like a process that is paused, hangs or is cut off`;
 
 /** A blank node may only have been started in the wrong place. */
 export const findData = (nodes: string): string => `check the path and the volume of the data directory of ${nodes}`;

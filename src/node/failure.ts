@@ -38,8 +38,8 @@ export class NewerFormatError extends Error {
   }
 }
 
-/** The sentence that says how a quarantined node gets its data back. */
+/** Says how a quarantined node gets its data back. */
 export const recoveryOf = ({ nodeId, founders }: Pick<RuntimeOptions, 'nodeId' | 'founders'>): string =>
   founders === undefined
-    ? `Run "holdfast replace ${nodeId}"`
+    ? `Keep its disk until "holdfast status" shows that the other nodes have a leader. Then start it with an empty data directory, and run "holdfast replace ${nodeId}"`
     : 'Its process moves the data aside and joins again by itself, once the other nodes have a leader';

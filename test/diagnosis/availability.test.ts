@@ -195,6 +195,12 @@ it('a member that the leader hears is not to be replaced because a blank node el
   expect(advice).not.toMatch(/holdfast replace|no failure to spare/);
 });
 
+it('beside a blank node, it says that the only member may have been started without the others', () => {
+  const alone = withStatus(answerOf('a', 'leader', 'a'), { members: members.slice(0, 1) });
+
+  expect(adviceFor([alone, answerOf('b', 'blank')])).toMatch(/^b at b:7400 is not a member; a is the only member/);
+});
+
 it.each(['denied', 'expired'] as const)('a member whose handshake fails (%s) is not treated as down', (cause) => {
   const distrusted = { endpoint: 'c:7400', error: 'its certificate is refused', cause };
 

@@ -158,7 +158,11 @@ function outsider(reply: Reply, { isFleet, members: all }: ClusterState): Findin
   const isIdTaken = all.some(({ id }) => id === reply.status.nodeId);
   const remedy = isIdTaken ? 'a member has that id, so stop this node or give it another one' : admission;
   const message = `${reply.status.nodeId} at ${reply.endpoint} is not a member`;
-  return { ...warning, ...about(reply), message, remedy, brief: `not a member: ${remedy}` };
+  const found = { ...warning, ...about(reply), message, remedy, brief: `not a member: ${remedy}` };
+  const [only, ...others] = all;
+  if (isFleet || isIdTaken || only === undefined || others.length > 0) return found;
+  const cause = `${only.id} is the only member, as after a first start without members (--members)`;
+  return { ...found, remedy: `${cause}. To let this node join it, ${admission}` };
 }
 
 /** What a node says of itself, or else what the leader says of it. A full disk and an absence have findings of their own. */
