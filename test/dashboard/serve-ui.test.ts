@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveUi } from '../../src/dashboard/index.ts';
-import type { HoldfastNode } from '../../src/index.ts';
+import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { closeAll, closeAtEnd, send, startCluster } from './site.ts';
 
 afterAll(closeAll);
@@ -21,6 +21,14 @@ it('serves the page on loopback until it is closed', async () => {
   await close();
   await expect(send(url)).rejects.toMatchObject({ code: 'ECONNREFUSED' });
   expect(node.status().role).toBe('leader');
+});
+
+it('lets a client that takes its port for a node find its mistake', async () => {
+  await using server = await serveUi(node, { listen: '127.0.0.1:0' });
+
+  const connecting = Holdfast.connect({ endpoints: [new URL(server.url).host], readyTimeout: 2_000 });
+
+  await expect(connecting).rejects.toThrow('this port speaks HTTP');
 });
 
 describe('with a token', () => {

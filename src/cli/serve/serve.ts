@@ -230,7 +230,8 @@ const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? e
 function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
   const steps = `keep this disk unless "holdfast status" shows that the other nodes have a leader. If they do: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
   // A fleet replaces a blank member by itself.
-  return join === 'auto' ? steps : `${steps},\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
+  if (join === 'auto') return steps;
+  return `${steps} with --join and the others in --members,\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
 }
 
 /** Time limit for the log after a second signal. */

@@ -42,7 +42,7 @@ describe('a node with a flipped bit in its log', () => {
     const damaged = serving.start('c');
     expect(await damaged.end()).toBe(73);
     expect(damaged.stderr).toMatch(/quarantine/i);
-    expect(damaged.stderr).toContain('holdfast replace c');
+    expect(damaged.stderr).toMatch(/see "A disk is lost".*with --join.*holdfast replace c/s);
     await (await client.acquireLock('without c', { timeout: 20_000 })).release();
 
     const wiped = await run(['wipe', serving.dataDir('c'), '--yes']);
