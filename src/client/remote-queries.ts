@@ -24,8 +24,8 @@ type Done = (outcome: QueryOutcome) => void;
 interface PendingQuery {
   readonly query: Query;
   readonly done: Done;
-  /** When it was asked, if it is for a page that can grow. */
-  readonly askedAt: number | undefined;
+  /** When it was asked, if it is for the events after a position. */
+  readonly polledAt: number | undefined;
   readonly window: SendWindow<Query>;
   /** Fails the query when its time limit has passed. Queries for events have none. */
   readonly timer: Timer | undefined;
@@ -73,8 +73,7 @@ export class RemoteQueries {
    */
   readonly #catchingUp = new Set<number>();
   #budget: ReadBudget;
-  #eventPages: PageGrowth;
-  #backupPages: PageGrowth;
+  #pages: PageGrowth;
   /** See `EventsPage`. */
   #generation = 0;
   #refusal: Failure | undefined;
@@ -82,8 +81,7 @@ export class RemoteQueries {
   constructor(deps: RemoteQueriesDeps) {
     this.#deps = deps;
     this.#budget = new ReadBudget(deps.clock);
-    this.#eventPages = new PageGrowth(deps.clock);
-    this.#backupPages = new PageGrowth(deps.clock);
+    this.#pages = new PageGrowth(deps.clock);
   }
 
   /** See `Gateway.query`. */
@@ -98,8 +96,7 @@ export class RemoteQueries {
     const windows = Object.values(this.#windows);
     for (const [id, { isGivenUp }] of this.#open) if (isGivenUp) this.#remove(id);
     this.#budget = new ReadBudget(this.#deps.clock);
-    this.#eventPages = new PageGrowth(this.#deps.clock);
-    this.#backupPages = new PageGrowth(this.#deps.clock);
+    this.#pages = new PageGrowth(this.#deps.clock);
     for (const window of windows) window.restart();
     for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
     for (const window of windows) this.#sendFrom(window);
@@ -109,7 +106,9 @@ export class RemoteQueries {
     const pending = this.#open.get(id);
     if (pending?.window === this.#windows.short) this.#budget.answered(pending.query, json);
     const parsed = outcomeOf(json, appliedIndex);
-    if (pending?.askedAt !== undefined && !isEmptyPage(parsed)) this.#onPage(pending.query, json, pending.askedAt);
+    if (pending?.query.kind === 'events' && pending.polledAt !== undefined && !isEmptyPage(parsed)) {
+      this.#pages.answered(pending.query.prefix, json, pending.polledAt);
+    }
     const outcome = pending?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
     const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
     this.#take(id)?.(outcome);
@@ -156,8 +155,8 @@ export class RemoteQueries {
     const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, () => this.#giveUp(id));
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
-    const askedAt = canGrow(query) ? clock.now() : undefined;
-    this.#open.set(id, { query, done, askedAt, window, timer, signal, forgetSignal });
+    const polledAt = query.kind === 'events' && query.after !== undefined ? clock.now() : undefined;
+    this.#open.set(id, { query, done, polledAt, window, timer, signal, forgetSignal });
     window.add(id, query, isUrgent(query));
     if (followsFullPage(query)) this.#catchingUp.add(id);
     this.#sendFrom(window);
@@ -237,14 +236,8 @@ export class RemoteQueries {
     if (extra !== undefined) this.#send(extra.id, extra.item, this.#pageBytesFor(extra.item));
   }
 
-  #onPage(query: Query, json: string, askedAt: number): void {
-    if (query.kind === 'events') this.#eventPages.answered(query.prefix, json.length, askedAt);
-    else if (query.kind === 'backup') this.#backupPages.answered(query.backup, Buffer.byteLength(json), askedAt);
-  }
-
   #pageBytesFor(query: Query): number | undefined {
-    if (query.kind === 'backup') return this.#backupPages.take(query.backup, false);
-    return query.kind === 'events' ? this.#eventPages.take(query.prefix, followsFullPage(query)) : undefined;
+    return query.kind === 'events' ? this.#pages.take(query.prefix, followsFullPage(query)) : undefined;
   }
 
   #sendExtraReads(window: SendWindow<Query>): void {
@@ -304,9 +297,6 @@ const isUrgent = (query: Query): boolean => query.kind === 'result' && query.isU
 
 /** A node before 0.5.0 would end the connection because of the flag. */
 const withoutUrgency = (query: Query): Query => (query.kind === 'result' ? { ...query, isUrgent: false } : query);
-
-const canGrow = (query: Query): boolean =>
-  query.kind === 'backup' || (query.kind === 'events' && query.after !== undefined);
 
 /** Only a position from a page has a generation, and a page that is not full usually ends with a whole log entry. */
 const followsFullPage = (query: Query): boolean =>

@@ -169,8 +169,6 @@ export type Query =
       readonly backup: string;
       /** The number of facts in the pages before. */
       readonly from: number;
-      /** Allows a page of about this size, if that is longer than an ordinary one. */
-      readonly pageBytes?: number;
       readonly consistency: Consistency;
     }
   /** The queue position of a request, from 1 on; null if it does not wait. */

@@ -32,8 +32,8 @@ export type ClientMessage =
   /** Like `end`, but the holds leave their lock delays. Only for nodes that announce level 4. */
   | { readonly kind: 'abandon'; readonly session: SessionId }
   /**
-   * An answer above `answerBytesMax` fails with `LIMIT_EXCEEDED`. For events and backups it is their `pageBytes` instead.
-   * That field is only for nodes that announce level 6.
+   * An answer above `answerBytesMax` fails with `LIMIT_EXCEEDED`. For events it is their `pageBytes` instead. That field is only
+   * for nodes that announce level 6.
    */
   | { readonly kind: 'query'; readonly id: number; readonly query: Query; readonly answerBytesMax?: number }
   | { readonly kind: 'replace'; readonly id: number; readonly nodeId: string }

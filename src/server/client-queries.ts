@@ -57,8 +57,8 @@ export class ClientQueries {
   }
 
   ask(id: number, query: Query, answerBytesMax?: number): void {
-    // A page ends at that size, so it need not be refused.
-    if (answerBytesMax !== undefined && (query.kind === 'events' || query.kind === 'backup'))
+    // A page of events ends at that size, so it need not be refused.
+    if (answerBytesMax !== undefined && query.kind === 'events')
       return this.ask(id, { ...query, pageBytes: answerBytesMax });
     if (answerBytesMax !== undefined) this.#answerLimits.set(id, answerBytesMax);
     const bad = whyInvalid(query);

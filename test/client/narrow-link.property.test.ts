@@ -4,7 +4,6 @@ import { RemoteQueries } from '../../src/client/remote-queries.ts';
 import { SendWindow } from '../../src/client/send-window.ts';
 import { pageEventsMax } from '../../src/node/events/event-buffer.ts';
 import { RandomStream } from '../../src/testing/index.ts';
-import { collected } from '../backup/collected.ts';
 import { runs } from '../linearizability/runs.ts';
 import { codeOf } from '../testing/start.ts';
 import { startAtLevel } from '../testing/start-at-level.ts';
@@ -25,15 +24,13 @@ const { nextExtraOf } = SendWindow.prototype;
 
 /** Counts what reaches clients from now on. */
 function countAnswers() {
-  const counts = { refusedReads: 0, grownPages: 0, extraPolls: 0, grownBackupPages: 0 };
+  const counts = { refusedReads: 0, grownPages: 0, extraPolls: 0 };
   vi.spyOn(RemoteQueries.prototype, 'failed').mockImplementation(function (this: RemoteQueries, id, failure) {
     if (failure.code === 'LIMIT_EXCEEDED') counts.refusedReads += 1;
     return failed.call(this, id, failure);
   });
   vi.spyOn(RemoteQueries.prototype, 'answered').mockImplementation(function (this: RemoteQueries, message) {
-    const page = JSON.parse(message.json);
-    if (page?.events?.length > pageEventsMax) counts.grownPages += 1;
-    if (page?.facts !== undefined && message.json.length > 400_000) counts.grownBackupPages += 1;
+    if (JSON.parse(message.json)?.events?.length > pageEventsMax) counts.grownPages += 1;
     answered.call(this, message);
   });
   vi.spyOn(SendWindow.prototype, 'nextExtraOf').mockImplementation(function (this: SendWindow<unknown>, ids) {
@@ -113,24 +110,10 @@ async function readBesideOthers(run: Run): Promise<() => Promise<unknown>> {
   return work;
 }
 
-/** Takes a backup of some megabytes. */
-async function takeBackup({ cluster, writer, guard, link, reader, random }: Run): Promise<() => Promise<unknown>> {
-  const padding = 'x'.repeat(random.int(3_000, 4_000));
-  const values = Array.from({ length: random.int(600, 1_000) }, (_, at) => `${at} ${padding}`);
-  await cluster.settle(Promise.all(values.map((value, at) => writer.createRegister(`${at}`).set(value, { guard }))));
-  // Pages grow only from about 1,200 kB/s on.
-  link.kBPerSecond += 500;
-  return async () => {
-    const lines = await collected(reader.backup());
-    expect(lines.flatMap((line) => JSON.parse(line).value ?? []).sort()).toEqual(values.sort());
-  };
-}
-
 const workloads = [
   { claim: 'gets a current answer to each read', prepare: readInBursts, count: 'refusedReads' },
   { claim: 'gets each event once and in order', prepare: readBacklog, count: 'grownPages' },
   { claim: 'with many readers gets each event once and in order', prepare: readBesideOthers, count: 'extraPolls' },
-  { claim: 'gets a whole backup', prepare: takeBackup, count: 'grownBackupPages' },
 ] as const;
 
 for (const { claim, prepare, count } of workloads) {

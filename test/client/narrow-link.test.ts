@@ -82,28 +82,20 @@ it.each([1, 3])('%i readers catch up in their first turn, while 24 others wait f
 });
 
 it.each([
-  // Pages of 256 KiB.
-  { kBPerSecond: 500, letter: 'x', pages: 32 },
-  // Every other one has twice that size.
-  { kBPerSecond: 1_300, letter: 'x', pages: 22 },
-  // All but the first two have 1 MiB, also if a letter takes several bytes in a message.
-  { kBPerSecond: 100_000, letter: 'x', pages: 10 },
-  { kBPerSecond: 100_000, letter: '語', pages: 10 },
-  { kBPerSecond: 100_000, letter: '"', pages: 10 },
-])('a backup of $letter takes $pages pages at $kBPerSecond kB/s, and delays others by under 600 ms', async (given) => {
-  const { cluster, client, held, link } = await setUp(given.kBPerSecond);
-  const letterBytes = { x: 1, 語: 3, '"': 4 }[given.letter] ?? 1;
-  const value = given.letter.repeat(1_300 / letterBytes);
+  { letter: 'x', sentBytes: 1 },
+  { letter: '語', sentBytes: 3 },
+  { letter: '"', sentBytes: 4 },
+])('a backup of 2 MB of $letter is whole, and takes 8 pages', async ({ letter, sentBytes }) => {
+  const { cluster, client, held } = await setUp(2_000);
+  const value = letter.repeat(3_900 / sentBytes);
   const write = (at: number) => client.createRegister(`row/${at}`).set(value, { guard: held });
-  await cluster.settle(Promise.all(Array.from({ length: 6_000 }, (_, at) => write(at))));
+  await cluster.settle(Promise.all(Array.from({ length: 500 }, (_, at) => write(at))));
   const read = vi.spyOn(BackupPages.prototype, 'read');
   onTestFinished(() => read.mockRestore());
-  link.worstDelayMs = 0;
 
   const lines = await cluster.settle(collected(client.backup()));
 
-  expect(new Set(lines.filter((line) => line.includes(JSON.stringify(value)))).size).toBe(6_000);
-  expect(read).toHaveBeenCalledTimes(given.pages);
-  expect(link.worstDelayMs).toBeLessThan(600);
+  expect(new Set(lines.filter((line) => line.includes(JSON.stringify(value)))).size).toBe(500);
+  expect(read).toHaveBeenCalledTimes(8);
   expect(held.isHeld).toBe(true);
 });

@@ -65,7 +65,7 @@ it('each further page of a backup takes one round trip, because only the first w
   const client = cluster.client();
   const guard = await cluster.settle(client.acquireLock('guard'));
   const write = (at: number) => client.createRegister(`${at}`).set('x'.repeat(4_000), { guard });
-  await cluster.settle(Promise.all(Array.from({ length: 600 }, (_, at) => write(at))));
+  await cluster.settle(Promise.all(Array.from({ length: 200 }, (_, at) => write(at))));
   const readAt: number[] = [];
   const { read } = BackupPages.prototype;
   const spy = vi.spyOn(BackupPages.prototype, 'read').mockImplementation(function (this: BackupPages, ...given) {

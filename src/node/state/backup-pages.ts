@@ -1,6 +1,6 @@
 import type { Position } from '../../../raft/index.ts';
 import { type Fact, factText } from '../../commands/index.ts';
-import type { BackupPage, Query } from '../../gateway/index.ts';
+import type { BackupPage } from '../../gateway/index.ts';
 import { BoundedMap, type Clock, type Timer } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { Applier } from './applier.ts';
@@ -16,11 +16,11 @@ const snapshotsMax = 4;
 /** How long a backup is kept after its last page was read, in milliseconds. */
 const keptMs = 30_000;
 
-/** The approximate size of an ordinary page, as it is sent. On a slow link, larger pages would delay other messages. */
-const ordinaryPageBytes = 256 * 1024;
-
-/** Larger pages would hold up the event loop. */
-const longPageBytes = 1024 * 1024;
+/**
+ * The size of a page as it is sent, approximately. Heartbeats wait behind a page. If they wait too long, the client moves to
+ * another node, and has to begin its backup anew.
+ */
+const pageBytesMax = 256 * 1024;
 
 /** Answers queries for backups. All pages of a backup show the table at the time of the first, whatever happens since. */
 export class BackupPages {
@@ -33,7 +33,7 @@ export class BackupPages {
 
   /** Null: this node does not have the backup any more, or never had it. */
   read(
-    { backup, from, pageBytes = 0 }: Query & { readonly kind: 'backup' },
+    { backup, from }: { readonly backup: string; readonly from: number },
     { table, head }: Pick<Applier, 'table' | 'head'>,
   ): BackupPage | null {
     const snapshot = from === 0 ? this.#take(backup, table, head.position) : this.#snapshots.get(backup);
@@ -41,13 +41,13 @@ export class BackupPages {
     snapshot.timer.cancel();
     snapshot.timer = this.#expiry(backup);
     const facts: string[] = [];
-    let bytesLeft = Math.max(ordinaryPageBytes, Math.min(pageBytes, longPageBytes));
-    for (let at = from; at < snapshot.facts.length && bytesLeft > 0; at += 1) {
+    let bytes = 0;
+    for (let at = from; at < snapshot.facts.length && bytes < pageBytesMax; at += 1) {
       const fact = snapshot.facts[at];
       if (fact === undefined) break;
       const text = factText(fact);
       facts.push(text);
-      bytesLeft -= Buffer.byteLength(JSON.stringify(text));
+      bytes += Buffer.byteLength(JSON.stringify(text));
     }
     const { level, term, index, sessionTtlMax } = snapshot;
     return { level, term, index, sessionTtlMax, facts, hasMore: from + facts.length < snapshot.facts.length };

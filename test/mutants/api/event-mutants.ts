@@ -238,8 +238,8 @@ export const eventMutants: readonly Mutant[] = [
     id: 'long-page-for-idle-reader',
     guard: 'a reader without events does not use up the size that another one has earned',
     in: 'PageGrowth',
-    find: 'topic !== this.#topic && !hasBacklog',
-    plant: 'topic === this.#topic && !hasBacklog',
+    find: 'prefix !== this.#prefix && !hasBacklog',
+    plant: 'prefix === this.#prefix && !hasBacklog',
     killer: growth,
   },
   {

@@ -110,12 +110,4 @@ export const backupMutants: readonly Mutant[] = [
     plant: 'if (isOtherCluster && this.#refusal !== undefined) this.#loseEvents();',
     killer: { tests: ['test/backup/clients.test.ts'] },
   },
-  {
-    id: 'long-backup-page-without-limit',
-    guard: 'a node limits the size of a page of a backup, whatever the client asks for',
-    in: 'BackupPages',
-    find: 'Math.min(pageBytes, longPageBytes)',
-    plant: 'pageBytes',
-    killer: { tests: ['test/client/narrow-link.test.ts'] },
-  },
 ];
