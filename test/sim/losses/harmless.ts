@@ -26,7 +26,7 @@ export const harmless = {
   'maxHold of another lock at a hanging disk': ({ cluster, holder, stream }) => {
     const { ttlMs, nodeId } = holder.options;
     const kept = holder.hold;
-    holder.acquire('bounded', Math.round(ttlMs * stream.between(0.6, 1.5)));
+    holder.acquire('bounded', Math.max(1_000, Math.round(ttlMs * stream.between(0.6, 1.5))));
     cluster.time.advance(ttlMs / 5);
     cluster.diskMs.set(nodeId, 100 * ttlMs);
     cluster.time.advance(4 * ttlMs);
