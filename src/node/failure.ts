@@ -41,5 +41,5 @@ export class NewerFormatError extends Error {
 /** Says how a quarantined node gets its data back. */
 export const recoveryOf = ({ nodeId, founders }: Pick<RuntimeOptions, 'nodeId' | 'founders'>): string =>
   founders === undefined
-    ? `Unless another process runs as ${nodeId}, replace it: see "A disk is lost" in docs/backup.md`
+    ? `Keep its disk for now. Unless another process runs as ${nodeId}, replace the node: see "A disk is lost" in docs/backup.md`
     : 'Its process moves the data aside and joins again by itself, once the other nodes have a leader';

@@ -228,7 +228,7 @@ function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput):
 const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? exitCodes.dataDir : exitCodeFor(error));
 
 function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
-  const steps = `keep this disk unless "holdfast status" shows that the other nodes have a leader. If they do: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
+  const steps = `keep this disk unless "holdfast status" shows that the other nodes have a leader. If they do, and no other process runs as ${nodeId}: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
   // A fleet replaces a blank member by itself.
   if (join === 'auto') return steps;
   return `${steps} with --join and the others in --members,\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;

@@ -74,5 +74,5 @@ const textOf = (peer: string, { byPeer, byUs, dial }: PeerFailure): string => {
   const unreached = dial === 'refused' ? 'nobody listens there' : 'no connection';
   if (byPeer === undefined && byUs === undefined) return `${peer}: ${unreached}`;
   const refusal = byPeer === undefined ? `is refused: ${byUs}` : `refuses: ${byPeer}`;
-  return dial === undefined ? `${peer} ${refusal}` : `${peer}: ${unreached}; it was reached before: ${refusal}`;
+  return dial === undefined ? `${peer} ${refusal}` : `${peer}: ${unreached}; in the last handshake, it ${refusal}`;
 };
