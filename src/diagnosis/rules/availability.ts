@@ -208,7 +208,7 @@ function withoutMembers(replies: readonly Reply[]): Finding {
     message: `no member of a cluster answers: ${states.join('; ')}`,
     remedy: isAnyHalted
       ? 'run "holdfast status" with the address of another node'
-      : 'if a node runs but does not answer the others, compare its listen address with its entry in members, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, so name all members in --endpoints. If it had data, check the path and the volume of its data directory',
+      : 'if a node runs but does not answer the others, compare its listen address with its entry in members, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, but "holdfast status" with the addresses of all members can. If it had data, check the path and the volume of its data directory',
     brief: `node ${replies[0]?.status.nodeId} ${isAnyHalted ? 'takes no part in its cluster' : 'belongs to no cluster yet'}`,
   };
 }
