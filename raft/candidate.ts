@@ -45,9 +45,8 @@ export class Candidate implements RoleState {
     this.#campaign = campaign;
     this.role = campaign.stage;
     this.#beganAt = state.now;
-    // Other members may notice the loss of the leader slightly later, so an urgent pre-vote is repeated soon.
     const soon = state.now + (1 + state.random()) * state.options.heartbeatInterval;
-    this.#deadline = campaign.urgent && campaign.stage === 'pre-candidate' ? soon : state.electionDeadline();
+    this.#deadline = this.#repeatsSoon ? soon : state.electionDeadline();
   }
 
   get deadline(): number {
@@ -111,7 +110,7 @@ export class Candidate implements RoleState {
       return undefined;
     }
     if (!this.#state.isPromotable) return leaderless;
-    return { to: 'pre-candidate', urgent: this.#campaign.urgent };
+    return { to: 'pre-candidate', urgent: this.#repeatsSoon };
   }
 
   durable(): Transition | undefined {
@@ -149,6 +148,27 @@ export class Candidate implements RoleState {
   leave(): void {}
 
   /**
+   * `rival` is a candidate of the same term. Among three voters, that can leave nobody to decide:
+   *
+   *   1. The leader `c` is killed. `a` and `b` campaign at the same moment, and each grants the other's pre-vote.
+   *   2. Each votes for itself, so neither can win this term.
+   *   3. `a` has the lower id, and begins the next term at once instead of after a timeout. `b` votes for it there.
+   *
+   * That needs no pre-vote, because the two are a quorum and neither has a leader.
+   */
+  meetRival(rival: MemberId): Transition | undefined {
+    const { self, membership, isPromotable } = this.#state;
+    const areQuorum = electionResult(membership.configuration, new Set([self, rival]), new Set()) === 'won';
+    const isSplit = this.#campaign.urgent && areQuorum;
+    return isSplit && self < rival && isPromotable ? { to: 'candidate', urgent: false, transfer: false } : undefined;
+  }
+
+  /** Other members may notice the loss of the leader slightly later, so an urgent pre-vote is repeated soon. */
+  get #repeatsSoon(): boolean {
+    return this.#campaign.urgent && this.role === 'pre-candidate';
+  }
+
+  /**
    * A vote for oneself counts only once it is durable, like any other vote. A pre-vote is not binding and counts at
    * once.
    */
@@ -168,6 +188,6 @@ export class Candidate implements RoleState {
     (granted ? this.#granted : this.#refused).add(from);
     if (electionResult(this.#state.membership.configuration, this.#granted, this.#refused) !== 'won') return undefined;
     if (this.role === 'candidate') return { to: 'leader', granted: this.#granted };
-    return this.#state.isPromotable ? { to: 'candidate', transfer: false } : leaderless;
+    return this.#state.isPromotable ? { to: 'candidate', urgent: this.#campaign.urgent, transfer: false } : leaderless;
   }
 }

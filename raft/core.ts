@@ -236,7 +236,7 @@ export class Core {
         return new Candidate(state, { stage: 'pre-candidate', urgent: transition.urgent, transfer: false });
       case 'candidate':
         state.enterTerm(state.term + 1, state.self);
-        return new Candidate(state, { stage: 'candidate', urgent: false, transfer: transition.transfer });
+        return new Candidate(state, { stage: 'candidate', urgent: transition.urgent, transfer: transition.transfer });
       case 'leader':
         return new Leader(state, transition.granted);
       default:
@@ -279,8 +279,9 @@ export class Core {
     state.post({ kind: 'pre-vote-reply', from: state.self, to: request.from, term, granted });
   }
 
-  #vote(request: Vote, role: RoleState): undefined {
+  #vote(request: Vote, role: RoleState): Transition | undefined {
     const state = this.#state;
+    const isRival = role instanceof Candidate && role.role === 'candidate' && request.term === state.term;
     const { raises, granted } = decideVote(state, role, request);
     if (raises) {
       state.enterTerm(request.term);
@@ -292,6 +293,7 @@ export class Core {
       this.#become({ to: 'follower', leader: undefined, deadline: undefined });
     }
     state.post({ kind: 'vote-reply', from: state.self, to: request.from, term: state.term, granted });
+    return isRival ? role.meetRival(request.from) : undefined;
   }
 
   /** Tells a sender with an older term about the current one. Only requests get a reply. */

@@ -83,7 +83,7 @@ export class Follower implements RoleState {
         return undefined;
       case 'timeout-now':
         return message.from === this.#leader && this.#state.isPromotable
-          ? { to: 'candidate', transfer: true }
+          ? { to: 'candidate', urgent: false, transfer: true }
           : undefined;
       case 'read-reply':
         this.#readReply(message);

@@ -14,6 +14,7 @@ export const rareEvents: readonly CountedEvent[] = [
   'bare majorities of joint configurations',
   'bare majorities with strangers',
   'candidates that are being removed',
+  'campaigns after a split vote',
   'votes for strangers',
   'votes for strangers despite a lost change',
   'snapshots that keep a suffix',

@@ -23,6 +23,7 @@ export type CountedEvent =
   | 'bare majorities with strangers'
   | 'candidates that are being removed'
   | 'votes of members that do not know their place'
+  | 'campaigns after a split vote'
   | 'votes for strangers'
   | 'votes for strangers despite a lost change'
   | 'truncated configurations'

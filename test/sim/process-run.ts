@@ -139,8 +139,12 @@ export class ProcessRun implements ProcessContext {
       const delivered = this.simulation.mutant.input?.(input, this.#core) ?? input;
       const detail = delivered.kind === 'message' ? delivered.message : delivered;
       this.simulation.trace.note({ time: this.simulation.time.now, who: this.id, what: detail.kind, detail });
+      const termBeforeVote = detail.kind === 'vote' ? this.#core.status.term : undefined;
       this.#core.step(delivered, now);
-      this.#observer.stepped(this.#core.status);
+      const { status } = this.#core;
+      this.#observer.stepped(status);
+      if (status.role === 'candidate' && status.term - 1 === termBeforeVote)
+        this.simulation.checker.count('campaigns after a split vote');
     }
     if (this.#tickIsDue) this.#core.step({ kind: 'tick' }, now);
     this.#tickIsDue = false;

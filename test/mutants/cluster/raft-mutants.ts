@@ -37,6 +37,22 @@ export const raftMutants: readonly Mutant[] = [
     killer: { ...raft, seeds: 100 },
   },
   {
+    id: 'split-vote-repeated-by-both',
+    guard: 'only one of two candidates campaigns again after a split vote',
+    in: 'Candidate',
+    find: 'isSplit && self < rival &&',
+    plant: 'isSplit &&',
+    killer: raft,
+  },
+  {
+    id: 'open-election-given-up',
+    guard: 'a candidate goes on while other voters may decide its election',
+    in: 'Candidate',
+    find: 'this.#campaign.urgent && areQuorum;',
+    plant: 'this.#campaign.urgent || areQuorum;',
+    killer: raft,
+  },
+  {
     id: 'stale-vote-reply',
     guard: 'a reply from an older term does not count as a vote (S07)',
     in: 'Core',
