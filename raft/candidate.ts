@@ -154,7 +154,7 @@ export class Candidate implements RoleState {
    *   2. Each votes for itself, so neither can win this term.
    *   3. `a` has the lower id, and begins the next term at once instead of after a timeout. `b` votes for it there.
    *
-   * That needs no pre-vote, because the two are a quorum and neither has a leader.
+   * The rival's request stands in for a pre-vote. The new campaign is not urgent, so this happens only once.
    */
   meetRival(rival: MemberId): Transition | undefined {
     const { self, membership, isPromotable } = this.#state;

@@ -13,7 +13,10 @@ export type Transition =
   | { readonly to: 'follower'; readonly leader: MemberId | undefined; readonly deadline: number | undefined }
   /** `urgent`: the leader's process is known to have ended, so the election need not wait for a timeout. */
   | { readonly to: 'pre-candidate'; readonly urgent: boolean }
-  /** Enters the next term. `urgent` is that of the pre-vote. `transfer`: the leader asked for this election. */
+  /**
+   * Enters the next term. `urgent`: the leader's process is known to have ended, so a split vote need not wait for a
+   * timeout. `transfer`: the leader asked for this election.
+   */
   | { readonly to: 'candidate'; readonly urgent: boolean; readonly transfer: boolean }
   /** `granted`: the members that voted for this leader. */
   | { readonly to: 'leader'; readonly granted: ReadonlySet<MemberId> };

@@ -39,7 +39,25 @@ describe('the two survivors of a killed leader', () => {
       cluster.round();
     }
 
-    expect(leadersBeside(cluster, 'c')).toEqual(['a']);
+    expect(cluster.node('a').status).toMatchObject({ role: 'leader', term: 3 });
+  });
+
+  test('have a leader again after a timeout if the third voter returns and elects the higher id', () => {
+    const cluster = afterKillOf('c');
+    cluster.round();
+    cluster.round();
+    cluster.node('c').restart();
+    cluster.connect(['a', 'b'], ['b', 'c']);
+    cluster.loses = ({ kind, from, term }) => kind === 'vote' && from === 'a' && term === 3;
+    cluster.round();
+    cluster.round();
+    expect(cluster.node('b').status).toMatchObject({ role: 'leader', term: 2 });
+    expect(cluster.node('a').status).toMatchObject({ role: 'candidate', term: 3 });
+
+    cluster.settle().wait(2 * electionTimeout + heartbeatInterval);
+
+    expect(cluster.leaders()).toHaveLength(1);
+    expect(cluster.node('a').status.leader).toBe(cluster.leaders()[0]);
   });
 
   test('elect a leader after a timeout if the second campaign gets lost', () => {
@@ -53,8 +71,9 @@ describe('the two survivors of a killed leader', () => {
 
 describe('a candidate that is asked for its vote', () => {
   /** `b` has followed `a` in term 1, and is a candidate of term 2. */
-  function candidate({ ids = ['a', 'b', 'c'], isLeaderGone = true }): Node {
+  function candidate({ ids = ['a', 'b', 'c'], isLeaderGone = true, syncsAtOnce = true }): Node {
     const node = new Node('b', { configuration: votersOf(...ids), term: 1 });
+    node.syncsAtOnce = syncsAtOnce;
     node.receive(heartbeat({ term: 1, from: 'a', to: 'b' }));
     if (isLeaderGone) node.step({ kind: 'unreachable', peer: 'a', refused: true }).pass(heartbeatInterval);
     else node.step({ kind: 'campaign' });
@@ -70,6 +89,16 @@ describe('a candidate that is asked for its vote', () => {
     node.receive(vote({ term: 3, from: 'c', to: 'b' }));
     expect(node.status).toMatchObject({ role: 'candidate', term: 3 });
     expect(node.sent('vote-reply')).toMatchObject([{ granted: false }, { granted: false }]);
+  });
+
+  test('asks for votes in the next term only when its vote in that term is durable', () => {
+    const node = candidate({ syncsAtOnce: false }).receive(vote({ term: 2, from: 'c', to: 'b' }));
+    const asked = () => node.sent('vote').filter(({ term }) => term === 3);
+
+    expect(node.sync(1).disk.hardState).toEqual({ term: 2, votedFor: 'b' });
+    expect(asked()).toEqual([]);
+    expect(node.sync().disk.hardState).toEqual({ term: 3, votedFor: 'b' });
+    expect(asked()).toHaveLength(2);
   });
 
   test('begins no term while its disk is stalled', () => {
