@@ -82,7 +82,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LevelDbStore',
     find: '    if (this.#failure === undefined) return true;\n',
     plant: '    if (this.#failure === undefined || !isClosing(this.#failure)) return true;\n',
-    killer: storage,
+    killer: { tests: ['test/storage/directory/directory.test.ts'] },
   },
   {
     id: 'install-merges-rows',
