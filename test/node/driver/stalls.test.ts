@@ -47,6 +47,26 @@ describe('a node whose disk hangs', () => {
     expect(cluster.untilReady()).toBe(next);
   });
 
+  it('sends heartbeats as a leader only until its write has taken diskStallTimeout', () => {
+    const { cluster, leader } = ready();
+    const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 60_000 });
+    const { arrivals, time } = cluster;
+    const beganAt = time.now;
+    let lastBeatMs = 0;
+    cluster.arrivals = (from, to, packet) => {
+      const isBeat = from === leader && packet?.kind === 'raft' && packet.message.kind === 'heartbeat';
+      if (isBeat) lastBeatMs = time.now - beganAt;
+      return arrivals(from, to, packet);
+    };
+
+    cluster.diskMs.set(leader, 60_000);
+    client.acquire('x');
+    time.advance(10_000);
+
+    expect(lastBeatMs).toBeGreaterThan(500);
+    expect(lastBeatMs).toBeLessThan(1_100);
+  });
+
   it('is not ready until the write ends, although it knows the leader', () => {
     const { cluster, leader, follower } = ready();
     const node = cluster.runtime(follower);
