@@ -6,10 +6,14 @@ const { connectClient, clientTuple, messagesOf, parseServerMessage, systemClock 
 export class Client {
   #sessions = new Map();
   #opening = new Map();
+  #reading = new Map();
   #id = 0;
 
-  static async to(endpoint) {
+  /** Clients of one cluster need different digits, with which they fill their nonces. */
+  static async to(endpoint, digit = 'a') {
     const client = new Client();
+    client.endpoint = endpoint;
+    client.digit = digit;
     await new Promise((resolve, reject) => {
       client.channel = connectClient({
         endpoint,
@@ -36,14 +40,30 @@ export class Client {
   async open(ttlMs, label) {
     this.#id += 1;
     const id = this.#id;
-    const nonce = id.toString(16).padStart(32, 'a');
+    const nonce = id.toString(16).padStart(32, this.digit);
     const session = await new Promise((resolve) => {
       this.#opening.set(id, resolve);
       this.send({ kind: 'open', id, nonce, ttlMs, label });
     });
-    const opened = new Session(this, session);
+    const opened = new Session(this, session, nonce);
     this.#sessions.set(session, opened);
     return opened;
+  }
+
+  /** A further connection to the same node. */
+  another(digit) {
+    return Client.to(this.endpoint, digit);
+  }
+
+  /** What the release shows of a lock. */
+  async inspect(name) {
+    this.#id += 1;
+    const id = this.#id;
+    const json = await new Promise((resolve) => {
+      this.#reading.set(id, resolve);
+      this.send({ kind: 'query', id, query: { kind: 'inspect', name, consistency: 'linearizable' } });
+    });
+    return JSON.parse(json);
   }
 
   close() {
@@ -54,6 +74,7 @@ export class Client {
   #take(message) {
     if (message.kind === 'bad') throw new Error(message.bad);
     if (message.kind === 'opened') this.#opening.get(message.id)(message.session);
+    if (message.kind === 'result') this.#reading.get(message.id)(message.json);
     if (message.kind === 'failed') throw new Error(message.failure.text);
     if (message.kind === 'answer') this.#sessions.get(message.session)?.answered(message);
     if (message.kind === 'ended') this.#sessions.get(message.session)?.ended();
@@ -64,9 +85,10 @@ class Session {
   #waiting = new Map();
   #sequence = 0;
 
-  constructor(client, id) {
+  constructor(client, id, nonce) {
     this.client = client;
     this.id = id;
+    this.nonce = nonce;
     this.end = new Promise((resolve) => {
       this.ended = resolve;
     });

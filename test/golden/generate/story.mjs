@@ -1,4 +1,6 @@
 // What is done to the cluster: every command, and every kind of row left behind.
+import { setTimeout } from 'node:timers/promises';
+
 const hour = 3_600_000;
 const secret = (digit) => String(digit).repeat(32);
 const by = { actor: 'ann', reason: 'golden' };
@@ -38,6 +40,70 @@ export async function tellAtLevel5(client) {
   await abandoned(client, dee);
   await results(dee);
   await tell(client);
+}
+
+/** The commands of level 6 come first, for the same reason. The leader logs checkpoints while their time limits run. */
+export async function tellAtLevel6(client) {
+  const eve = await client.open(hour, 'eve');
+  await extensions(eve);
+  await leases(eve);
+  await disconnects(client, eve);
+  await orphaned(client);
+  await tellAtLevel5(client);
+}
+
+async function extensions(eve) {
+  const extend = (name, { token }, ms) => ({ kind: 'extend', name, token, ms });
+  const options = { holdMsMax: 100 * hour, secret: secret(3), sticky: true };
+  const kept = await eve.ask('granted', all([part('extended')], { options }));
+  await eve.ask('begun', { kind: 'begun', name: 'extended', token: kept.token });
+  await eve.ask('extended', extend('extended', kept, 200 * hour));
+  await eve.ask('unbounded', extend('unbounded', await eve.ask('granted', acquire('unbounded')), hour));
+}
+
+async function leases(eve) {
+  const id = 'order/7';
+  const take = (name, ttlMs) => ({ kind: 'take-lease', name, id, ttlMs });
+  const extend = (name, ttlMs) => ({ kind: 'extend-lease', name, id, ttlMs });
+  const release = (name, { token, extensions }) => ({ kind: 'release-lease', name, id, token, extensions });
+  await eve.ask('leased', take('lease/kept', 24 * hour));
+  await eve.ask('busy', take('lease/kept', hour));
+  const outdated = await eve.ask('leased', take('lease/extended', hour));
+  await eve.ask('leased', extend('lease/extended', 48 * hour));
+  await eve.ask('leased', release('lease/extended', outdated));
+  await eve.ask('released', release('lease/released', await eve.ask('leased', take('lease/released', hour))));
+  await eve.ask('leased', take('lease/over', 1_000));
+  await eve.ask('leased', extend('lease/over', 2_000));
+  // It is granted when the extended lease has run out.
+  await eve.later((await eve.ask('queued', acquire('lease/over'))).sequence);
+}
+
+/** Two waiters lose their connection, and are passed over. One of them returns. */
+async function disconnects(client, eve) {
+  const name = 'passed-over';
+  const marked = async (count) => {
+    const marks = async () => (await client.inspect(name)).queue.filter(({ disconnected }) => disconnected === 'passed-over');
+    while ((await marks()).length !== count) await setTimeout(50);
+  };
+  const { token } = await eve.ask('granted', acquire(name));
+  const broken = await client.another('b');
+  const [away, back] = [await broken.open(hour, 'away'), await broken.open(hour, 'back')];
+  for (const waiter of [away, back]) await waiter.ask('queued', acquire(name));
+  broken.close();
+  await marked(2);
+  await eve.ask('released', { kind: 'release', name, token });
+  await eve.ask('granted', acquire(name));
+  client.send({ kind: 'attach', session: back.id, nonce: back.nonce });
+  client.send({ kind: 'beat', session: back.id, counter: 1 });
+  await marked(1);
+}
+
+/** The holder never confirms the grant, so its time limit begins when its session ends. */
+async function orphaned(client) {
+  const gone = await client.open(hour, 'gone');
+  await gone.ask('granted', all([part('orphaned')], { options: { holdMsMax: 100 * hour, secret: secret(4), sticky: true } }));
+  client.send({ kind: 'end', session: gone.id });
+  await gone.end;
 }
 
 async function abandoned(client, dee) {

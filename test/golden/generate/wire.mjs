@@ -46,6 +46,7 @@ const handlers = {
   replace: (nodeId, done) => done(nodeId === 'c' ? { ok: true } : { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } }),
   administer: (_request, done) => done({ ok: true }),
   address: nothing,
+  overdue: nothing,
   receipt: nothing,
   beatsAcknowledged: nothing,
   malformed: (_from, reason) => {
@@ -60,10 +61,12 @@ asking.sendReplace('b/2', 'c', nothing);
 asking.sendReplace('b/2', 'x', nothing);
 for (const request of further.adminRequests) asking.sendAdmin('b/2', request, nothing);
 if (further.address !== undefined) asking.sendAddress('b/2', further.address);
+if (further.overdueIndex !== undefined) asking.sendOverdue('b/2', further.overdueIndex);
 for (const packet of outbox) keep('forward', packet.body, frameOf([packet]));
 const leading = release.forwarder(sent('forward'), handlers);
 for (const { body } of outbox) leading.receive('a/1', body);
 leading.sendReceipts();
+for (const message of further.presence ?? []) sent('forward').send('b/2', [code.presencePacket(message)]);
 
 // A snapshot of the directory that was kept, taken in by a node that just joins.
 const folder = mkdtempSync(join(tmpdir(), 'golden-wire-'));
