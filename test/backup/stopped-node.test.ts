@@ -71,7 +71,7 @@ describe('a backup from disk', () => {
   it('names a damaged file by its own path, and never by that of the copy', async () => {
     using directory = temporaryDirectory();
     // A new node may close before it has moved its log into segments.
-    using stopped = new DirectoriesCopy({ release: '0.4.0', name: 'one-node-stopped' });
+    using stopped = new DirectoriesCopy({ release: '0.5.0', name: 'one-node-stopped' });
     const dataDir = stopped.of('a');
     const [segment = ''] = readdirSync(join(dataDir, 'segments')).filter((name) => name.endsWith('.seg'));
     await writeFile(join(dataDir, 'segments', segment), Buffer.alloc(8_192, 'damage'));

@@ -1,9 +1,11 @@
 import { type FleetProvider, Holdfast, type HoldfastNode } from 'holdfast';
 import { describe, expect, it } from 'vitest';
+import { leasesLevel } from '../../src/commands/levels.ts';
 import {
   backupOf,
   DirectoriesCopy,
   fleetDirectories,
+  levelOf,
   plainDirectories,
   type Recorded,
   recorded,
@@ -74,7 +76,7 @@ describe('nodes on the data of a release', () => {
   });
 });
 
-it.each(['0.2.0', '0.3.0', '0.4.0'] as const)(
+it.each(['0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const)(
   'restores a backup of release %s with its registers and sticky holds, and continues with higher tokens',
   async (release) => {
     const { answers } = recorded({ release, name: 'one-node-stopped' });
@@ -90,6 +92,7 @@ it.each(['0.2.0', '0.3.0', '0.4.0'] as const)(
     const { locks } = await node.list();
     expect(locks.filter(({ holders }) => holders.length > 0).map(({ name }) => name)).toEqual([
       'deploy',
+      ...(levelOf[release] >= leasesLevel ? ['extended', 'lease/extended', 'lease/kept', 'orphaned'] : []),
       'pool',
       'rows',
       'sticky',

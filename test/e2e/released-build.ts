@@ -16,6 +16,7 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.2.0': 'c3020175',
   '0.3.0': '431b6f62',
   '0.4.0': '96d0409b',
+  '0.5.0': 'd7e52cc7',
 };
 
 /** The main entry of a build. Its type is that of this version, of which it has a part. */

@@ -3,6 +3,7 @@ import type { Command } from '../../src/commands/index.ts';
 import type { AdminRequest } from '../../src/gateway/index.ts';
 import { Forwarder, type ForwardHandlers } from '../../src/node/forwarding/forwarder.ts';
 import type { ProcessAddress } from '../../src/node/peers/peer-addresses.ts';
+import { type PresenceMessage, presencePacket } from '../../src/node/presence/messages.ts';
 import { IncomingSnapshot } from '../../src/node/snapshots/receiver.ts';
 import { SnapshotSender } from '../../src/node/snapshots/sender.ts';
 import { systemClock } from '../../src/platform/index.ts';
@@ -47,6 +48,8 @@ it.each(releases)(
     const heard: { commands: readonly Command[] } = { commands: [] };
     const adminRequests: AdminRequest[] = [];
     const addresses: ProcessAddress[] = [];
+    const overdueIndexes: number[] = [];
+    const presence: PresenceMessage[] = [];
     const refuse = (_from: string, reason: string): void => {
       throw new Error(reason);
     };
@@ -64,6 +67,8 @@ it.each(releases)(
       deadlines: { beat: (beats, acknowledge) => acknowledge(beats) },
       revocations: { of: (session) => (release !== '0.1.0' && session === 300 ? 9 : undefined) },
       address: (address) => addresses.push(address),
+      overdue: (index) => overdueIndexes.push(index),
+      presence: (_from, message) => presence.push(message),
       administer: (request, done) => {
         adminRequests.push(request);
         const isUnknown = request.kind === 'replace' && request.nodeId !== 'c';
@@ -75,7 +80,6 @@ it.each(releases)(
     const leader = new Forwarder(answered, systemClock, handlers);
     for (const body of bodiesOf(release, 'forward')) leader.receive('a/1', body);
     leader.sendReceipts();
-    expect(answered.bodies).toEqual(bodiesOf(release, 'forward-reply'));
 
     const asked = new Sent();
     const follower = new Forwarder(asked, systemClock, handlers);
@@ -89,7 +93,12 @@ it.each(releases)(
     ]);
     for (const request of adminRequests) follower.sendAdmin('b/2', request, () => undefined);
     for (const address of addresses) follower.sendAddress('b/2', address);
+    for (const index of overdueIndexes) follower.sendOverdue('b/2', index);
     for (const body of bodiesOf(release, 'forward-reply')) follower.receive('b/2', body);
+    for (const packet of presence.map(presencePacket)) {
+      (packet.kind === 'forward' && packet.isReply ? answered : asked).send('b/2', [packet]);
+    }
+    expect(answered.bodies).toEqual(bodiesOf(release, 'forward-reply'));
     expect(asked.bodies).toEqual(bodiesOf(release, 'forward'));
   },
 );

@@ -20,7 +20,12 @@ function withLastLine(lines: readonly string[]): readonly string[] {
   return [...lines, JSON.stringify({ kind: 'end', lines: lines.length, sha256: hash.hex })];
 }
 
-const recorded = (): readonly (readonly string[])[] => [backupOf('0.2.0'), backupOf('0.3.0'), backupOf('0.4.0')];
+const recorded = (): readonly (readonly string[])[] => [
+  backupOf('0.2.0'),
+  backupOf('0.3.0'),
+  backupOf('0.4.0'),
+  backupOf('0.5.0'),
+];
 
 export const backups: Target = {
   isAsync: true,
