@@ -2,6 +2,7 @@
 
 import { validateName } from '../commands/index.ts';
 import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
+import { type Failure, neverLeft, withOutage } from '../gateway/index.ts';
 import {
   isAbortSignal,
   isMeantAsOptions,
@@ -75,24 +76,27 @@ export interface Cancellable {
   readonly signal: AbortSignal | undefined;
   /** Names the call in the message: `the read`. */
   readonly what: string;
-  /**
-   * The outcome if the signal aborts after the call has begun: `not-applied` for a read, `unknown` for a change, or a
-   * function that withdraws the request and returns its outcome.
-   */
-  readonly outcome: LockOutcome | (() => LockOutcome);
+  /** The outcome if the signal aborts after the call has begun: `not-applied` for a read, `unknown` for a change. */
+  readonly outcome: LockOutcome;
+  /** Drops the request if it has not left this process, and returns why it has not. The outcome is then `not-applied`. */
+  readonly withdraw?: () => Failure | undefined;
 }
 
 /**
  * Settles like the promise of `start`, but rejects with a `CancelledError` as soon as the signal aborts. What was started
  * goes on, and its result is dropped. If the signal has aborted already, `start` is not called.
  */
-export function cancellable<T>({ signal, what, outcome }: Cancellable, start: () => Promise<T>): Promise<T> {
+export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable, start: () => Promise<T>): Promise<T> {
   if (signal === undefined) return start();
   return new Promise<T>((resolve, reject) => {
     if (signal.aborted) return reject(cancelledError({ signal, what, outcome: 'not-applied' }));
     const started = start();
-    const abort = (): void =>
-      reject(cancelledError({ signal, what, outcome: typeof outcome === 'function' ? outcome() : outcome }));
+    const abort = (): void => {
+      const unsent = withdraw?.();
+      if (unsent === undefined) return reject(cancelledError({ signal, what, outcome }));
+      const text = withOutage(`${what} was aborted by its signal (${neverLeft})`, unsent);
+      reject(new CancelledError(text, { cause: reasonOf(signal) }));
+    };
     // `start` can call listeners, and one of them can abort the signal.
     if (signal.aborted) abort();
     const forget = signal.aborted ? undefined : whenAborted(signal, abort);
@@ -101,11 +105,7 @@ export function cancellable<T>({ signal, what, outcome }: Cancellable, start: ()
 }
 
 /** The error of a call whose signal has aborted. */
-export const cancelledError = ({
-  signal,
-  what,
-  outcome,
-}: Cancellable & { readonly outcome: LockOutcome }): CancelledError =>
+export const cancelledError = ({ signal, what, outcome }: Cancellable): CancelledError =>
   new CancelledError(`${what} was aborted by its signal${outcome === 'unknown' ? '; it may still take effect' : ''}`, {
     outcome,
     cause: signal && reasonOf(signal),

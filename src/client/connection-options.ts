@@ -40,6 +40,8 @@ export interface ConnectionEvents {
    */
   connected(isOtherCluster: boolean, attaching: ReadonlySet<SessionId> | undefined): void;
   received(message: ServerMessage): void;
+  /** The node that serves this client has sent another view. */
+  viewed(): void;
   /** See `ClusterReplacement.dismissal`. The search for a node goes on. */
   dismissed(failure: Failure): void;
   /** False while a change of the node would fail a call. The client then moves only if it has to. */

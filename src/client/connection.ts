@@ -304,6 +304,7 @@ export class Connection {
     this.#learnFrom(link, view);
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
     else if (this.#isIn('redirected') && !this.#canServe(link)) this.#search.resume();
+    this.#events.viewed();
   }
 
   /** A node that stops goes on serving for a while, so the client keeps its link until another one is ready. */

@@ -18,6 +18,7 @@ import {
   type OpenRequest,
   type Query,
   type QueryOutcome,
+  type Route,
   type SessionListener,
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
@@ -80,6 +81,9 @@ export class RemoteGateway implements Gateway {
   readonly #delayed = new Set<Timer>();
   readonly #served: RemoteGatewayOptions['served'];
   #blockage: { readonly failure: Failure; readonly until: number } | undefined;
+  readonly #routeWatchers: (() => void)[] = [];
+  /** The route and the leader of which the watchers know. */
+  #knownRoute = '';
   #ids = 0;
   #isClosed = false;
   #whenConnected: (() => void) | undefined;
@@ -93,12 +97,14 @@ export class RemoteGateway implements Gateway {
       this.#repeats.lost(() => [...this.#sessions.values()].flatMap(({ open }) => [...open.values()]));
       options.lost?.();
       this.#served?.(undefined, this.failure);
+      this.#reviewRoute();
     };
     this.#connection = new Connection(
       { ...options, lost },
       {
         connected: (isOtherCluster, attaching) => this.#connected(isOtherCluster, attaching),
         received: (message) => this.#received(message),
+        viewed: () => this.#reviewRoute(),
         dismissed: (failure) => this.#dismissed(failure),
         mayMove: () => this.#administration.isIdle,
         sessions: () => [...this.#sessions.values()].filter(({ closesWith }) => closesWith === undefined),
@@ -147,6 +153,16 @@ export class RemoteGateway implements Gateway {
     return this.view?.isSealed === true;
   }
 
+  get route(): Route {
+    if (this.view?.isReady !== true) return 'down';
+    for (const { isAttached } of this.#sessions.values()) if (!isAttached) return 'down';
+    return this.#reportedBlockage === undefined ? 'open' : 'disk-full';
+  }
+
+  watchRoute(changed: () => void): void {
+    this.#routeWatchers.push(changed);
+  }
+
   get isCrowded(): boolean {
     return this.#connection.view?.isCrowded === true;
   }
@@ -185,9 +201,7 @@ export class RemoteGateway implements Gateway {
 
   /** Like `outage`, but also if the node has just stopped answering, or the leader's disk is full. For the errors of calls. */
   get delay(): Failure | undefined {
-    const blockage = this.#blockage;
-    const reported = blockage !== undefined && this.#clock.now() < blockage.until ? blockage.failure : undefined;
-    return this.#repeats.failure ?? this.outage ?? this.#connection.silence ?? reported;
+    return this.#repeats.failure ?? this.outage ?? this.#connection.silence ?? this.#reportedBlockage;
   }
 
   /** Closes the connection and fails everything that is open. End the sessions before. */
@@ -278,6 +292,17 @@ export class RemoteGateway implements Gateway {
     this.#administration.administer(request, done);
   }
 
+  get #reportedBlockage(): Failure | undefined {
+    const blockage = this.#blockage;
+    return blockage !== undefined && this.#clock.now() < blockage.until ? blockage.failure : undefined;
+  }
+
+  #reviewRoute(): void {
+    const former = this.#knownRoute;
+    this.#knownRoute = `${this.route} ${this.view?.leader}`;
+    if (this.#knownRoute !== former) for (const changed of this.#routeWatchers) changed();
+  }
+
   /** Fails everything that is open. The cluster, if it still exists, lets the sessions expire. */
   #dismissed(failure: Failure): void {
     const [sessions, openings] = [[...this.#sessions.values()], [...this.#openings.values()]];
@@ -308,6 +333,7 @@ export class RemoteGateway implements Gateway {
     this.#whenConnected = undefined;
     whenConnected?.();
     this.#served?.(this.server, this.failure);
+    this.#reviewRoute();
   }
 
   #received(message: ServerMessage): void {
@@ -334,13 +360,14 @@ export class RemoteGateway implements Gateway {
         this.#repeats.settled(message.session);
         // If the answer to the close was lost with its connection, the next node does not know the session.
         const end = message.end === 'unknown' && session?.isEndSent === true ? 'closed' : message.end;
-        return session?.listener.ended(end, message.by);
+        session?.listener.ended(end, message.by);
+        return this.#reviewRoute();
       }
       case 'failed':
         return this.#failed(message.id, message.failure);
       case 'blocked':
         this.#blockage = { failure: message.failure, until: this.#clock.now() + blockageMs };
-        return;
+        return this.#reviewRoute();
       case 'result':
         return this.#queries.answered(message);
       case 'replaced':
@@ -376,6 +403,7 @@ export class RemoteGateway implements Gateway {
     }
     for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });
     this.#sendEnd(session);
+    this.#reviewRoute();
   }
 
   #acknowledged(id: SessionId, counter: number): void {

@@ -140,6 +140,7 @@ export {
   validateText,
   valueBytesMax,
 } from './limits.ts';
+export { type Linked, LinkedQueue, type ReadonlyQueue } from './linked-queue.ts';
 export type { LockKind, Mode } from './lock-mode.ts';
 export {
   automaticMemberSettings,

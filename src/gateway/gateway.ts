@@ -38,6 +38,10 @@ export interface Gateway {
    * moves to another cluster, which ends all its sessions. Submit an `abandon` only from `abandonLevel` on.
    */
   readonly level: number;
+  /** Whether a request would reach the cluster now. Absent if that is not known. */
+  readonly route?: Route | undefined;
+  /** Calls `changed` when `route` has changed, and when requests take another way: to another node, or another leader. */
+  watchRoute?(changed: () => void): void;
   /**
    * Opens a session. Repeats the request with the same nonce until it is answered or the gateway is closed. `listener`
    * receives all messages for the session.
@@ -78,6 +82,12 @@ export interface Gateway {
   /** Changes the cluster itself: its members, feature level or counter of tokens. Complete when it is committed. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
 }
+
+/**
+ * `down`: there is no connection, or no leader. `disk-full`: the leader holds back the requests that need disk space. The end
+ * of `disk-full` is not announced.
+ */
+export type Route = 'open' | 'down' | 'disk-full';
 
 /** The messages that another thread has received for the sessions. */
 export interface Inbox {

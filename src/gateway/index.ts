@@ -86,6 +86,7 @@ export type {
   OpenRequest,
   Query,
   QueryOutcome,
+  Route,
   SessionHeartbeat,
   SessionListener,
 } from './gateway.ts';
@@ -101,6 +102,7 @@ export {
 export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
 export {
   failureWithOutage,
+  neverLeft,
   type OutageSource,
   sealedCluster,
   timeoutError,

@@ -13,6 +13,9 @@ export const sealedCluster: Failure = {
   text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal"',
 };
 
+/** What errors say of a call that was given up while it waited for its turn. */
+export const neverLeft = 'the request never left this process';
+
 /** The error for a call that was not confirmed in time, with the reason if it is known. */
 export const timeoutError = (
   text: string,

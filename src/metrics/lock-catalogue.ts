@@ -71,6 +71,12 @@ export const lockCatalogue: readonly Metric[] = [
     read: ({ sessions }) => single(sessions?.openRequests),
   },
   {
+    name: 'holdfast_unsent_requests',
+    help: 'Requests that wait in this process until the cluster can take them.',
+    type: 'gauge',
+    read: ({ sessions }) => single(sessions?.unsentRequests),
+  },
+  {
     name: 'holdfast_partitions_owned',
     help: 'Partitions on which this process works.',
     type: 'gauge',

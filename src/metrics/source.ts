@@ -7,6 +7,8 @@ export interface MeasuredSessions {
   readonly metrics: LockMetrics;
   /** Requests without a final answer. */
   readonly openRequests: number;
+  /** Those of them that have not left the process. */
+  readonly unsentRequests: number;
   /** Milliseconds since the newest acknowledged heartbeat was sent. Undefined without a session. */
   readonly heartbeatAgeMs: number | undefined;
 }

@@ -162,6 +162,10 @@ export class Replica {
     return this.#core.status;
   }
 
+  get term(): number {
+    return this.#core.term;
+  }
+
   get failedSnapshots(): readonly FailedSnapshots[] {
     return this.#snapshots.repeatedFailures;
   }

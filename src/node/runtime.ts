@@ -25,6 +25,7 @@ import {
   type OpenRequest,
   type Query,
   type QueryOutcome,
+  type Route,
   type SessionListener,
 } from '../gateway/index.ts';
 import type { NodeFigures } from '../metrics/index.ts';
@@ -135,6 +136,21 @@ export class Runtime implements Gateway {
    */
   watchStatus(watcher: () => void): () => void {
     return this.#lifecycle.statusWatchers.add(watcher);
+  }
+
+  get route(): Route {
+    if (!this.isReady) return 'down';
+    return this.#pendingRequests.waitsForSpace ? 'disk-full' : 'open';
+  }
+
+  watchRoute(changed: () => void): void {
+    const read = (): string => `${this.route} ${this.#replica?.term}`;
+    let known = read();
+    this.watchStatus(() => {
+      const former = known;
+      known = read();
+      if (known !== former) changed();
+    });
   }
 
   /** Whether the disk has too little free space for new locks and sessions. */

@@ -1,4 +1,4 @@
-import { ChurnSet, type SessionId } from '../commands/index.ts';
+import type { RequestBody, SessionId } from '../commands/index.ts';
 import {
   type LockError,
   type LockOutcome,
@@ -10,7 +10,7 @@ import { errorFor, type Failure, lapsingNonce, type OutageSource, sealedCluster 
 import { LockMetrics } from '../metrics/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
 import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquire/acquisition.ts';
-import { surveyHolders } from './acquire/wait-survey.ts';
+import { WaitSurveys } from './acquire/wait-survey.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
 import type { HoldView } from './holds/hold-view.ts';
 import { LossLog } from './losses/loss-log.ts';
@@ -18,8 +18,9 @@ import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
 import { nameOf } from './requests/acquire-request.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
-import type { PendingCall, TerminationCause, WaitReport } from './requests/reply-handler.ts';
-import type { SessionDeps } from './requests/request-session.ts';
+import type { PendingCall, TerminationCause } from './requests/reply-handler.ts';
+import type { RequestSession, SessionDeps } from './requests/request-session.ts';
+import { SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
 import { StateChanges } from './state-changes.ts';
 import { UnreportedLosses } from './unreported-losses.ts';
@@ -32,14 +33,6 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
   readonly isHome: boolean;
   /** Logs losses, and that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
-}
-
-/** A request that waits for a session. Exactly one of its methods is called, unless it has been given up. */
-interface SessionWaiter {
-  readonly continuesWork?: boolean;
-  begin(session: Session): void;
-  /** The outcome is unknown if the request was sent in a session that has lapsed. */
-  refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void;
 }
 
 /** The most requests of one process without a final outcome. More are refused with `OVERLOADED`. */
@@ -62,11 +55,14 @@ const retiring = 'this node or client is closing: it grants locks only to an own
  */
 export class SessionPool implements OutageSource {
   readonly metrics: LockMetrics;
+  readonly surveys: WaitSurveys;
   readonly #options: SessionPoolOptions;
-  readonly #waiting = new ChurnSet<SessionWaiter>();
+  readonly #sends: SendQueue<RequestSession>;
   /** Sessions that may still exist in the cluster. */
   readonly #known = new Set<Session>();
   #current: Session | undefined;
+  /** Whether that has just been opened for requests that wait. They use it even if its first deadline has passed. */
+  #isFresh = false;
   /** Makes the error for new requests. Set once the node or client is closed or has failed. */
   #refusal: ((outcome: LockOutcome) => LockError | RangeError) | undefined;
   #whenGone: (() => void) | undefined;
@@ -81,10 +77,9 @@ export class SessionPool implements OutageSource {
   readonly #losses: LossLog;
   readonly #local: LocalQueues;
   readonly #deps: SessionDeps;
-  readonly #left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
   readonly #acquiring: AcquisitionDeps;
   /** The cluster in which a request was sent before its session lapsed. */
-  readonly #askedIn = new WeakMap<SessionWaiter, string | undefined>();
+  readonly #askedIn = new WeakMap<object, string | undefined>();
 
   constructor(options: SessionPoolOptions) {
     this.#options = options;
@@ -95,7 +90,12 @@ export class SessionPool implements OutageSource {
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
     this.#losses = new LossLog({ clock, changes, logger, label });
-    const unreported = new UnreportedLosses();
+    const sessionFor = ({ body }: { readonly body: RequestBody }): Session | undefined => this.#sessionFor(body);
+    const hasSession = (): boolean => this.#current?.isOpen === true;
+    const sends = new SendQueue<RequestSession>({ clock, changes, gateway, sessionFor, hasSession });
+    this.#sends = sends;
+    const surveys = new WaitSurveys({ clock, gateway, sends });
+    this.surveys = surveys;
     this.#deps = {
       gateway,
       clock,
@@ -103,7 +103,8 @@ export class SessionPool implements OutageSource {
       metrics,
       changes,
       releases,
-      unreported,
+      sends,
+      unreported: new UnreportedLosses(),
       losses: this.#losses,
       outage: () => this.outage,
       stoppedBy,
@@ -113,7 +114,7 @@ export class SessionPool implements OutageSource {
       this.#admit(acquisition);
     };
     const isHolder = (owner: string): boolean => [...this.#known].some(({ grants }) => grants.isAnyHeldBy(owner));
-    this.#acquiring = { clock, gateway, changes, metrics, isHolder, left: this.#left, again };
+    this.#acquiring = { clock, gateway, changes, metrics, sends, surveys, isHolder, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
       clock,
@@ -129,7 +130,7 @@ export class SessionPool implements OutageSource {
       gateway,
       outage,
       isWaiting: () => this.openRequests > 0,
-      isOpening: () => this.#waiting.size > 0,
+      isOpening: () => sends.size > 0 && !hasSession(),
     });
   }
 
@@ -148,9 +149,14 @@ export class SessionPool implements OutageSource {
 
   /** Requests without a final answer. Counts all sessions: retired ones may have many waiters. */
   get openRequests(): number {
-    let open = this.#waiting.size + this.#local.waiting;
+    let open = this.#sends.size + this.#local.waiting;
     for (const session of this.#known) if (session.isOpen) open += session.requests.open;
     return open;
+  }
+
+  /** Requests that have not left this process yet. */
+  get unsentRequests(): number {
+    return this.#sends.size;
   }
 
   /** Milliseconds since the newest acknowledged heartbeat was sent, in the worst session. Undefined without a session. */
@@ -166,7 +172,7 @@ export class SessionPool implements OutageSource {
 
   /** Whether nothing is held and no request is open. */
   get isIdle(): boolean {
-    return this.#waiting.size === 0 && [...this.#known].every((session) => !session.isOpen || session.isIdle);
+    return this.#sends.size === 0 && [...this.#known].every((session) => !session.isOpen || session.isIdle);
   }
 
   /**
@@ -203,14 +209,14 @@ export class SessionPool implements OutageSource {
     deps.changes.make(() => {
       const isRefused = this.#isRetiring && this.#refusal === undefined && !acquisition.continuesWork;
       if (isRefused) acquisition.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
-      else this.#admit(acquisition, this.#enteredBy(params));
+      else this.#admit(acquisition);
     });
     return acquisition;
   }
 
   /** Sends a request that never waits in a queue. `done` is called once, at the latest one session TTL later. */
   run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): Pick<ImmediateRequest, 'withdraw'> {
-    const request = new ImmediateRequest(params, this.#deps, this.#left, done);
+    const request = new ImmediateRequest(params, this.#deps, done);
     this.#deps.changes.make(() => this.#admit(request));
     return request;
   }
@@ -218,11 +224,6 @@ export class SessionPool implements OutageSource {
   /** Logs a loss that a layer above has decided. */
   logLoss(name: string, cause: TerminationCause): void {
     this.#losses.add(name, cause);
-  }
-
-  /** Asks the node who holds these locks. Resolves after 10 ms at the latest. */
-  holdersOf(names: readonly string[]): Promise<WaitReport> {
-    return surveyHolders(this.#options.gateway, this.#options.clock, names);
   }
 
   /** Calls `listener` when the pool is closed or has failed. The returned function removes the callback. */
@@ -248,10 +249,8 @@ export class SessionPool implements OutageSource {
     for (const listener of [...this.#onRetire]) listener();
     changes.make(() => {
       this.#whenIdle = done;
-      for (const each of this.#takeAsleep()) {
-        if (each.continuesWork === true) this.#waiting.add(each);
-        else each.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
-      }
+      const refuse = (outcome: LockOutcome): LockError => new ShuttingDownError(retiring, { outcome });
+      this.#sends.refuse(({ beginsWork }) => (beginsWork === true ? refuse : undefined));
       for (const session of [...this.#known]) session.retire(true);
       changes.tell(() => this.#local.close());
       this.#notifyIfIdle();
@@ -259,27 +258,34 @@ export class SessionPool implements OutageSource {
   }
 
   /** A reentrant acquire must use the session that has the owner's hold, even if new requests use another one. */
-  #enteredBy({ request }: AcquireParams): Session | undefined {
+  #enteredBy(body: RequestBody): Session | undefined {
+    const request = body.kind === 'guarded' ? body.request : body;
     if (request.kind !== 'acquire-all' || !request.reenters || request.owner === undefined) return undefined;
     const { owner } = request;
     const name = nameOf(request);
     return [...this.#known].find((session) => session.isOpen && session.grants.isHeldBy(owner, name));
   }
 
-  #admit(waiter: SessionWaiter, entered?: Session | undefined): void {
+  #admit(waiter: Acquisition | ImmediateRequest): void {
     this.#outage?.begin();
-    const session = entered ?? this.#usable();
+    const session = this.#enteredBy(waiter.body) ?? this.#usable();
     const refusal = this.#options.gateway.refusal();
     if (this.#refusal !== undefined) waiter.refuse(this.#refusal);
     else if (refusal !== undefined) waiter.refuse((outcome) => errorFor(refusal, { outcome }));
     else if (this.openRequests >= openRequestsMax) {
       const text = `more than ${openRequestsMax} requests of this process are open`;
       waiter.refuse((outcome) => new OverloadedError(text, { outcome }));
-    } else if (session?.isOpen === true) waiter.begin(session);
-    else {
-      this.#waiting.add(waiter);
-      if (session === undefined) this.#open();
-    }
+    } else this.#sends.add(waiter, this.#openOrNone(session));
+  }
+
+  #sessionFor(body: RequestBody): Session | undefined {
+    return this.#openOrNone(this.#enteredBy(body) ?? this.#usable());
+  }
+
+  /** Returns the session if it is open. Without one, it opens one. */
+  #openOrNone(session: Session | undefined): Session | undefined {
+    if (session === undefined) this.#open();
+    return session?.isOpen === true ? session : undefined;
   }
 
   /**
@@ -315,8 +321,10 @@ export class SessionPool implements OutageSource {
     this.#outage?.close();
     const { changes } = this.#deps;
     changes.make(() => {
-      for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
-      for (const each of this.#takeAsleep()) each.refuse(refuse);
+      const sessions = [...this.#known];
+      if (reason === 'closed') this.#sends.flush(sessions.findLast(({ isOpen }) => isOpen));
+      for (const session of sessions) if (session.isOpen) session.finish(reason, text, refuse);
+      this.#sends.refuse(() => refuse);
       for (const listener of this.#onStop) {
         changes.tell(() => {
           if (this.#onStop.has(listener)) listener();
@@ -333,7 +341,7 @@ export class SessionPool implements OutageSource {
    */
   #usable(): Session | undefined {
     const current = this.#current;
-    if (current?.isOpen === true && current.remainingMs <= 0) {
+    if (current?.isOpen === true && !this.#isFresh && current.remainingMs <= 0) {
       if (current.isIdle) current.finish('deadline', 'no heartbeat was acknowledged in time');
       else current.check();
     }
@@ -359,10 +367,11 @@ export class SessionPool implements OutageSource {
   }
 
   #open(): void {
-    const { gateway, random, ttlMs, label, isHome } = this.#options;
+    const { gateway, clock, random, ttlMs, label, isHome } = this.#options;
     const session: Session = new Session(this.#deps, {
       over: () => {
         if (this.#current === session) this.#current = undefined;
+        this.#deps.changes.tell(() => this.#openIfNeeded());
         this.#notifyIfIdle();
       },
       gone: () => {
@@ -372,10 +381,12 @@ export class SessionPool implements OutageSource {
     });
     this.#current = session;
     this.#known.add(session);
+    const askedAt = clock.now();
     gateway.open({ nonce: lapsingNonce(random.hex(16)), ttlMs, label, isHome }, session.listener, (outcome) =>
       this.#deps.changes.make(() => {
-        if (outcome.ok) this.#opened(session, outcome.session);
-        else this.#notOpened(session, outcome.failure);
+        if (!outcome.ok) return this.#notOpened(session, outcome.failure);
+        this.#sends.sessionOpened(askedAt);
+        this.#opened(session, outcome.session);
       }),
     );
   }
@@ -385,33 +396,28 @@ export class SessionPool implements OutageSource {
     if (this.#refusal !== undefined) return session.finish('closed', 'this node or client was closed');
     // A fleet can delay a session for longer than it takes to lapse, and its age counts from the request.
     const { fleetTtlMs = Number.POSITIVE_INFINITY, clusterId } = this.#options.gateway;
-    if (session.heartbeatAgeMs > fleetTtlMs / 2) return this.#replace(session);
-    for (const each of this.#takeAsleep()) {
-      const isOtherCluster = (this.#askedIn.get(each) ?? clusterId) !== clusterId;
-      if (isOtherCluster) each.refuse(() => new SessionExpiredError(replacedCluster, { outcome: 'unknown' }));
-      else if (session.isOpen) each.begin(session);
-      else each.refuse((outcome) => new SessionExpiredError('the session ended while it was opened', { outcome }));
-    }
+    if (session.heartbeatAgeMs > fleetTtlMs / 2) return session.finish('closed', 'it was opened too late');
+    const replaced = (): LockError => new SessionExpiredError(replacedCluster, { outcome: 'unknown' });
+    this.#isFresh = true;
+    this.#sends.refuse((each) => ((this.#askedIn.get(each) ?? clusterId) === clusterId ? undefined : replaced));
+    this.#sends.sendDue();
+    this.#isFresh = false;
     if (this.#isRetiring) session.retire(true);
   }
 
-  #replace(session: Session): void {
-    session.finish('closed', 'it was opened too late');
-    if (this.#waiting.size > 0) this.#open();
+  /** Requests that wait always have a session, or one that is being opened. So they learn if none can be had. */
+  #openIfNeeded(): void {
+    if (this.#sends.size === 0 || this.#refusal !== undefined) return;
+    this.#openOrNone(this.#usable());
+    this.#sends.wake();
   }
 
   #notOpened(session: Session, failure: Failure): void {
     this.#current = undefined;
     this.#known.delete(session);
-    for (const each of this.#takeAsleep()) each.refuse((outcome) => errorFor(failure, { outcome }));
+    this.#sends.refuse(() => (outcome) => errorFor(failure, { outcome }));
     this.#notifyIfIdle();
     this.#notifyIfGone();
-  }
-
-  #takeAsleep(): readonly SessionWaiter[] {
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
-    return waiting;
   }
 
   #notifyIfIdle(): void {

@@ -68,6 +68,8 @@ export class Session implements AcquiringSession {
   #isInJeopardy = false;
   #isRetired = false;
   #isClosing = false;
+  /** How many calls of `ask` wait for earlier requests. */
+  #unsent = 0;
   #beatTimer: Timer | undefined;
   #deadlineTimer: Timer | undefined;
 
@@ -143,7 +145,7 @@ export class Session implements AcquiringSession {
 
   /** Whether nothing is held in it and no request is open. */
   get isIdle(): boolean {
-    return !this.grants.areHeld && this.#sequences.open === 0 && this.#parked.size === 0;
+    return !this.grants.areHeld && this.#sequences.open === 0 && this.#parked.size === 0 && this.#unsent === 0;
   }
 
   /** The cluster has opened the session under this id. */
@@ -169,8 +171,20 @@ export class Session implements AcquiringSession {
     this.#isRetired = false;
   }
 
-  ask(body: RequestBody, handler: ReplyHandler = ignoreReply): Sequence {
+  ask(body: RequestBody, handler?: ReplyHandler, owner?: string): void {
+    const { sends } = this.deps;
+    if (this.#termination !== undefined || !sends.isAnyAhead(body, owner)) return void this.send(body, handler);
+    this.#unsent += 1;
+    const begin = (): void => {
+      this.#unsent -= 1;
+      this.send(body, handler);
+    };
+    sends.add({ body, session: this, owner, isCleanUp: true, begin }, this);
+  }
+
+  send(body: RequestBody, handler: ReplyHandler = ignoreReply): Sequence {
     if (this.#termination !== undefined) {
+      this.deps.sends.remove(handler);
       if (this.#outlasts(handler)) this.#handlers.set(this.#sequences.next(), handler);
       else handler.over(this.#termination);
       return 0;
@@ -190,7 +204,7 @@ export class Session implements AcquiringSession {
       this.deps.gateway.forget(this.#id, target);
       this.#deliver(target, isGrant ? { kind: 'granted', token: answer.token, grantedAt: 0 } : answer);
     });
-    this.ask({ kind: 'cancel', target }, handler);
+    this.send({ kind: 'cancel', target }, handler);
   }
 
   park(request: ParkedRequest): void {
@@ -277,24 +291,36 @@ export class Session implements AcquiringSession {
   }
 
   #answered(sequence: Sequence, answer: Answer): void {
-    if (answer.kind === 'queued') return this.#handlers.get(sequence)?.queued?.();
+    if (answer.kind === 'queued') return this.#queued(sequence);
     // Whether such a release came too late depends on when the session has ended.
     const release = answer.kind === 'session-expired' ? this.#handlers.get(sequence) : undefined;
     if (release?.outlastsSession === true) release.over(this.#terminationBy('unknown', undefined));
     // The cluster cancels the upgrade of a hold whose time is over. After a suspend, only the clocks tell that.
     if (answer.kind === 'granted' || answer.kind === 'cancelled') this.check(uptimeEveryMsAtGrant);
+    // This answer to a cancel can bring the grant to a caller that still waits.
+    if (answer.kind === 'already-granted') this.check(uptimeEveryMsAtGrant);
     this.#deliver(sequence, answer);
     this.grants.sweep();
     this.#leaveIfRetired();
   }
 
+  #queued(sequence: Sequence): void {
+    const handler = this.#handlers.get(sequence);
+    if (handler === undefined) return;
+    this.deps.sends.answered(handler);
+    handler.queued?.();
+  }
+
   #deliver(sequence: Sequence, answer: Answer): void {
     const handler = this.#handlers.get(sequence);
     if (handler === undefined) return;
+    // A denial comes from the node, ahead of the answers to earlier requests.
+    if (answer.kind === 'denied') this.deps.sends.remove(handler);
+    else this.deps.sends.answered(handler);
     this.#handlers.delete(sequence);
     this.#sequences.settle(sequence, answer.kind === 'not-held');
     // This request has no effect but to carry the mark.
-    if (this.#sequences.isMarkDue) this.ask({ kind: 'cancel', target: sequence });
+    if (this.#sequences.isMarkDue) this.send({ kind: 'cancel', target: sequence });
     handler.answered(answer);
   }
 
@@ -305,6 +331,7 @@ export class Session implements AcquiringSession {
     if (!this.isOpen) return;
     extend();
     this.#evidence.onAcknowledged();
+    this.deps.sends.heartbeatAcknowledged();
     if (!this.isSure) return;
     this.#armDeadline();
     this.#setJeopardy(false);
@@ -365,13 +392,17 @@ export class Session implements AcquiringSession {
   }
 
   #endHere(termination: SessionTermination): void {
+    this.deps.sends.sessionEnds(this);
     this.#termination = termination;
     this.#beatTimer?.cancel();
     this.#deadlineTimer?.cancel();
     const grants = this.grants.all;
     const ended = [...this.#handlers].filter(([, handler]) => !this.#outlasts(handler));
     const waiting = [...ended.map(([, handler]) => handler), ...this.#parked];
-    for (const [sequence] of ended) this.#handlers.delete(sequence);
+    for (const [sequence, handler] of ended) {
+      this.#handlers.delete(sequence);
+      this.deps.sends.remove(handler);
+    }
     this.#parked.clear();
     this.deps.unreported.add(this, [...grants.map(({ name }) => name), ...waiting.flatMap(({ names = [] }) => names)]);
     for (const grant of grants) grant.end(termination, 'session');

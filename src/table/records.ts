@@ -3,17 +3,18 @@ import {
   ChurnMap,
   type HoldOptions,
   isSameBody,
+  LinkedQueue,
   type LockKind,
   type Mode,
   type OpenSession,
   type OperatorAction,
   type Presence,
+  type ReadonlyQueue,
   type RequestBody,
   type Sequence,
   type SessionId,
   type SessionRequest,
 } from '../commands/index.ts';
-import { LinkedQueue, type ReadonlyQueue } from './collections/linked-queue.ts';
 import type { TimeLimit } from './time-limits.ts';
 
 /** The content of a request, which is compared when the same sequence arrives again. */

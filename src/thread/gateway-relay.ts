@@ -65,6 +65,7 @@ export class GatewayRelay {
   /** Until this is called, the application sends only pulses. */
   serve(relayed: RelayedGateway): void {
     this.#relayed = relayed;
+    relayed.gateway.watchRoute?.(() => this.#outbox.add({ kind: 'rerouted' }));
     this.flush();
   }
 
@@ -235,7 +236,7 @@ export class GatewayRelay {
   #changedFacts(): GatewayFacts | undefined {
     if (this.#relayed === undefined) return undefined;
     const { gateway, stoppedBy } = this.#relayed;
-    const { clusterId, fleetTtlMs, isCrowded, isSealed, level } = gateway;
+    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, route } = gateway;
     const former = this.#facts;
     let outage = former?.outage;
     if (this.#isOutageDue) {
@@ -248,6 +249,7 @@ export class GatewayRelay {
       isCrowded,
       isSealed,
       level,
+      route,
       refusal: gateway.refusal(),
       stoppedBy,
       outage,
@@ -264,6 +266,7 @@ const areSame = (one: GatewayFacts, other: GatewayFacts): boolean =>
   one.isCrowded === other.isCrowded &&
   one.isSealed === other.isSealed &&
   one.level === other.level &&
+  one.route === other.route &&
   one.refusal?.text === other.refusal?.text &&
   one.stoppedBy?.text === other.stoppedBy?.text &&
   one.outage?.text === other.outage?.text;

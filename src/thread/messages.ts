@@ -8,7 +8,7 @@ import type {
   SessionId,
   SessionRequest,
 } from '../commands/index.ts';
-import type { AdminRequest, Failure, OpenRequest, Query } from '../gateway/index.ts';
+import type { AdminRequest, Failure, OpenRequest, Query, Route } from '../gateway/index.ts';
 
 /** One end of a channel between two threads. It copies what it sends, and keeps the order. */
 export interface Port<Sent, Received> {
@@ -40,7 +40,7 @@ export type Call =
 
 /**
  * A call of a `SessionListener`, or an outcome. `done` has that of a query, a change or a failed opening, packed if it is a
- * failure. A `tick` tells all sessions that the thread runs.
+ * failure. A `tick` tells all sessions that the thread runs. `rerouted` stands for a call of the watchers of the route.
  */
 export type Reply =
   | { readonly kind: 'opened'; readonly slot: Slot; readonly session: SessionId }
@@ -51,6 +51,7 @@ export type Reply =
   | { readonly kind: 'contended'; readonly slot: Slot; readonly hold: HoldName }
   | { readonly kind: 'ended'; readonly slot: Slot; readonly end: SessionEnd; readonly by: OperatorAction | undefined }
   | { readonly kind: 'tick' }
+  | { readonly kind: 'rerouted' }
   | { readonly kind: 'done'; readonly slot: Slot; readonly ok: boolean; readonly outcome: unknown };
 
 /** What the application reads from its gateway without waiting. See `Gateway` and `SessionDeps`. */
@@ -60,6 +61,7 @@ export interface GatewayFacts {
   readonly isCrowded: boolean | undefined;
   readonly isSealed: boolean | undefined;
   readonly level: number;
+  readonly route: Route | undefined;
   readonly refusal: Failure | undefined;
   readonly stoppedBy: Failure | undefined;
   readonly outage: Failure | undefined;

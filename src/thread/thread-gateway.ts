@@ -9,6 +9,7 @@ import type {
   OpenRequest,
   Query,
   QueryOutcome,
+  Route,
   SessionListener,
 } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
@@ -50,6 +51,7 @@ const noFacts: GatewayFacts = {
   isCrowded: undefined,
   isSealed: undefined,
   level: firstLevel,
+  route: undefined,
   refusal: undefined,
   stoppedBy: undefined,
   outage: undefined,
@@ -74,6 +76,7 @@ export class ThreadGateway implements Gateway {
   readonly #slots = new Map<SessionId, Slot>();
   /** The callbacks of queries and of changes of the cluster. */
   readonly #waiting = new Map<Slot, (outcome: never) => void>();
+  readonly #routeWatchers: (() => void)[] = [];
   #lastSlot: Slot = 0;
   #facts = noFacts;
   #pulseTimer: Timer | undefined;
@@ -111,6 +114,14 @@ export class ThreadGateway implements Gateway {
 
   get level(): number {
     return this.#facts.level;
+  }
+
+  get route(): Route | undefined {
+    return this.#facts.route;
+  }
+
+  watchRoute(changed: () => void): void {
+    this.#routeWatchers.push(changed);
   }
 
   /** See `SessionDeps`. */
@@ -234,8 +245,13 @@ export class ThreadGateway implements Gateway {
     for (const { id, listener } of this.#sessions.values()) if (id !== undefined) listener.threadTicked?.();
   }
 
+  #onRerouted(): void {
+    for (const changed of this.#routeWatchers) changed();
+  }
+
   #handle(reply: Reply): void {
     if (reply.kind === 'tick') return this.#onTick();
+    if (reply.kind === 'rerouted') return this.#onRerouted();
     if (reply.kind === 'done') return this.#settle(reply.slot, reply.ok ? reply.outcome : unpacked(reply.outcome));
     const session = this.#sessions.get(reply.slot);
     if (session === undefined) return;

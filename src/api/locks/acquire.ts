@@ -8,7 +8,7 @@ import {
   TimeoutError,
   wrongType,
 } from '../../errors.ts';
-import { type Failure, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
+import { type Failure, neverLeft, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
 import { isMeantAsOptions, type Logger, reasonOf, rethrow, warnOnce, whenAborted } from '../../platform/index.ts';
 import {
@@ -21,6 +21,7 @@ import {
   maxHoldMargin,
   type NotGranted,
   type SessionPool,
+  type WaitReport,
 } from '../../session/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
@@ -83,25 +84,26 @@ export function acquireHandle<H>(
     (handle) => {
       if (handle !== null) return handle;
       const text = `${target.shown()} is held or waited for by others, and no time was given to wait`;
-      return refuseWithHolders(context, target, text);
+      return refuseWithHolders(holdersOf(context, target, false), text);
     },
     (error: unknown) => {
       // A caller that has waited behind others of this process has no request of its own that would know the holder.
       const isUnexplained =
         error instanceof TimeoutError && error.outcome === 'not-applied' && error.cause === undefined;
-      if (isUnexplained && error.holders.length === 0) return refuseWithHolders(context, target, error.message);
-      return rethrow(error);
+      const report = isUnexplained && error.holders.length === 0 ? holdersOf(context, target, true) : undefined;
+      return isUnexplained && report !== undefined ? refuseWithHolders(report, error.message) : rethrow(error);
     },
   );
 }
 
-/** Asks who holds the locks, for at most 10 ms, and rejects with that. */
-async function refuseWithHolders<H>(
+const holdersOf = <H>(
   { pool }: LockContext,
   { name, parts }: AcquireTarget<H>,
-  why: string,
-): Promise<never> {
-  const { text, holders } = accountOf(await pool.holdersOf(parts?.map((part) => part.name) ?? [name]));
+  hasTimedOut: boolean,
+): Promise<WaitReport> | undefined => pool.surveys.holdersOf(parts?.map((part) => part.name) ?? [name], hasTimedOut);
+
+async function refuseWithHolders(report: Promise<WaitReport> | undefined, why: string): Promise<never> {
+  const { text, holders } = accountOf(await report);
   throw new TimeoutError(`${why}${text}`, { holders });
 }
 
@@ -286,26 +288,23 @@ function throwIfLost({ loss }: Releasable): void {
 
 function givenUpError(
   { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
-  { why, outcome, wait, isUnsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
+  { why, outcome, wait, unsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
   waitedMs: number,
 ): TimeoutError | CancelledError | ShuttingDownError {
   if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
-  const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? unsentText : ends[outcome]})`;
+  const isUnsent = unsent !== undefined;
+  const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? neverLeft : ends[outcome]})`;
   // If the cluster confirmed that the request has ended, it was reachable, and the lock was merely busy.
   const outage = isUnsent || isUngranted || isUnanswered || outcome === 'unknown' ? pool.outage : undefined;
   if (why.kind === 'timeout') {
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     // Without a cause, the error would say that the lock was busy.
-    const cause = outage ?? (isUnsent ? noSession : isUnanswered ? unanswered : undefined);
+    const cause = outage ?? unsent ?? (isUnanswered ? unanswered : undefined);
     return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, cause, account);
   }
-  const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage);
+  const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage ?? unsent);
   return new CancelledError(text, { outcome, cause: why.reason });
 }
-
-const unsentText = 'the cluster has not been asked yet';
-
-const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
 
 const unanswered: Failure = { code: 'CONNECTION', text: 'the cluster has not answered the request in time' };
 

@@ -14,7 +14,7 @@ export function answerTo(
   { signal, what }: { readonly signal: AbortSignal | undefined; readonly what: string },
 ): Promise<Answer> {
   let request: ReturnType<SessionPool['run']> | undefined;
-  return cancellable({ signal, what, outcome: () => request?.withdraw() ?? 'unknown' }, async () => {
+  return cancellable({ signal, what, outcome: 'unknown', withdraw: () => request?.withdraw() }, async () => {
     const outcome = await new Promise<ImmediateOutcome>((resolve) => {
       request = pool.run(params, resolve);
     });

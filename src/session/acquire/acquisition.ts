@@ -10,7 +10,7 @@ import { type AcquireRequest, isRepeatable, nameOf, partsOf } from '../requests/
 import { errorForAnswer } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
-import { WaitSurvey } from './wait-survey.ts';
+import type { WaitSurveys } from './wait-survey.ts';
 
 export interface AcquireParams {
   readonly request: AcquireRequest;
@@ -33,13 +33,12 @@ export interface AcquiringSession extends RequestSession {
   resumeParked(): void;
 }
 
-export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes'> {
+export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes' | 'sends'> {
+  readonly surveys: WaitSurveys;
   /** Absent if the request stands for callers that are measured themselves. */
   readonly metrics: LockMetrics | undefined;
   /** Whether this owner holds a lock in this process. */
   readonly isHolder: (owner: string) => boolean;
-  /** The request waits for a session no longer. */
-  readonly left: (acquisition: Acquisition) => void;
   /** The request needs another session. It was sent in this cluster. */
   readonly again: (acquisition: Acquisition, clusterId: string | undefined) => void;
 }
@@ -53,6 +52,7 @@ interface Reentry {
 /** One acquire of one or several locks, a steal or a take-over. */
 export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSession> implements OpenRequest {
   readonly request: AcquireRequest;
+  readonly body: RequestBody;
   readonly #params: AcquireParams;
   readonly #deps: AcquisitionDeps;
   readonly #startedAt: number;
@@ -67,8 +67,10 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     startedAt: number,
     done: (outcome: AcquireOutcome<HoldView>) => void,
   ) {
-    super(deps.changes, params.limitMs, params.withdrawMs);
-    this.request = params.request;
+    super(deps, params.limitMs, params.withdrawMs);
+    const { guard, request } = params;
+    this.request = request;
+    this.body = guard === undefined ? request : { kind: 'guarded', guard, request };
     this.#params = params;
     this.#deps = deps;
     this.#startedAt = startedAt;
@@ -89,6 +91,10 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return request.kind === 'acquire-all' && request.owner !== undefined && this.#deps.isHolder(request.owner);
   }
 
+  get beginsWork(): boolean {
+    return !this.continuesWork;
+  }
+
   override queued(): void {
     const { sent } = this;
     const { onQueued } = this.#params;
@@ -107,10 +113,8 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     else super.over(over);
   }
 
-  protected prepare({ grants }: AcquiringSession): RequestBody {
-    const { guard, request } = this.#params;
+  protected override prepare({ grants }: AcquiringSession): void {
     grants.setOpen(this, true);
-    return guard === undefined ? request : { kind: 'guarded', guard, request };
   }
 
   protected receive(session: AcquiringSession, answer: Answer): void {
@@ -175,8 +179,8 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.request.kind === 'take-over' && refusal.kind === 'not-held' ? this.names : super.causesOf(refusal);
   }
 
-  protected override survey(session: AcquiringSession, sequence: Sequence): WaitReport {
-    return new WaitSurvey(this.#deps.gateway, this.names, this.#askPosition(session, sequence, 'local'));
+  protected override survey(session: AcquiringSession, sequence: Sequence): WaitReport | undefined {
+    return this.#deps.surveys.atTimeout(this.names, this.#askPosition(session, sequence, 'local'));
   }
 
   /** A grant was checked at this moment, so its time is known without another reading of the clock. */
@@ -188,10 +192,6 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
       measure(metrics, kind, outcome, now - this.#startedAt);
     }
     this.#done(outcome);
-  }
-
-  protected override settled(): void {
-    this.#deps.left(this);
   }
 
   /** A request that has waited in the queue starts a hold of its own. */

@@ -6,6 +6,7 @@ import {
   type AbandonReason,
   type NotGranted,
   type PendingCall,
+  type ReplyHandler,
   type SessionTermination,
   type TerminationCause,
   whenAnswered,
@@ -32,6 +33,8 @@ export interface ConvertedGrant {
   readonly token: number;
   mode: Mode;
   readonly cause: TerminationCause | undefined;
+  readonly requestOwner: string | undefined;
+  ask(body: RequestBody, handler: ReplyHandler): void;
   moveTo(token: number): void;
   checkDeadline(): void;
   noteAnswer(answer: Answer): void;
@@ -115,7 +118,7 @@ export class Conversions {
         report({ kind: 'failed', error: refuse('unknown') });
         next();
       };
-      grant.session.ask({ kind: 'downgrade', name: grant.name, token: grant.token, to }, { answered, over });
+      grant.ask({ kind: 'downgrade', name: grant.name, token: grant.token, to }, { answered, over });
     });
   }
 
@@ -136,7 +139,7 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
   #next: (() => void) | undefined;
 
   constructor(grant: ConvertedGrant, { waits, limitMs }: UpgradeParams, done: Done) {
-    super(grant.session.deps.changes, limitMs);
+    super(grant.session.deps, limitMs);
     this.#grant = grant;
     this.#waits = waits;
     this.#done = done;
@@ -145,10 +148,21 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
   /** Calls `next` when the token and mode of the hold are final. */
   start(next: () => void): void {
     this.#next = next;
-    if (!this.begin(this.#grant.session)) this.settled();
+    const { session } = this;
+    if (!this.isUnsent) this.settled();
+    else if (session.isOpen) session.deps.sends.add(this, session);
+    else this.begin(session);
   }
 
-  protected prepare(): RequestBody {
+  get session(): RequestSession {
+    return this.#grant.session;
+  }
+
+  get owner(): string | undefined {
+    return this.#grant.requestOwner;
+  }
+
+  get body(): RequestBody {
     return { kind: 'upgrade', name: this.#grant.name, token: this.#grant.token, waits: this.#waits };
   }
 
@@ -163,11 +177,11 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
     return { kind: 'granted' };
   }
 
-  protected putBack(session: RequestSession, done: () => void): void {
+  protected putBack(_: RequestSession, done: () => void): void {
     const { name, token } = this.#grant;
     const next = this.#next;
     this.#next = undefined;
-    session.ask(
+    this.#grant.ask(
       { kind: 'downgrade', name, token, to: 'U' },
       whenAnswered(() => {
         done();

@@ -47,9 +47,10 @@ export class Extension implements ReplyHandler {
   send(): void {
     const refused = extensionRefusal(this.#hold);
     if (refused !== undefined) return this.#settle(refused);
-    const { name, token, session } = this.#hold.grant;
+    const { grant } = this.#hold;
+    const { name, token } = grant;
     this.#token = token;
-    session.ask({ kind: 'extend', name, token, ms: this.#ms }, this);
+    grant.ask({ kind: 'extend', name, token, ms: this.#ms }, this);
   }
 
   answered(answer: Answer): void {

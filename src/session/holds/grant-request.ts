@@ -11,7 +11,8 @@ import type {
   SessionTermination,
   WaitReport,
 } from '../requests/reply-handler.ts';
-import type { RequestSession } from '../requests/request-session.ts';
+import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
+import type { Ticketed } from '../sending/send-queue.ts';
 import { uptimeEveryMsAtGrant } from '../session-lease.ts';
 import type { StateChanges } from '../state-changes.ts';
 
@@ -20,11 +21,26 @@ export const answerMs = 10;
 
 type Stage<Session> =
   | { readonly kind: 'unsent' | 'settled' }
-  /** `removals`: see `UnreportedLosses`. */
-  | { readonly kind: 'sent'; readonly session: Session; readonly sequence: Sequence; readonly removals: number }
+  | Sent<Session>
   | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason; readonly since: number }
-  /** Both are parked in the session: one to hand its grant to the caller, the other to ask again. */
-  | { readonly kind: 'granted' | 'retrying'; readonly session: Session };
+  /** These are parked in the session: to hand the grant to the caller, to ask again, or to wait for the deadline. */
+  | { readonly kind: 'granted' | 'retrying' | 'withdrawn'; readonly session: Session };
+
+interface Sent<Session> {
+  readonly kind: 'sent';
+  readonly session: Session;
+  readonly sequence: Sequence;
+  /** See `UnreportedLosses`. */
+  readonly removals: number;
+  /** Its cancel is on its way, while the caller still waits. */
+  isWithdrawn: boolean;
+}
+
+/** A queued request is withdrawn this many typical answers before its deadline. One would leave no room for jitter. */
+const leadAnswers = 2;
+
+/** The most that this takes of its time limit. */
+const leadShareMax = 0.25;
 
 const unsent = { kind: 'unsent' } as const;
 const settled = { kind: 'settled' } as const;
@@ -37,6 +53,14 @@ const settled = { kind: 'settled' } as const;
  * A request that is given up while it is sent goes through `cancelling`. One whose answer rests on a hold that this
  * process has lost is sent again, after `retrying` if the cluster may still have that hold.
  *
+ * A request that is queued at a lock is withdrawn shortly before its deadline. Otherwise, at a popular lock:
+ *
+ *   1. The first waiter is the oldest, and gives up.
+ *   2. Its grant crosses its cancel, so nobody uses the lock until it is put back.
+ *   3. By then the next waiter gives up.
+ *
+ * A grant that beats the early cancel goes to the caller. Without one, the request is `withdrawn` until its deadline.
+ *
  * The caller gets a grant only while the session is certainly alive. No grant is left without a holder: one that the
  * caller does not get is put back.
  */
@@ -45,24 +69,39 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
 {
   /** Whether the cluster has said that the request waits, since it was last sent. */
   protected wasQueued = false;
+  ticket: Ticketed['ticket'];
+  /** When the request is given up, on the monotonic clock. */
+  readonly deadline: number | undefined;
+  readonly #deps: Pick<SessionDeps, 'clock' | 'sends'>;
   readonly #changes: StateChanges;
+  readonly #limitMs: number;
   readonly #withdrawMs: number;
   #stage: Stage<Session> = unsent;
   #isReported = false;
   /** The outcome if nothing is granted from now on. A request in a session that has lapsed may have been granted. */
   #ungranted: LockOutcome = 'not-applied';
   #timer: Timer | undefined;
+  #leadTimer: Timer | undefined;
   #wait: WaitReport | undefined;
 
   /** `limitMs`: milliseconds until the request is given up; absent: no limit. `withdrawMs`: how long its caller waits after that. */
-  constructor(changes: StateChanges, limitMs: number | undefined, withdrawMs: number = answerMs) {
+  constructor(
+    deps: Pick<SessionDeps, 'changes' | 'clock' | 'sends'>,
+    limitMs: number | undefined,
+    withdrawMs: number = answerMs,
+  ) {
+    const { changes, clock } = deps;
+    this.#deps = deps;
     this.#changes = changes;
+    this.#limitMs = limitMs ?? 0;
+    this.deadline = limitMs === undefined ? undefined : clock.now() + limitMs;
     this.#withdrawMs = withdrawMs;
     if (limitMs !== undefined) this.#timer = changes.after(limitMs, () => this.giveUp({ kind: 'timeout' }));
   }
 
-  /** Makes the request that is about to be sent. */
-  protected abstract prepare(session: Session): RequestBody;
+  abstract get body(): RequestBody;
+  /** The request is about to be sent. */
+  protected prepare?(session: Session): void;
   /** The cluster has answered for good. A grant must be remembered for `claim` or `putBack`. */
   protected abstract receive(session: Session, answer: Answer): void;
   /** Takes the grant for the caller. `wait`: not yet. `retry`: it was of no use, and was put back. */
@@ -75,7 +114,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** Nothing more is sent or awaited. */
   protected settled?(): void;
   /** Finds out what the request waits for, when its time limit has passed. */
-  protected survey?(session: Session, sequence: Sequence): WaitReport;
+  protected survey?(session: Session, sequence: Sequence): WaitReport | undefined;
   /** The locks whose unreported losses can have caused this refusal. */
   protected causesOf(refusal: Answer): readonly string[] {
     return refusal.kind === 'deadlock' ? refusal.cycle.map(({ lock }) => lock) : [];
@@ -86,13 +125,19 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     return false;
   }
 
-  /** Sends the request, unless it was given up. Returns whether it did. */
-  begin(session: Session): boolean {
-    if (this.#stage.kind !== 'unsent') return false;
+  /** Whether it is yet to be sent. */
+  get isUnsent(): boolean {
+    return this.#stage.kind === 'unsent';
+  }
+
+  /** Sends the request, unless it was given up. */
+  begin(session: Session): void {
+    if (!this.isUnsent) return this.#deps.sends.remove(this);
     this.wasQueued = false;
-    const sequence = session.ask(this.prepare(session), this);
-    if (session.isOpen) this.#stage = { kind: 'sent', session, sequence, removals: session.deps.unreported.removals };
-    return true;
+    this.prepare?.(session);
+    const sequence = session.send(this.body, this);
+    const { removals } = session.deps.unreported;
+    if (session.isOpen) this.#stage = { kind: 'sent', session, sequence, removals, isWithdrawn: false };
   }
 
   /** Fails a request that cannot be sent. */
@@ -103,13 +148,16 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   giveUp(why: AbandonReason): void {
     this.#changes.make(() => {
       const stage = this.#stage;
-      if (stage.kind === 'sent') return this.#cancel(stage.session, stage.sequence, why);
+      const { sends } = this.#deps;
+      sends.givenUp(this);
+      if (stage.kind === 'sent') return this.#cancel(stage, why);
       if (stage.kind === 'unsent') {
-        const isUnsent = this.#ungranted === 'not-applied';
-        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, isUnsent });
+        const unsent = this.#ungranted === 'not-applied' ? sends.delay : undefined;
+        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, unsent });
       }
-      if (stage.kind !== 'granted' && stage.kind !== 'retrying') return;
+      if (stage.kind !== 'granted' && stage.kind !== 'retrying' && stage.kind !== 'withdrawn') return;
       stage.session.unpark(this);
+      if (stage.kind === 'withdrawn') return this.#settle(this.#givenUp(why, this.#ungranted));
       if (stage.kind === 'retrying') return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted });
       this.#giveBack(stage.session, { kind: 'given-up', why, outcome: 'applied' }, this.#withdrawMs);
     });
@@ -124,6 +172,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   queued(): void {
+    if (!this.wasQueued && this.#stage.kind === 'sent') this.#planWithdrawal(this.#stage, this.#leadMs);
     this.wasQueued = true;
   }
 
@@ -143,6 +192,10 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
       this.#stage = { kind: 'granted', session };
       session.park(this);
       return this.resume(false);
+    }
+    if (answer.kind === 'cancelled' && stage.isWithdrawn) {
+      this.#stage = { kind: 'withdrawn', session };
+      return session.park(this);
     }
     if (answer.kind === 'busy') return this.#settle({ kind: 'busy' });
     const causes = this.causesOf(answer);
@@ -205,12 +258,29 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     return this.#stage.kind === 'sent' ? this.#stage : undefined;
   }
 
-  #cancel(session: Session, sequence: Sequence, why: AbandonReason): void {
-    if (why.kind === 'timeout') this.#wait = this.survey?.(session, sequence);
+  get #leadMs(): number {
+    return Math.min(leadAnswers * this.#deps.sends.times.typicalMs, leadShareMax * this.#limitMs);
+  }
+
+  /** Answers may have become faster during a long wait, so the lead is checked again when it is due. */
+  #planWithdrawal(stage: Sent<Session>, leadMs: number): void {
+    if (this.deadline === undefined || leadMs === 0) return;
+    this.#leadTimer?.cancel();
+    this.#leadTimer = this.#changes.after(Math.max(0, this.deadline - leadMs - this.#deps.clock.now()), () => {
+      if (this.#stage !== stage) return;
+      if (this.#leadMs < leadMs) return this.#planWithdrawal(stage, this.#leadMs);
+      this.#wait = this.survey?.(stage.session, stage.sequence);
+      stage.isWithdrawn = true;
+      stage.session.cancel(stage.sequence);
+    });
+  }
+
+  #cancel({ session, sequence, isWithdrawn }: Sent<Session>, why: AbandonReason): void {
+    if (why.kind === 'timeout' && !isWithdrawn) this.#wait = this.survey?.(session, sequence);
     this.#stage = { kind: 'cancelling', session, why, since: session.deps.clock.now() };
     this.#timer?.cancel();
     this.#timer = this.#changes.after(this.#withdrawMs, () => this.#settle(this.#givenUp(why, 'unknown'), this.#stage));
-    session.cancel(sequence);
+    if (!isWithdrawn) session.cancel(sequence);
   }
 
   /** The caller is told after the release, or after `limitMs`. If it exited before the release is sent, the lock would stay. */
@@ -254,6 +324,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     this.#isReported = true;
     this.#stage = stage;
     this.#timer?.cancel();
+    this.#leadTimer?.cancel();
     if (stage === settled) this.settled?.();
     return isFirst;
   }

@@ -1,4 +1,11 @@
-import { type Answer, abandonLevel, type HoldName, type HoldOptions, type Mode } from '../../commands/index.ts';
+import {
+  type Answer,
+  abandonLevel,
+  type HoldName,
+  type HoldOptions,
+  type Mode,
+  type RequestBody,
+} from '../../commands/index.ts';
 import type { ForcedBy } from '../../errors.ts';
 import type { Timer } from '../../platform/index.ts';
 import { type ReplyHandler, type TerminationCause, whenAnswered } from '../requests/reply-handler.ts';
@@ -51,6 +58,7 @@ export class Grant implements ConvertedGrant {
   readonly #registry: GrantRegistry;
   #token: number;
   #owner: string | undefined;
+  #isExclusive = false;
   #reentries = 0;
   /** Entries that stay in the cluster without a view. */
   #unused = 0;
@@ -88,6 +96,11 @@ export class Grant implements ConvertedGrant {
 
   /** The owner that can enter it again, if there is one. */
   get owner(): string | undefined {
+    return this.#isExclusive ? this.#owner : undefined;
+  }
+
+  /** The owner of its request, in any mode. */
+  get requestOwner(): string | undefined {
     return this.#owner;
   }
 
@@ -124,7 +137,8 @@ export class Grant implements ConvertedGrant {
   /** The cluster has granted a request with this token. Then comes `add`, `putBack` or `leaveUnused`. */
   enter(mode: Mode, owner: string | undefined): void {
     this.mode = mode;
-    this.#owner = mode === 'X' ? owner : undefined;
+    this.#owner = owner;
+    this.#isExclusive = mode === 'X';
     this.#reentries += 1;
   }
 
@@ -182,7 +196,12 @@ export class Grant implements ConvertedGrant {
     };
     const over: ReplyHandler['over'] = (termination) => handler?.over(termination);
     const outlastsSession = handler?.outlastsSession === true;
-    this.session.ask({ kind: 'release', name: this.name, token: this.#token }, { answered, over, outlastsSession });
+    this.ask({ kind: 'release', name: this.name, token: this.#token }, { answered, over, outlastsSession });
+  }
+
+  /** Sends a request about this hold. See `RequestSession.ask`. */
+  ask(body: RequestBody, handler: ReplyHandler): void {
+    this.session.ask(body, handler, this.#owner);
   }
 
   /** Nobody uses a hold that was taken over. It stays, because its ticket is valid, but its maximum hold time starts. */
@@ -289,12 +308,12 @@ export class Grant implements ConvertedGrant {
   #reportStart(then?: (isCounting: boolean) => void): void {
     const answered = ({ kind }: Answer): void => {
       if (kind === 'begun') this.#isCounted = true;
-      else if (this.#owner !== undefined && !this.#isCounted) this.#holdMsMax = Number.POSITIVE_INFINITY;
+      else if (this.owner !== undefined && !this.#isCounted) this.#holdMsMax = Number.POSITIVE_INFINITY;
       this.checkDeadline();
       this.#trimDeadline();
       then?.(kind === 'begun');
     };
-    this.session.ask({ kind: 'begun', name: this.name, token: this.#token }, { answered, over: () => undefined });
+    this.ask({ kind: 'begun', name: this.name, token: this.#token }, { answered, over: () => undefined });
   }
 
   /** If only later reentries have asked for a maximum hold time, the cluster has none, and the deadline goes with them. */
@@ -315,7 +334,7 @@ export class Grant implements ConvertedGrant {
         return this.#delayMs === 0 ? this.#putBackAll(reentries) : this.#awaitLeader(reentries, ttlMs / 5);
       }
       const handler = whenAnswered(() => this.#leave(reentries));
-      this.session.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);
+      this.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);
     });
   }
 

@@ -1,8 +1,11 @@
-import type { Answer } from '../../commands/index.ts';
+import type { Answer, RequestBody } from '../../commands/index.ts';
 import { type LockError, type LockLostError, type LockOutcome, NotHeldError, TimeoutError } from '../../errors.ts';
+import { neverLeft, timeoutError } from '../../gateway/index.ts';
 import { afterEffect } from '../requests/after-effect.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { ReplyHandler, SessionTermination } from '../requests/reply-handler.ts';
+import type { RequestSession } from '../requests/request-session.ts';
+import type { Ticketed } from '../sending/send-queue.ts';
 import type { Grant } from './grant.ts';
 
 /** The outcome of `proclaim`: undefined once the cluster has confirmed the value, or an error. */
@@ -30,6 +33,7 @@ interface Caller {
  * enter the log before an earlier one. Of the values that arrive meanwhile, only the last is sent.
  */
 export class Proclamations implements ReplyHandler {
+  ticket: Ticketed['ticket'];
   readonly #hold: ProclaimingHold;
   /** The calls that the open request answers, if there is one. */
   #underWay: readonly Caller[] | undefined;
@@ -40,21 +44,32 @@ export class Proclamations implements ReplyHandler {
     this.#hold = hold;
   }
 
+  get session(): RequestSession {
+    return this.#hold.grant.session;
+  }
+
+  get body(): RequestBody {
+    const { name, token } = this.#hold.grant;
+    return { kind: 'proclaim', name, token, metadata: [...this.#unsent].at(-1)?.value ?? '' };
+  }
+
   add({ value, limitMs }: ProclaimParams, done: ProclaimCallback): void {
-    const settle = this.#hold.grant.session.deps.changes.firstOutcome(done, limitMs, () => {
+    const { changes, sends, outage } = this.session.deps;
+    const settle = changes.firstOutcome(done, limitMs, () => {
       const text = `the value of ${shownHold(this.#hold.grant)} was not confirmed within ${limitMs} ms`;
-      const isWithdrawn = this.#unsent.delete(caller);
-      return new TimeoutError(text, { outcome: isWithdrawn ? 'not-applied' : 'unknown' });
+      if (!this.#unsent.delete(caller)) return new TimeoutError(text, { outcome: 'unknown' });
+      if (this.#unsent.size === 0 && this.#underWay === undefined) sends.givenUp(this);
+      return timeoutError(`${text} (${neverLeft})`, 'not-applied', outage?.() ?? sends.delay);
     });
     const caller: Caller = { value, settle };
     this.#unsent.add(caller);
-    this.#begin();
+    if (this.#unsent.size === 1) this.#queue();
   }
 
   answered(answer: Answer): void {
     this.#hold.grant.noteAnswer(answer);
     this.#settle(answer.kind === 'proclaimed' ? undefined : this.#errorOf(answer));
-    this.#begin();
+    this.#queue();
   }
 
   over(over: SessionTermination): void {
@@ -64,17 +79,26 @@ export class Proclamations implements ReplyHandler {
     this.#unsent.clear();
   }
 
-  #begin(): void {
-    if (this.#underWay !== undefined) return;
-    const round = [...this.#unsent];
-    const last = round.at(-1);
-    if (last === undefined) return;
-    this.#underWay = round;
+  /** It is the turn of the calls that wait. */
+  begin(session: RequestSession): void {
+    const { body } = this;
+    this.#underWay = [...this.#unsent];
     this.#unsent.clear();
-    const { name, token, session } = this.#hold.grant;
-    // The hold has ended since the call, so there is nothing to update.
-    if (this.#hold.isGone) return this.#settle(this.#gone);
-    session.ask({ kind: 'proclaim', name, token, metadata: last.value }, this);
+    if (session.isOpen) session.send(body, this);
+    else this.#refuse();
+  }
+
+  #queue(): void {
+    if (this.#underWay !== undefined || this.#unsent.size === 0) return;
+    if (!this.#hold.isGone) return this.session.deps.sends.add(this, this.session);
+    this.#underWay = [...this.#unsent];
+    this.#unsent.clear();
+    this.#refuse();
+  }
+
+  /** The hold has ended since the call, so there is nothing to update. */
+  #refuse(): void {
+    this.#settle(this.#gone);
   }
 
   #settle(error: LockError | RangeError | undefined): void {

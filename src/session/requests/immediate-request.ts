@@ -1,6 +1,8 @@
 import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
-import { timeoutError } from '../../gateway/index.ts';
+import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
+import type { Timer } from '../../platform/index.ts';
+import type { Ticketed } from '../sending/send-queue.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
 import type { RequestSession, SessionDeps } from './request-session.ts';
 
@@ -33,40 +35,44 @@ export type ImmediateOutcome =
   | { readonly ok: false; readonly error: LockError | RangeError };
 
 /**
- * One request that never waits in a queue. It cannot be cancelled: if it was sent and no answer came in time, its
+ * One request that never waits at a lock. It cannot be cancelled: if it was sent and no answer came in time, its
  * outcome is unknown.
  */
 export class ImmediateRequest implements ReplyHandler {
-  readonly #body: RequestBody;
-  readonly #settle: (outcome: ImmediateOutcome) => void;
-  readonly #left: (request: ImmediateRequest) => void;
-  #isAsked = false;
+  readonly body: RequestBody;
+  readonly deadline: number;
+  ticket: Ticketed['ticket'];
+  readonly #deps: SessionDeps;
+  readonly #timer: Timer;
+  #done: ((outcome: ImmediateOutcome) => void) | undefined;
+  #isSent = false;
 
-  /** `done` is called once, at the latest after its time limit. `left`: the request waits for a session no longer. */
+  /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
     { body, undone, limitMs, timeoutMs }: ImmediateRequestParams,
-    { changes, ttlMs, outage }: SessionDeps,
-    left: (request: ImmediateRequest) => void,
+    deps: SessionDeps,
     done: (outcome: ImmediateOutcome) => void,
   ) {
-    this.#body = body;
-    this.#left = left;
-    const waitMs = limitMs ?? ttlMs;
-    this.#settle = changes.firstOutcome(done, waitMs, () => ({
-      ok: false,
-      error: timeoutError(`${undone} within ${timeoutMs ?? waitMs} ms`, this.withdraw(), outage?.()),
-    }));
+    const waitMs = limitMs ?? deps.ttlMs;
+    this.body = body;
+    this.deadline = deps.clock.now() + waitMs;
+    this.#deps = deps;
+    this.#done = done;
+    this.#timer = deps.changes.after(waitMs, () => this.#timeOut(`${undone} within ${timeoutMs ?? waitMs} ms`));
   }
 
   begin(session: RequestSession): void {
-    this.#isAsked = true;
-    session.ask(this.#body, this);
+    this.#isSent = true;
+    session.send(this.body, this);
   }
 
-  /** Drops the request if it still waits for a session. One that was sent goes on. */
-  withdraw(): 'not-applied' | 'unknown' {
-    this.#left(this);
-    return this.#isAsked ? 'unknown' : 'not-applied';
+  /** Drops the request if it has not left this process, and returns why it has not. One that was sent goes on. */
+  withdraw(): Failure | undefined {
+    const { changes, sends, outage } = this.#deps;
+    changes.make(() => sends.givenUp(this));
+    if (this.#isSent) return undefined;
+    this.#timer.cancel();
+    return outage?.() ?? sends.delay;
   }
 
   refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void {
@@ -79,5 +85,21 @@ export class ImmediateRequest implements ReplyHandler {
 
   over(over: SessionTermination): void {
     this.refuse(() => over.refuse('unknown'));
+  }
+
+  #timeOut(text: string): void {
+    const unsent = this.withdraw();
+    const error =
+      unsent === undefined
+        ? timeoutError(text, 'unknown', this.#deps.outage?.())
+        : timeoutError(`${text} (${neverLeft})`, 'not-applied', unsent);
+    this.#settle({ ok: false, error });
+  }
+
+  #settle(outcome: ImmediateOutcome): void {
+    const done = this.#done;
+    this.#done = undefined;
+    this.#timer.cancel();
+    if (done !== undefined) this.#deps.changes.tell(() => done(outcome));
   }
 }

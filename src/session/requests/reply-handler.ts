@@ -1,6 +1,7 @@
 import type { Answer, Attribution } from '../../commands/index.ts';
 import type { LockError, LockLostError, LockOutcome, LossReason } from '../../errors.ts';
-import type { QueryOutcome } from '../../gateway/index.ts';
+import type { Failure, QueryOutcome } from '../../gateway/index.ts';
+import type { Ticketed } from '../sending/send-queue.ts';
 
 /** Why a hold or a session has ended. */
 export interface TerminationCause {
@@ -34,7 +35,7 @@ export interface SessionWait {
 }
 
 /** Receives the answers to one request. */
-export interface ReplyHandler extends SessionWait {
+export interface ReplyHandler extends SessionWait, Ticketed {
   /** A token is not enough for it: it needs the terms of the hold, which only its own answer has. */
   readonly needsTerms?: boolean;
   /** If this process ends the session, it still waits for its answer, until the cluster has ended the session too. */
@@ -71,8 +72,8 @@ export type NotGranted =
       readonly why: AbandonReason;
       readonly outcome: LockOutcome;
       readonly wait?: WaitReport | undefined;
-      /** The request was never sent, because there was no session yet. */
-      readonly isUnsent?: boolean;
+      /** Why the request never left this process. Absent if it did. */
+      readonly unsent?: Failure | undefined;
       /** The request was given up before the cluster had said that it waits, so the lock may have been free. */
       readonly isUnanswered?: true | undefined;
       /** The caller was to share a hold, and the cluster has not granted it yet. */

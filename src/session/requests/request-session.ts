@@ -3,6 +3,7 @@ import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { PendingReleases } from '../pending-releases.ts';
+import type { SendQueue } from '../sending/send-queue.ts';
 import type { StateChanges } from '../state-changes.ts';
 import type { UnreportedLosses } from '../unreported-losses.ts';
 import type { ParkedRequest, ReplyHandler, TerminationCause } from './reply-handler.ts';
@@ -16,6 +17,7 @@ export interface SessionDeps {
   readonly changes: StateChanges;
   readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;
+  readonly sends: SendQueue<RequestSession>;
   /** Logs the loss of a hold. */
   readonly losses: { add(name: string, cause: TerminationCause): void };
   /** Why the cluster cannot be reached; undefined if it can. */
@@ -49,8 +51,15 @@ export interface RequestSession {
   check(uptimeAgeMsMax?: number): void;
   /** Why no heartbeat is acknowledged, as far as that is known by now. */
   explainSilence(): TerminationCause;
-  /** Sends a request and returns its sequence number. After the end of the session, the request fails at once. */
-  ask(body: RequestBody, handler?: ReplyHandler): Sequence;
+  /**
+   * Sends a request whose turn it is, and returns its sequence number. After the end of the session, the request fails at once.
+   */
+  send(body: RequestBody, handler?: ReplyHandler): Sequence;
+  /**
+   * Sends a request about a hold that must not be dropped, such as its release. It waits only for earlier requests with the same
+   * name, or with `owner`, which is that of the hold.
+   */
+  ask(body: RequestBody, handler?: ReplyHandler, owner?: string): void;
   /** Withdraws a request. Its handler still gets a final answer, which can be a grant. */
   cancel(sequence: Sequence): void;
   /** Tells the request of each acknowledged heartbeat, and of the end of the session. */

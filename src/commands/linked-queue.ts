@@ -12,8 +12,8 @@ export interface ReadonlyQueue<T> extends Iterable<T> {
 }
 
 /**
- * A doubly linked list of the holders or waiters of a lock, in order of arrival. Adding and removing take constant
- * time. A lock record is in at most one queue.
+ * A doubly linked list in order of arrival, such as that of the waiters of a lock. Adding and removing take constant
+ * time. A record is in at most one queue.
  */
 export class LinkedQueue<T extends Linked<T>> implements ReadonlyQueue<T> {
   #head: T | undefined;

@@ -1,0 +1,121 @@
+import { type Linked, LinkedQueue } from '../../commands/index.ts';
+import type { AnswerTimes } from './answer-times.ts';
+
+/** A request that was sent and has had no answer yet. */
+export interface Unanswered extends Linked<Unanswered> {
+  readonly sentAt: number;
+  /** When its caller gives up; infinite if that is not known. */
+  readonly deadline: number;
+  /** How many requests were unanswered when it was sent, with this one. */
+  readonly count: number;
+  /** False once it takes no room. */
+  isCounted: boolean;
+  isGivenUp: boolean;
+}
+
+/** Only callers that give up bring the window below this size, because smaller batches cost the cluster more. */
+const sizeMin = 256;
+
+/**
+ * An answer is timely within this many times the shortest one, or within `timelyMsMin`. With more, releases wait longer behind
+ * a burst. With less, the cluster runs out of work between two answers.
+ */
+const slowdownMax = 3;
+const timelyMsMin = 50;
+
+/** A burst begins with this many requests for each millisecond that an answer takes, so that distance does not slow it. */
+const firstPerMs = 100;
+
+/**
+ * How many unanswered requests a process may have: as many as the cluster answers in time.
+ *
+ * Say that 60 ms are timely. If 1,000 requests were unanswered and one took 20 ms, the window grows to 3,000. If it took
+ * 120 ms, the window shrinks to 500, and never below 256.
+ *
+ * That is too much if hundreds of processes share the cluster. Their callers then give up before the answer. Each such caller
+ * halves the window, down to one request, and each late answer that is still awaited adds one.
+ */
+export class RequestWindow {
+  readonly #times: AnswerTimes;
+  readonly #unanswered = new LinkedQueue<Unanswered>();
+  #size = sizeMin;
+  #wasTimely = true;
+
+  constructor(times: AnswerTimes) {
+    this.#times = times;
+  }
+
+  get isEmpty(): boolean {
+    return this.#unanswered.length === 0;
+  }
+
+  get isFull(): boolean {
+    return this.#unanswered.length >= this.#size;
+  }
+
+  /** For how long the oldest request has been unanswered; 0 without one. */
+  longestWaitMs(now: number): number {
+    return now - (this.#unanswered.head?.sentAt ?? now);
+  }
+
+  /** The same for the newest. */
+  shortestWaitMs(now: number): number {
+    return now - (this.#unanswered.tail?.sentAt ?? now);
+  }
+
+  isLate(now: number): boolean {
+    return this.longestWaitMs(now) > this.#timelyMs;
+  }
+
+  /** A burst may begin, because nothing waits and nothing is unanswered. */
+  restart(): void {
+    if (this.#wasTimely) this.#size = Math.max(sizeMin, firstPerMs * this.#times.shortestMs);
+  }
+
+  add(sentAt: number, deadline: number): Unanswered {
+    const count = this.#unanswered.length + 1;
+    const request = { sentAt, deadline, count, isCounted: true, isGivenUp: false, ahead: undefined, behind: undefined };
+    this.#unanswered.push(request);
+    return request;
+  }
+
+  /** The cluster answers in order. So earlier requests were lost or are held back, and take no room either. */
+  answered(request: Unanswered, now: number): void {
+    if (!request.isCounted) return;
+    const count = Math.max(request.count, this.#unanswered.length);
+    while (request.ahead !== undefined) this.remove(request.ahead);
+    this.remove(request);
+    this.#times.answered(request.sentAt, now);
+    if (!request.isGivenUp) this.#resize(request, count, now);
+  }
+
+  givenUp(request: Unanswered): void {
+    if (!request.isCounted || request.isGivenUp) return;
+    request.isGivenUp = true;
+    this.#wasTimely = false;
+    this.#size = Math.max(1, Math.min(this.#size, this.#unanswered.length) / 2);
+  }
+
+  /** The request takes no room any more, although the cluster has not answered it. */
+  remove(request: Unanswered): void {
+    if (request.isCounted) this.#unanswered.remove(request);
+    request.isCounted = false;
+  }
+
+  clear(): void {
+    while (this.#unanswered.head !== undefined) this.remove(this.#unanswered.head);
+  }
+
+  get #timelyMs(): number {
+    return Math.max(timelyMsMin, slowdownMax * this.#times.shortestMs);
+  }
+
+  /** In a long overload even the shortest answer is slow. So a timely one must also leave its caller half of its time. */
+  #resize({ sentAt, deadline }: Unanswered, count: number, now: number): void {
+    const timelyMs = Math.min(this.#timelyMs, (deadline - sentAt) / 2);
+    const tookMs = now - sentAt;
+    this.#wasTimely = tookMs <= timelyMs;
+    const fitting = Math.max(sizeMin, count * (tookMs * slowdownMax > timelyMs ? timelyMs / tookMs : slowdownMax));
+    this.#size = this.#wasTimely ? Math.max(this.#size, fitting) : Math.min(this.#size + 1, fitting);
+  }
+}

@@ -1,0 +1,351 @@
+import { type Linked, LinkedQueue, type RequestBody } from '../../commands/index.ts';
+import type { LockError, LockOutcome } from '../../errors.ts';
+import type { Failure, Gateway } from '../../gateway/index.ts';
+import type { Clock } from '../../platform/index.ts';
+import type { StateChanges } from '../state-changes.ts';
+import { AnswerTimes } from './answer-times.ts';
+import { asksForHold, isUrgent } from './request-kinds.ts';
+import { keysOf, type Place, RequestOrder } from './request-order.ts';
+import { RequestWindow, type Unanswered } from './request-window.ts';
+
+/** A request that can take room in a window. */
+export interface Ticketed {
+  /** Set from the sending until the first answer. Only the queue uses it. */
+  ticket?: Ticket | undefined;
+}
+
+interface Ticket {
+  /** When the request came to the queue. */
+  readonly since: number;
+  readonly window: RequestWindow;
+  readonly unanswered: Unanswered;
+}
+
+/** A request that has no sequence number yet. */
+export interface Outgoing<Session> extends Ticketed {
+  readonly body: RequestBody;
+  /** The session that it must use. Absent if any will do. */
+  readonly session?: Session | undefined;
+  /** The owner of the hold that it is about. */
+  readonly owner?: string | undefined;
+  /** When its caller gives up, on the monotonic clock. Absent if that is not known. */
+  readonly deadline?: number | undefined;
+  /** It is never dropped, and waits only for the requests that it must not overtake. */
+  readonly isCleanUp?: boolean;
+  /** It begins new work, which a process refuses during its grace period. */
+  readonly beginsWork?: boolean;
+  /** Sends it. If its own session has ended, that fails it instead. */
+  begin(session: Session): void;
+  /** Fails a request without a session of its own. The outcome is unknown if it was sent in a session that has lapsed. */
+  refuse?(errorOf: ErrorOf): void;
+}
+
+type ErrorOf = (outcome: LockOutcome) => LockError | RangeError;
+
+interface Waiting<Session> extends Linked<Waiting<Session>> {
+  readonly request: Outgoing<Session>;
+  readonly since: number;
+  /** Undefined once it has too little time left to be sent. */
+  line: Line<Session> | undefined;
+  places: readonly Place<Waiting<Session>>[];
+}
+
+interface Line<Session> {
+  readonly waiting: LinkedQueue<Waiting<Session>>;
+  readonly window: RequestWindow;
+}
+
+export interface SendQueueDeps<Session> {
+  readonly clock: Clock;
+  readonly changes: StateChanges;
+  readonly gateway: Pick<Gateway, 'route' | 'watchRoute' | 'thread' | 'inbox'>;
+  /** The open session for a request that has none of its own. If there is none, one is opened, and then `wake` is called. */
+  readonly sessionFor: (request: Outgoing<Session>) => Session | undefined;
+  readonly hasSession: () => boolean;
+}
+
+/** If no request was answered for this many milliseconds although heartbeats are, one more is sent. */
+const probeAfterMs = 1_000;
+
+/**
+ * Holds the requests of a process until the cluster can take them. A caller that gives up meanwhile costs the cluster nothing,
+ * so a backlog ends with its cause. See docs/internals/overload.md.
+ *
+ * There are two lines, each with its own `RequestWindow`: one for new work, and one for urgent requests and clean-up. When it is
+ * a request's turn, those that it must not overtake leave first.
+ */
+export class SendQueue<Session> {
+  readonly times: AnswerTimes = new AnswerTimes();
+  readonly #deps: SendQueueDeps<Session>;
+  readonly #work: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
+  readonly #urgent: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
+  readonly #order = new RequestOrder<Waiting<Session>>();
+  /** In the order of their calls. */
+  readonly #all = new Map<Ticketed, Waiting<Session>>();
+  /** The longest wait after which a caller has given up, since new work began to wait. */
+  #patienceMs: number | undefined;
+  #isDue = false;
+  /** See `#leftAtOnce`. */
+  #isTurnOpen = false;
+
+  constructor(deps: SendQueueDeps<Session>) {
+    this.#deps = deps;
+    deps.gateway.watchRoute?.(() => {
+      this.times.rerouted(deps.clock.now());
+      this.wake();
+    });
+  }
+
+  /** How many requests wait. */
+  get size(): number {
+    return this.#all.size;
+  }
+
+  get #requests(): readonly Outgoing<Session>[] {
+    return Array.from(this.#all.values(), ({ request }) => request);
+  }
+
+  /** Whether this process has more requests than the cluster answers in time. */
+  get isBackedUp(): boolean {
+    return this.#work.waiting.length > 0 || this.#work.window.isLate(this.#deps.clock.now());
+  }
+
+  /** Why requests wait, unless the host knows of an outage. */
+  get delay(): Failure {
+    if (!this.#deps.hasSession()) return noSession;
+    return this.#deps.gateway.route === 'down' ? noRoute : backlog;
+  }
+
+  /** Sends the request now or in its turn. `session`: the open one that it would use now, if there is one. */
+  add(request: Outgoing<Session>, session: Session | undefined): void {
+    const now = this.#deps.clock.now();
+    const line = request.isCleanUp === true || isUrgent(request.body) ? this.#urgent : this.#work;
+    if (line.waiting.length === 0 && line.window.isEmpty) line.window.restart();
+    if (session !== undefined && this.#mayLeave(request, line, now)) {
+      this.#leftAtOnce();
+      return this.#send(request, session, line, now, now);
+    }
+    const waiting: Waiting<Session> = { request, since: now, line, places: [], ahead: undefined, behind: undefined };
+    waiting.places = this.#order.add(waiting, keysOf(request.body, request.owner));
+    line.waiting.push(waiting);
+    this.#all.set(request, waiting);
+    if (this.#mayBlock) this.#beforeBlock(waiting);
+    this.wake();
+  }
+
+  /** Whether a request waits that this one must not overtake. */
+  isAnyAhead(body: RequestBody, owner: string | undefined): boolean {
+    return this.#all.size > 0 && this.#order.hasAny(keysOf(body, owner));
+  }
+
+  /** The request has its first answer from the cluster. */
+  answered(request: Ticketed): void {
+    const { ticket } = request;
+    if (ticket === undefined) return;
+    request.ticket = undefined;
+    ticket.window.answered(ticket.unanswered, this.#deps.clock.now());
+    this.wake();
+  }
+
+  /** The caller has given up. A request that waits is never sent. */
+  givenUp(request: Ticketed): void {
+    const { ticket } = request;
+    const since = (ticket ?? this.#all.get(request))?.since;
+    if (since !== undefined) this.#notePatience(this.#deps.clock.now() - since);
+    if (ticket === undefined) this.remove(request);
+    else ticket.window.givenUp(ticket.unanswered);
+  }
+
+  /** The request is not sent, or gets no answer from the cluster. */
+  remove(request: Ticketed): void {
+    const { ticket } = request;
+    const waiting = this.#all.size === 0 ? undefined : this.#all.get(request);
+    if (ticket !== undefined) {
+      request.ticket = undefined;
+      ticket.window.remove(ticket.unanswered);
+    } else if (waiting === undefined) return;
+    else this.#takeOut(waiting);
+    this.wake();
+  }
+
+  /** The process closes. Sends all requests but those for a hold, in their own sessions or in `open`. */
+  flush(open: Session | undefined): void {
+    for (const request of this.#requests) {
+      const session = asksForHold(request.body) ? undefined : (request.session ?? open);
+      if (session === undefined) continue;
+      this.remove(request);
+      request.begin(session);
+    }
+  }
+
+  /** Fails the requests that have no session of their own, and for which `errorFor` has an error. */
+  refuse(errorFor: (request: Outgoing<Session>) => ErrorOf | undefined): void {
+    for (const request of this.#requests) {
+      const errorOf = request.session === undefined ? errorFor(request) : undefined;
+      if (errorOf === undefined) continue;
+      this.remove(request);
+      request.refuse?.(errorOf);
+    }
+  }
+
+  /** The opening tells how far away the cluster is, before the first request leaves. */
+  sessionOpened(askedAt: number): void {
+    this.times.answered(askedAt, this.#deps.clock.now());
+    if (this.#work.window.isEmpty) this.#work.window.restart();
+  }
+
+  /** The session is about to end. Its clean-up goes first, and its other requests fail afterwards. */
+  sessionEnds(session: Session): void {
+    for (const request of this.#requests) {
+      if (request.session !== session) continue;
+      this.remove(request);
+      if (request.isCleanUp === true) request.begin(session);
+      else this.#deps.changes.tell(() => request.begin(session));
+    }
+  }
+
+  /** The cluster works. If the unanswered requests are held back, the answer to a further one frees their room. */
+  heartbeatAcknowledged(): void {
+    if (this.#all.size === 0) return;
+    const now = this.#deps.clock.now();
+    this.#deps.changes.tell(() => {
+      for (const line of [this.#urgent, this.#work]) {
+        if (line.window.shortestWaitMs(now) >= probeAfterMs) this.#advance(line, true);
+      }
+    });
+    this.wake();
+  }
+
+  /** Calls `sendDue` when the current change is complete. */
+  wake(): void {
+    if (this.#isDue || this.#all.size === 0) return;
+    this.#isDue = true;
+    this.#deps.changes.tell(() => {
+      this.#isDue = false;
+      this.sendDue();
+    });
+  }
+
+  /** Sends the requests whose turn it is. */
+  sendDue(): void {
+    while (this.#advance(this.#urgent));
+    while (this.#advance(this.#work));
+  }
+
+  #mayLeave(request: Outgoing<Session>, line: Line<Session>, now: number): boolean {
+    if (line.waiting.length > 0 || this.isAnyAhead(request.body, request.owner)) return false;
+    if (this.#deps.gateway.route === 'down') return false;
+    return this.#isTurnOpen || (this.#hasRoom(line) && !isOverdueFor(request, line, now));
+  }
+
+  /** A leader with a full disk leaves requests unanswered that need space. They must not keep others from it. */
+  #hasRoom({ window }: Line<Session>): boolean {
+    if (!window.isEmpty && this.#deps.gateway.route === 'disk-full') window.clear();
+    return !window.isFull;
+  }
+
+  /** Takes one request out of the queue, if it is time for that. Returns whether it did. */
+  #advance(line: Line<Session>, isProbe = false): boolean {
+    if (line.waiting.length === 0 || !(this.#hasRoom(line) || isProbe)) return false;
+    if (this.#deps.gateway.route === 'down') return false;
+    const now = this.#deps.clock.now();
+    const turn = this.#nextIn(line, now);
+    if (turn === undefined) return false;
+    const next = this.#order.firstFor(turn);
+    const { request } = next;
+    const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
+    if (leftMs < (line.window.isEmpty ? 0 : 2 * this.times.typicalMs)) {
+      this.#leaveLine(next);
+      this.#notePatience(now + leftMs - next.since);
+      return true;
+    }
+    if (!isProbe && isOverdueFor(turn.request, line, now)) return false;
+    const session = request.session ?? this.#deps.sessionFor(request) ?? turn.request.session;
+    if (session === undefined) return false;
+    // The search for a session reads the messages of a thread, which can end the request.
+    if (this.#all.get(request) !== next) return true;
+    if (line === this.#urgent && next !== turn && turn.line === line) rotate(line, turn);
+    this.#takeOut(next);
+    this.#send(request, session, line, next.since, now);
+    return true;
+  }
+
+  /**
+   * The oldest request goes first. But once a caller has given up, the line is longer than callers wait, and the oldest is the
+   * next to give up. The newest then goes first, unless the oldest has proved to be far more patient.
+   */
+  #nextIn({ waiting }: Line<Session>, now: number): Waiting<Session> | undefined {
+    const { head, tail } = waiting;
+    if (head === undefined || waiting !== this.#work.waiting || this.#patienceMs === undefined) return head;
+    return now - head.since >= 2 * this.#patienceMs ? head : tail;
+  }
+
+  #notePatience(waitedMs: number): void {
+    if (this.#work.waiting.length > 0) this.#patienceMs = Math.max(this.#patienceMs ?? 0, waitedMs);
+  }
+
+  #takeOut(waiting: Waiting<Session>): void {
+    this.#leaveLine(waiting);
+    this.#all.delete(waiting.request);
+  }
+
+  #leaveLine(waiting: Waiting<Session>): void {
+    if (waiting.line === undefined) return;
+    waiting.line.waiting.remove(waiting);
+    waiting.line = undefined;
+    this.#order.remove(waiting);
+    if (this.#work.waiting.length === 0) this.#patienceMs = undefined;
+  }
+
+  #send(request: Outgoing<Session>, session: Session, { window }: Line<Session>, since: number, now: number): void {
+    const { isCleanUp, deadline = Number.POSITIVE_INFINITY } = request;
+    if (isCleanUp !== true) request.ticket = { since, window, unanswered: window.add(now, deadline) };
+    request.begin(session);
+  }
+
+  /** Whether the application may block its event loop for long, and relies on its calls leaving before that. */
+  get #mayBlock(): boolean {
+    return (this.#deps.gateway.thread?.blockMsMax ?? 0) > 0;
+  }
+
+  /** No answer makes room during a block. So if one call of a turn did not have to wait, the later ones do not either. */
+  #leftAtOnce(): void {
+    if (!this.#mayBlock || this.#isTurnOpen) return;
+    this.#isTurnOpen = true;
+    this.#deps.clock.soon(() => {
+      this.#isTurnOpen = false;
+    });
+  }
+
+  /** Reads the answers that may make room. Clean-up cannot rely on later ones, so it takes along all that is ahead of it. */
+  #beforeBlock(waiting: Waiting<Session>): void {
+    const { session, isCleanUp } = waiting.request;
+    if (isCleanUp !== true || session === undefined) {
+      return this.#deps.changes.tell(() => this.#deps.gateway.inbox?.deliver());
+    }
+    while (waiting.line !== undefined) {
+      const { request } = this.#order.firstFor(waiting);
+      this.remove(request);
+      request.begin(request.session ?? session);
+    }
+  }
+}
+
+/** Whether an earlier request has been unanswered for longer than this one has left. */
+const isOverdueFor = <S>({ deadline }: Outgoing<S>, { window }: Line<S>, now: number): boolean =>
+  deadline !== undefined && !window.isEmpty && window.longestWaitMs(now) > deadline - now;
+
+/** A request with many others ahead of it takes turns with the rest of its line. */
+function rotate<S>({ waiting }: Line<S>, turn: Waiting<S>): void {
+  waiting.remove(turn);
+  waiting.push(turn);
+}
+
+const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
+
+const noRoute: Failure = { code: 'CONNECTION', text: 'this process has no connection to a leader' };
+
+const backlog: Failure = {
+  code: 'OVERLOADED',
+  text: 'the cluster has not yet answered the earlier requests of this process. Make fewer calls, or allow more time',
+};
