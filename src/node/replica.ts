@@ -445,7 +445,8 @@ export class Replica {
     this.connections.sweep();
     this.#diskWatch.check();
     this.#deps.statusWatchers.notify();
-    this.#deps.pendingRequests.retry(now);
+    const { lastIndex } = this.#core.status;
+    this.#deps.pendingRequests.retry(now, { appliedIndex: this.#applier.head.position.index, lastIndex });
     if (this.#deps.pendingRequests.hasOutbox || !this.#leaderServices.proposals.isEmpty) this.driver.wake();
   }
 

@@ -36,6 +36,18 @@ export interface PendingRequest {
   attempts: number;
   /** Whether its sender may have submitted it before, here or at another node. */
   mayBeRepeated?: boolean;
+  /** When it was first sent. */
+  firstSentAt?: number | undefined;
+  /** When it was last sent. Undefined if that copy is known to have been refused or held back. */
+  sentAt?: number | undefined;
+  /** The last index of this node's log when that copy became overdue. */
+  overdueAtIndex?: number | undefined;
+}
+
+/** How far the log of this node is. */
+export interface LogProgress {
+  readonly appliedIndex: number;
+  readonly lastIndex: number;
 }
 
 export interface PendingRequestsDeps {
@@ -109,6 +121,8 @@ export class PendingRequests {
   #openCount = 0;
   /** When the present leader last answered `no-space`. */
   #noSpaceAt: number | undefined;
+  /** When the newest request that has been answered was first sent, and when it was answered. */
+  readonly #progress = { sentAt: Number.NEGATIVE_INFINITY, answeredAt: Number.NEGATIVE_INFINITY };
 
   constructor({ clock, limits, level, wake }: PendingRequestsDeps) {
     this.#clock = clock;
@@ -212,8 +226,7 @@ export class PendingRequests {
     if (attachment.lane === undefined || attachment.open.size === 0) attachment.lane = this.#lanes.of(sender);
     const known = attachment.open.get(request.sequence);
     if (known !== undefined) return this.#repeat(known, request, attachment.lane);
-    const pending: PendingRequest = { command: request, due: Number.POSITIVE_INFINITY, attempts: 0 };
-    if (attachment.isResuming) pending.mayBeRepeated = true;
+    const pending = pendingOf(request, attachment.isResuming);
     this.#openCount += 1;
     attachment.open.set(request.sequence, pending);
     attachment.lane.add(pending);
@@ -294,10 +307,22 @@ export class PendingRequests {
    * Sends requests again that are due. It looks at all requests, so call it once per heartbeat interval, not in each
    * turn.
    */
-  retry(now: number): void {
+  retry(now: number, log: LogProgress): void {
     for (const pending of this.#unsettled()) {
-      if (pending.due <= now) this.#resend(pending);
+      if (pending.due <= now && !this.#isOnlySlow(pending, now, log)) this.#resend(pending);
     }
+  }
+
+  /**
+   * A copy of a slow request would only add to the load that delays it. The cluster answers in order. So a request that no later
+   * one has overtaken is not lost while earlier ones are still being answered, or while it may be in an entry that is not applied yet.
+   */
+  #isOnlySlow(pending: PendingRequest, now: number, { appliedIndex, lastIndex }: LogProgress): boolean {
+    const { sentAt, answeredAt } = this.#progress;
+    if (pending.sentAt === undefined || pending.sentAt < sentAt) return false;
+    if (now - answeredAt < retryBackoff.minMs) return true;
+    pending.overdueAtIndex = Math.min(pending.overdueAtIndex ?? lastIndex, lastIndex);
+    return appliedIndex < pending.overdueAtIndex;
   }
 
   /** Sends all requests and unanswered heartbeats to a new leader at once, because the former one may have lost them. */
@@ -324,6 +349,7 @@ export class PendingRequests {
     if (receipt === 'no-space') this.#noSpaceAt = now;
     for (const pending of pendingRequests) {
       if (pending.due === Number.POSITIVE_INFINITY) continue;
+      if (receipt !== 'accepted') pending.sentAt = undefined;
       if (receipt === 'accepted') pending.due = now + retryMs.accepted;
       else if (receipt === 'try-there') pending.due = now + retryMs.tryThere;
       else pending.due = now + backoffMs(retryBackoff, pending.attempts);
@@ -394,7 +420,7 @@ export class PendingRequests {
   }
 
   #issue(command: Command): PendingRequest {
-    const pending: PendingRequest = { command, due: 0, attempts: 0 };
+    const pending = pendingOf(command, false);
     this.#resend(pending);
     return pending;
   }
@@ -408,12 +434,16 @@ export class PendingRequests {
   }
 
   #resend(pending: PendingRequest): void {
-    pending.due = this.#clock.now() + backoffMs(retryBackoff, pending.attempts);
+    const now = this.#clock.now();
+    pending.due = now + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
     // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
     if (levelToSend(pending.command) > this.#level()) return;
     // The table would take this process for an outdated one, and refuse its session.
     if (isHomeOpening(pending.command) && !this.#hasStarted) return;
+    pending.firstSentAt ??= now;
+    pending.sentAt = now;
+    pending.overdueAtIndex = undefined;
     this.#outbox.push(pending);
   }
 
@@ -432,6 +462,10 @@ export class PendingRequests {
     this.#lanes.served(attachment?.lane, pending);
     if (attachment === undefined || pending === undefined) return;
     attachment.isResuming = false;
+    if (pending.firstSentAt !== undefined && pending.firstSentAt >= this.#progress.sentAt) {
+      this.#progress.sentAt = pending.firstSentAt;
+      this.#progress.answeredAt = this.#clock.now();
+    }
     // Also if it is only queued: the release that it waits for may be behind it in the lane.
     attachment.lane?.remove(pending);
     if (answer.kind === 'queued') {
@@ -500,6 +534,16 @@ export class PendingRequests {
     started?.done(isCurrent);
   }
 }
+
+const pendingOf = (command: Command, mayBeRepeated: boolean): PendingRequest => ({
+  command,
+  due: Number.POSITIVE_INFINITY,
+  attempts: 0,
+  mayBeRepeated,
+  firstSentAt: undefined,
+  sentAt: undefined,
+  overdueAtIndex: undefined,
+});
 
 const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;
 
