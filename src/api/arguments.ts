@@ -11,6 +11,7 @@ import {
   warnOfBareValue,
   warnOfUnknownOptions,
   whenAborted,
+  withoutStack,
 } from '../platform/index.ts';
 
 /** Throws a TypeError unless `options` is an object whose keys are all `known`. `call` names the call in the message. */
@@ -95,7 +96,7 @@ export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable,
       const unsent = withdraw?.();
       if (unsent === undefined) return reject(cancelledError({ signal, what, outcome }));
       const text = withOutage(`${what} was aborted by its signal (${neverLeft})`, unsent);
-      reject(new CancelledError(text, { cause: reasonOf(signal) }));
+      reject(withoutStack(() => new CancelledError(text, { cause: reasonOf(signal) })));
     };
     // `start` can call listeners, and one of them can abort the signal.
     if (signal.aborted) abort();

@@ -19,6 +19,21 @@ export function withCallerStack<T>(error: T, below: (...args: never) => unknown 
   return error;
 }
 
+/**
+ * Makes errors without lines in their stacks. Collecting those costs more than a successful call, and in a timer they say
+ * nothing. Use it for causes, and for errors that get the lines of the callers later.
+ */
+export function withoutStack<T>(make: () => T): T {
+  const { stackTraceLimit } = Error;
+  // An assignment would throw under `--frozen-intrinsics`.
+  Reflect.set(Error, 'stackTraceLimit', 0);
+  try {
+    return make();
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  }
+}
+
 /** For the second argument of `then`: rejects with the same error, which then has the lines of the callers. */
 export function rethrow(error: unknown): never {
   throw withCallerStack(error, rethrow);

@@ -9,7 +9,7 @@ export { bindContext, outsideCallers } from './async-context.ts';
 export { Backoff, type BackoffRange, backoffMs, GrowingLimit, jittered } from './backoff.ts';
 export { BoundAbortController } from './bound-abort-controller.ts';
 export { BoundedMap } from './bounded-map.ts';
-export { rethrow, withCallerStack } from './caller-stack.ts';
+export { rethrow, withCallerStack, withoutStack } from './caller-stack.ts';
 export type { Clock, Random, Timer } from './clock.ts';
 export {
   DescriptorReserve,

@@ -113,11 +113,13 @@ describe('giving up', () => {
     const a = process();
     a.acquire('warm');
     clock.pass(10);
-    const asked = a.acquire('x', { limitMs: 50 });
+    const asked = a.acquire('x');
     clock.pass(48);
 
     other.hold.release(() => undefined);
-    clock.pass(2.5);
+    clock.pass(1.5);
+    asked.acquisition.giveUp({ kind: 'timeout' });
+    clock.pass(1);
     const grantedTo = holders('x').length;
     clock.pass(50);
 

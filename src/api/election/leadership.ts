@@ -72,7 +72,7 @@ export class Leadership extends LockHandle {
   #proclaim(value: string): Promise<void> {
     return new Promise<void>((resolve, reject) => {
       this.#hold.proclaim({ value, limitMs: this.#ttlMs }, (error) => {
-        if (error instanceof TimeoutError) {
+        if (error instanceof TimeoutError && error.cause === undefined) {
           return reject(timeoutError(error.message, error.outcome, this.#pool?.outage));
         }
         if (error === undefined) resolve();

@@ -10,7 +10,15 @@ import {
 } from '../../errors.ts';
 import { type Failure, neverLeft, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
-import { isMeantAsOptions, type Logger, reasonOf, rethrow, warnOnce, whenAborted } from '../../platform/index.ts';
+import {
+  isMeantAsOptions,
+  type Logger,
+  reasonOf,
+  rethrow,
+  warnOnce,
+  whenAborted,
+  withoutStack,
+} from '../../platform/index.ts';
 import {
   type AbandonReason,
   type AcquireOutcome,
@@ -211,7 +219,7 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
         case 'busy':
           return resolve(null);
         case 'given-up':
-          return reject(givenUpError({ shown, pool, ends }, outcome, now() - startedAt));
+          return reject(withoutStack(() => givenUpError({ shown, pool, ends }, outcome, now() - startedAt)));
         case 'failed':
           return reject(outcome.error);
         default:

@@ -1,7 +1,7 @@
 import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
-import type { Timer } from '../../platform/index.ts';
+import { type Timer, withoutStack } from '../../platform/index.ts';
 import type { Ticketed } from '../sending/send-queue.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
 import type { RequestSession, SessionDeps } from './request-session.ts';
@@ -89,10 +89,11 @@ export class ImmediateRequest implements ReplyHandler {
 
   #timeOut(text: string): void {
     const unsent = this.withdraw();
-    const error =
+    const error = withoutStack(() =>
       unsent === undefined
         ? timeoutError(text, 'unknown', this.#deps.outage?.())
-        : timeoutError(`${text} (${neverLeft})`, 'not-applied', unsent);
+        : timeoutError(`${text} (${neverLeft})`, 'not-applied', unsent),
+    );
     this.#settle({ ok: false, error });
   }
 
