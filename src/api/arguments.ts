@@ -2,7 +2,6 @@
 
 import { validateName } from '../commands/index.ts';
 import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
-import { type Failure, neverLeft, withOutage } from '../gateway/index.ts';
 import {
   isAbortSignal,
   isMeantAsOptions,
@@ -79,8 +78,8 @@ export interface Cancellable {
   readonly what: string;
   /** The outcome if the signal aborts after the call has begun: `not-applied` for a read, `unknown` for a change. */
   readonly outcome: LockOutcome;
-  /** Drops the request if it has not left this process, and returns why it has not. The outcome is then `not-applied`. */
-  readonly withdraw?: () => Failure | undefined;
+  /** Drops the request if it has not left this process, and returns a text that says so. The outcome is then `not-applied`. */
+  readonly withdraw?: () => string | undefined;
 }
 
 /**
@@ -95,7 +94,7 @@ export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable,
     const abort = (): void => {
       const unsent = withdraw?.();
       if (unsent === undefined) return reject(cancelledError({ signal, what, outcome }));
-      const text = withOutage(`${what} was aborted by its signal (${neverLeft})`, unsent);
+      const text = `${what} was aborted by its signal ${unsent}`;
       reject(withoutStack(() => new CancelledError(text, { cause: reasonOf(signal) })));
     };
     // `start` can call listeners, and one of them can abort the signal.

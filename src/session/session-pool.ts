@@ -90,7 +90,8 @@ export class SessionPool implements OutageSource {
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
     this.#losses = new LossLog({ clock, changes, logger, label });
-    const sessionFor = ({ body }: { readonly body: RequestBody }): Session | undefined => this.#sessionFor(body);
+    const sessionFor = ({ body }: { readonly body: RequestBody }): Session | undefined =>
+      this.#openOrNone(this.#sessionFor(body));
     const hasSession = (): boolean => this.#current?.isOpen === true;
     const sends = new SendQueue<RequestSession>({ clock, changes, gateway, sessionFor, hasSession });
     this.#sends = sends;
@@ -268,7 +269,7 @@ export class SessionPool implements OutageSource {
 
   #admit(waiter: Acquisition | ImmediateRequest): void {
     this.#outage?.begin();
-    const session = this.#enteredBy(waiter.body) ?? this.#usable();
+    const session = this.#sessionFor(waiter.body);
     const refusal = this.#options.gateway.refusal();
     if (this.#refusal !== undefined) waiter.refuse(this.#refusal);
     else if (refusal !== undefined) waiter.refuse((outcome) => errorFor(refusal, { outcome }));
@@ -279,7 +280,7 @@ export class SessionPool implements OutageSource {
   }
 
   #sessionFor(body: RequestBody): Session | undefined {
-    return this.#openOrNone(this.#enteredBy(body) ?? this.#usable());
+    return this.#enteredBy(body) ?? this.#usable();
   }
 
   /** Returns the session if it is open. Without one, it opens one. */

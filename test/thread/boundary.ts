@@ -1,5 +1,5 @@
 import { firstLevel, type SessionId, type SessionRequest } from '../../src/commands/index.ts';
-import type { Gateway, OpenOutcome, SessionListener } from '../../src/gateway/index.ts';
+import type { Gateway, OpenOutcome, Query, Route, SessionListener } from '../../src/gateway/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import type { AcquireOutcome } from '../../src/session/index.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
@@ -16,6 +16,8 @@ export class ScriptedGateway implements Gateway {
   readonly level: number = firstLevel;
   fleetTtlMs: number | undefined;
   clusterId = 'first';
+  route: Route = 'open';
+  readonly queries: Query[] = [];
   readonly listeners: SessionListener[] = [];
   readonly submitted: SessionRequest[] = [];
   readonly ended: SessionId[] = [];
@@ -23,6 +25,7 @@ export class ScriptedGateway implements Gateway {
   readonly beats: number[] = [];
   readonly #time: VirtualTime;
   #withheld: (() => void)[] | undefined;
+  #rerouted: (() => void) | undefined;
 
   constructor(time: VirtualTime) {
     this.#time = time;
@@ -43,6 +46,15 @@ export class ScriptedGateway implements Gateway {
       this.#withheld = undefined;
       for (const answer of withheld) answer();
     };
+  }
+
+  reroute(route: Route): void {
+    this.route = route;
+    this.#rerouted?.();
+  }
+
+  watchRoute(changed: () => void): void {
+    this.#rerouted = changed;
   }
 
   /** Grants the newest request. */
@@ -74,7 +86,10 @@ export class ScriptedGateway implements Gateway {
     this.ended.push(session);
   }
 
-  query(..._: Parameters<Gateway['query']>): void {}
+  query(...[query]: Parameters<Gateway['query']>): void {
+    this.queries.push(query);
+  }
+
   refusal(): undefined {}
   forget(): void {}
   watchHold(): void {}

@@ -1,4 +1,5 @@
 import type { Answer } from '../../commands/index.ts';
+import { neverLeft, withOutage } from '../../gateway/index.ts';
 import { withCallerStack } from '../../platform/index.ts';
 import type { ImmediateOutcome, SessionPool } from '../../session/index.ts';
 import { cancellable } from '../arguments.ts';
@@ -14,7 +15,11 @@ export function answerTo(
   { signal, what }: { readonly signal: AbortSignal | undefined; readonly what: string },
 ): Promise<Answer> {
   let request: ReturnType<SessionPool['run']> | undefined;
-  return cancellable({ signal, what, outcome: 'unknown', withdraw: () => request?.withdraw() }, async () => {
+  const withdraw = (): string | undefined => {
+    const unsent = request?.withdraw();
+    return unsent && withOutage(`(${neverLeft})`, unsent);
+  };
+  return cancellable({ signal, what, outcome: 'unknown', withdraw }, async () => {
     const outcome = await new Promise<ImmediateOutcome>((resolve) => {
       request = pool.run(params, resolve);
     });

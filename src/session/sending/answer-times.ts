@@ -41,6 +41,11 @@ export class AnswerTimes {
     this.#reroutedAt = now;
   }
 
+  /** The request for a session does not wait for a route. It is sent anew on each one. */
+  opened(askedAt: number, now: number): void {
+    this.answered(Math.max(askedAt, this.#reroutedAt), now);
+  }
+
   answered(sentAt: number, now: number): void {
     if (sentAt < this.#sampledAt || sentAt < this.#reroutedAt) return;
     const tookMs = now - sentAt;

@@ -89,8 +89,9 @@ export class RequestWindow {
     if (!request.isGivenUp) this.#resize(request, count, now);
   }
 
-  givenUp(request: Unanswered): void {
-    if (!request.isCounted || request.isGivenUp) return;
+  /** A caller that leaves sooner than any answer could come says nothing about the cluster. */
+  givenUp(request: Unanswered, now: number): void {
+    if (!request.isCounted || request.isGivenUp || now - request.sentAt <= this.#times.shortestMs) return;
     request.isGivenUp = true;
     this.#wasTimely = false;
     this.#size = Math.max(1, Math.min(this.#size, this.#unanswered.length) / 2);

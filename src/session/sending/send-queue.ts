@@ -151,9 +151,10 @@ export class SendQueue<Session> {
   givenUp(request: Ticketed): void {
     const { ticket } = request;
     const since = (ticket ?? this.#all.get(request))?.since;
-    if (since !== undefined) this.#notePatience(this.#deps.clock.now() - since);
+    const now = this.#deps.clock.now();
+    if (since !== undefined) this.#notePatience(now - since);
     if (ticket === undefined) this.remove(request);
-    else ticket.window.givenUp(ticket.unanswered);
+    else ticket.window.givenUp(ticket.unanswered, now);
   }
 
   /** The request is not sent, or gets no answer from the cluster. */
@@ -190,7 +191,7 @@ export class SendQueue<Session> {
 
   /** The opening tells how far away the cluster is, before the first request leaves. */
   sessionOpened(askedAt: number): void {
-    this.times.answered(askedAt, this.#deps.clock.now());
+    this.times.opened(askedAt, this.#deps.clock.now());
     if (this.#work.window.isEmpty) this.#work.window.restart();
   }
 

@@ -132,8 +132,8 @@ export const sessionMutants: readonly Mutant[] = [
     id: 'successor-takes-over-waits',
     guard: 'a wait that began in the former cluster does not go on in its successor',
     in: 'SessionPool',
-    find: '(this.#askedIn.get(each) ?? clusterId) !== clusterId',
-    plant: '!this.#askedIn.has(each) && clusterId === replacedCluster',
+    find: '(this.#askedIn.get(each) ?? clusterId) === clusterId',
+    plant: 'this.#askedIn.has(each) || clusterId !== replacedCluster',
     killer: replaced,
   },
   {

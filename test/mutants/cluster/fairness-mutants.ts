@@ -40,9 +40,9 @@ export const fairnessMutants: readonly Mutant[] = [
   {
     id: 'lane-skipped-by-repetition',
     guard: 'a request that waits in its lane is not sent early to a new leader',
-    in: 'PendingRequests',
-    find: '{ command: request, due: Number.POSITIVE_INFINITY, attempts: 0 }',
-    plant: '{ command: request, due: 0, attempts: 0 }',
+    in: 'pendingOf',
+    find: 'due: Number.POSITIVE_INFINITY,\n  attempts: 0,',
+    plant: 'due: 0,\n  attempts: 0,',
     killer: lanes,
   },
   {

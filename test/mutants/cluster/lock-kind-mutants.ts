@@ -301,8 +301,8 @@ const owners: readonly Mutant[] = [
     id: 'reenters-elsewhere',
     guard: 'a hold is reentered in the session that has it, even after a session rotation',
     in: 'SessionPool',
-    find: 'const session = entered ?? this.#usable();',
-    plant: 'const session = this.#usable() ?? entered;',
+    find: 'return this.#enteredBy(body) ?? this.#usable();',
+    plant: 'return this.#usable() ?? this.#enteredBy(body);',
     killer: { tests: ['test/session/session-turnover.test.ts'] },
   },
   {

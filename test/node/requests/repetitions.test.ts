@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
+import type { Packet } from '../../../src/transport/index.ts';
+import { openOn, readyCluster, three } from '../client.ts';
+
+const commandsIn = (packet: Packet | undefined): number =>
+  packet?.kind === 'forward' && Array.isArray(packet.body) && packet.body[0] === 'commands' ? packet.body[2].length : 0;
+
+/** Counts the commands that followers send to the leader. `arrivals` is asked with the count before each batch. */
+function forwarded(cluster: SimulatedCluster, arrivals: (count: number) => number[] = () => [1]) {
+  const seen = { count: 0 };
+  cluster.arrivals = (_from, _to, packet) => {
+    const commands = commandsIn(packet);
+    const copies = commands === 0 ? [1] : arrivals(seen.count);
+    seen.count += commands;
+    return copies;
+  };
+  return seen;
+}
+
+it('a request is not repeated while its entry waits for slow disks', () => {
+  const { cluster, followers } = readyCluster({ timings: { heartbeatIntervalMs: 100, electionTimeoutMs: 10_000 } });
+  const client = openOn(cluster, followers[0], 1);
+  const seen = forwarded(cluster);
+  for (const id of three) cluster.diskMs.set(id, 5_000);
+
+  const sequence = client.acquire('x');
+  cluster.time.until(() => client.answers.has(sequence), 20_000, 'the grant');
+
+  expect(seen.count).toBe(1);
+});
+
+it('a request is not repeated while earlier ones are still being answered', () => {
+  const { cluster, followers } = readyCluster();
+  const client = openOn(cluster, followers[0], 1);
+  const seen = forwarded(cluster, (count) => [100 * count]);
+
+  for (let at = 0; at < 20; at += 1) {
+    client.acquire(`x${at}`);
+    cluster.time.advance(1);
+  }
+  cluster.time.until(() => client.answers.size === 20, 5_000, 'all grants');
+
+  expect(seen.count).toBe(20);
+});
+
+it('a lost request is repeated although later ones keep being answered', () => {
+  const { cluster, followers } = readyCluster();
+  const client = openOn(cluster, followers[0], 1);
+  forwarded(cluster, (count) => (count === 0 ? [] : [1]));
+
+  const lost = client.acquire('lost');
+  for (let at = 0; at < 50; at += 1) {
+    cluster.time.advance(10);
+    client.acquire(`x${at}`);
+  }
+
+  expect(client.token(lost)).toBeGreaterThan(0);
+});

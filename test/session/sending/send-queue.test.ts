@@ -1,0 +1,305 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { Boundary } from '../../thread/boundary.ts';
+import { ScriptedProcess } from './scripted-process.ts';
+
+const queued = { kind: 'queued' } as const;
+const abort = { kind: 'abort', reason: undefined } as const;
+const takeLease = { kind: 'take-lease', name: 'lease', id: 'a', ttlMs: 1_000 } as const;
+const ofOwner = (name: string, owner: string | undefined) =>
+  ({ parts: [{ name, mode: 'X', permits: 1, limit: 0 }], owner }) as const;
+
+describe('a request that waits in its process', () => {
+  it('costs nothing when it is given up, and takes no sequence number', () => {
+    const p = new ScriptedProcess();
+    const fillers = p.fill();
+    const [late, aborted] = [p.acquire('late', { limitMs: 100 }), p.acquire('aborted')];
+    const lease = p.run(takeLease, 100);
+    expect(p.pool.unsentRequests).toBe(3);
+
+    aborted.giveUp(abort);
+    p.clock.pass(100);
+    p.grantAll(fillers);
+    p.acquire('next');
+
+    const unsent = { kind: 'given-up', outcome: 'not-applied', unsent: { code: 'OVERLOADED' } };
+    expect([late.outcome, aborted.outcome]).toMatchObject([unsent, unsent]);
+    expect(lease).toMatchObject([{ error: { outcome: 'not-applied', cause: { code: 'OVERLOADED' } } }]);
+    expect(p.take()).toMatchObject([{ name: 'next', sequence: 258, mark: 257 }]);
+    expect(p.gateway.queries).toEqual([]);
+  });
+
+  it('leaves when the route is back, unless its deadline has passed during a block', () => {
+    const p = new ScriptedProcess();
+    p.gateway.reroute('down');
+    p.run(takeLease, 100);
+    p.acquire('x');
+    expect(p.sent).toEqual([]);
+
+    p.clock.block(200);
+    p.gateway.reroute('open');
+
+    expect(p.sent).toEqual(['acquire x']);
+  });
+
+  it('goes on in a new session if the former one ends', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    p.acquire('x');
+
+    p.gateway.listener.ended('expired');
+    p.clock.pass(0);
+
+    expect(p.gateway.listeners).toHaveLength(2);
+    expect(p.sent).toEqual(['acquire x']);
+  });
+
+  it('is sent by close if it writes, and refused if it asks for a hold', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    const [acquire, lease] = [p.acquire('x'), p.run(takeLease)];
+    p.write('r');
+    p.hold.release(() => undefined);
+
+    p.pool.close(() => undefined);
+
+    const refusal = { error: { code: 'SHUTTING_DOWN', outcome: 'not-applied' } };
+    expect(p.sent).toEqual(['write r', 'release held']);
+    expect([acquire.outcome, ...lease]).toMatchObject([refusal, refusal]);
+  });
+
+  it('is withdrawn if it is a proclamation that times out', () => {
+    const p = new ScriptedProcess();
+    const errors: unknown[] = [];
+    p.gateway.reroute('down');
+    p.hold.proclaim({ value: 'v', limitMs: 100 }, (error) => errors.push(error));
+
+    p.clock.pass(100);
+    p.gateway.reroute('open');
+
+    expect(errors).toMatchObject([{ code: 'TIMEOUT', outcome: 'not-applied' }]);
+    expect(p.sent).toEqual([]);
+  });
+});
+
+describe('the order', () => {
+  it('lets releases, cancels and extensions pass new work', () => {
+    const p = new ScriptedProcess();
+    const first = p.acquire('first');
+    p.fill();
+    p.acquire('waits');
+
+    p.run({ ...takeLease, kind: 'extend-lease' });
+    p.hold.release(() => undefined);
+    first.giveUp(abort);
+
+    expect(p.sent).toEqual(['extend-lease lease', 'release held', 'cancel']);
+  });
+
+  it.each([
+    ['name', (p: ScriptedProcess) => p.acquire('held'), 'acquire held'],
+    ['guard', (p: ScriptedProcess) => p.write('r'), 'write r'],
+    ['owner', (p: ScriptedProcess) => p.acquire('y', ofOwner('y', 'ann')), 'acquire y'],
+  ])('takes an earlier request with the same %s along with a release', (_, call, expected) => {
+    const p = new ScriptedProcess();
+    p.fill();
+    p.acquire('other');
+    call(p);
+
+    p.hold.release(() => undefined);
+
+    expect(p.sent).toEqual([expected, 'release held']);
+  });
+
+  it('does not let a release take a write along during an outage', () => {
+    const p = new ScriptedProcess();
+    p.gateway.reroute('down');
+    const write = p.write('r', 100);
+    p.hold.release(() => undefined);
+
+    p.clock.pass(100);
+    p.gateway.reroute('open');
+
+    expect(write).toMatchObject([{ error: { outcome: 'not-applied' } }]);
+    expect(p.sent).toEqual(['release held']);
+  });
+
+  it('sends a release that waits before the end of its session', () => {
+    const p = new ScriptedProcess();
+    p.gateway.reroute('down');
+    p.acquire('held');
+    p.hold.release(() => undefined);
+
+    p.pool.fail({ code: 'BACKEND', text: 'it failed' });
+
+    expect(p.sent).toEqual(['release held']);
+  });
+
+  it('is oldest first until a caller gives up, and then newest first, except for the patient', () => {
+    const p = new ScriptedProcess();
+    const fillers = p.fill();
+    const free = (count: number) => p.answer(fillers.splice(0, count), queued);
+    p.clock.pass(100);
+    const [, impatient] = ['a', 'b', 'c', 'd', 'e'].map((name) => p.acquire(name));
+    free(1);
+    p.clock.pass(100);
+    impatient?.giveUp(abort);
+    free(1);
+    p.clock.pass(100);
+    free(1);
+
+    expect(p.sent).toEqual(['acquire a', 'acquire e', 'acquire c']);
+  });
+
+  it('holds for random calls with common names and owners, and each call that stays is sent', () => {
+    const step = fc.record({
+      name: fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f'),
+      owner: fc.constantFrom('ann', 'bob', undefined, undefined),
+      givesUp: fc.option(fc.nat(), { freq: 2 }),
+      answers: fc.nat(1),
+      passMs: fc.nat(60),
+    });
+    let overtaken = 0;
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
+        const p = new ScriptedProcess();
+        const fillers = p.fill();
+        const calls: ReturnType<ScriptedProcess['acquire']>[] = [];
+        p.clock.pass(100);
+        for (const [at, { name, owner, givesUp, answers, passMs }] of steps.entries()) {
+          calls.push(p.acquire(name, { ...ofOwner(name, owner), options: { metadata: String(at) } }));
+          p.clock.pass(passMs);
+          if (givesUp !== null && givesUp % 4 === 0) calls[givesUp % calls.length]?.giveUp(abort);
+          p.answer(fillers.splice(0, answers), queued);
+        }
+        p.answer(fillers, queued);
+        for (let at = 0; at < p.gateway.submitted.length; at += 1)
+          p.answer(p.gateway.submitted.slice(at, at + 1), queued);
+
+        const sent = p.take().flatMap((each) => (each.kind === 'acquire-all' ? [Number(each.options?.metadata)] : []));
+        for (const [place, at] of sent.entries()) {
+          for (const earlier of sent.slice(place).filter((other) => other < at)) {
+            overtaken += 1;
+            expect(steps[earlier]?.name).not.toBe(steps[at]?.name);
+            expect(steps[earlier]?.owner ?? 'none').not.toBe(steps[at]?.owner);
+          }
+        }
+        for (const [at, { outcome }] of calls.entries()) {
+          expect(sent.includes(at)).toBe(outcome?.kind !== 'given-up' || outcome.unsent === undefined);
+        }
+      }),
+    );
+    expect(overtaken).toBeGreaterThan(0);
+  });
+});
+
+describe('the window', () => {
+  it('has no room taken by requests that are queued at a lock', () => {
+    const p = new ScriptedProcess();
+    p.answer(p.fill(), queued);
+
+    expect(p.fill()).toHaveLength(256);
+  });
+
+  it('has no room taken while the disk of the leader is full', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    p.write('r');
+
+    p.gateway.reroute('disk-full');
+
+    expect(p.sent).toEqual(['write r']);
+  });
+
+  it('gets back the room of requests that are never answered', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    p.burst('x', 100);
+    p.clock.pass(2_000);
+    expect(p.sent).toEqual(['acquire x0']);
+
+    p.grantAll();
+
+    expect(p.sent).toHaveLength(99);
+  });
+
+  it('lets a burst begin with more requests at a distance, and grows while answers are timely', () => {
+    const p = new ScriptedProcess();
+    p.moveAway(20);
+    p.burst('x', 8_000);
+    const first = p.take();
+    p.clock.pass(20);
+    p.answer(first, { kind: 'busy' });
+
+    expect([first.length, p.take().length]).toEqual([2_000, 6_000]);
+  });
+
+  it('shrinks to one request when callers give up, and is whole again after a timely answer', () => {
+    const p = new ScriptedProcess();
+    const calls = p.burst('x', 10);
+    const first = p.take();
+    p.clock.pass(500);
+    for (const call of calls) call.giveUp(abort);
+    p.take();
+    p.burst('y', 100);
+    p.answer(first, { kind: 'cancelled' });
+    expect(p.sent).toEqual(['acquire y0']);
+
+    p.grantAll();
+
+    expect(p.sent).toHaveLength(99);
+  });
+
+  it('holds a call back that has less time than an earlier request has waited, but never in an idle process', () => {
+    const p = new ScriptedProcess();
+    p.moveAway(20);
+    p.acquire('idle', { limitMs: 1 });
+    p.clock.pass(300);
+
+    p.acquire('patient', { limitMs: 400 });
+    p.acquire('hopeless', { limitMs: 200 });
+
+    expect(p.sent).toEqual(['acquire idle', 'cancel', 'acquire patient']);
+  });
+});
+
+describe('with maxEventLoopBlock', () => {
+  it('a burst beyond the window leaves during a block', () => {
+    const boundary = new Boundary();
+    boundary.hold();
+    boundary.time.advance(1);
+    boundary.block();
+
+    for (let at = 0; at < 1_000; at += 1) boundary.acquire({ name: `y${at}` });
+
+    expect(boundary.inner.submitted).toHaveLength(1_001);
+  });
+
+  it('a release takes an earlier request along although the route is down', () => {
+    const boundary = new Boundary();
+    const hold = boundary.hold();
+    boundary.inner.reroute('down');
+    boundary.time.advance(1);
+    boundary.block();
+
+    boundary.acquire();
+    hold.release(() => undefined);
+    boundary.time.advance(1);
+
+    expect(boundary.inner.submitted.map(({ kind }) => kind)).toEqual(['acquire', 'acquire', 'release']);
+  });
+
+  it('a call during a block learns that the route is back', () => {
+    const boundary = new Boundary();
+    boundary.hold();
+    boundary.inner.reroute('down');
+    boundary.time.advance(1);
+    boundary.block();
+    boundary.inner.reroute('open');
+    boundary.time.advance(1);
+
+    boundary.acquire({ name: 'y' });
+
+    expect(boundary.inner.submitted).toHaveLength(2);
+  });
+});
