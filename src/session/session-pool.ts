@@ -80,6 +80,8 @@ export class SessionPool implements OutageSource {
   readonly #acquiring: AcquisitionDeps;
   /** The cluster in which a request was sent before its session lapsed. */
   readonly #askedIn = new WeakMap<object, string | undefined>();
+  /** The requests of a session that lapses at this moment, in their order. */
+  readonly #restarted: Acquisition[] = [];
 
   constructor(options: SessionPoolOptions) {
     this.#options = options;
@@ -93,7 +95,8 @@ export class SessionPool implements OutageSource {
     const sessionFor = ({ body }: { readonly body: RequestBody }): Session | undefined =>
       this.#openOrNone(this.#sessionFor(body));
     const hasSession = (): boolean => this.#current?.isOpen === true;
-    const sends = new SendQueue<RequestSession>({ clock, changes, gateway, sessionFor, hasSession });
+    const emptied = (): void => this.#retireIdle();
+    const sends = new SendQueue<RequestSession>({ clock, changes, gateway, sessionFor, hasSession, emptied });
     this.#sends = sends;
     const surveys = new WaitSurveys({ clock, gateway, sends });
     this.surveys = surveys;
@@ -110,10 +113,7 @@ export class SessionPool implements OutageSource {
       outage: () => this.outage,
       stoppedBy,
     };
-    const again = (acquisition: Acquisition, clusterId: string | undefined): void => {
-      this.#askedIn.set(acquisition, clusterId);
-      this.#admit(acquisition);
-    };
+    const again: AcquisitionDeps['again'] = (acquisition, clusterId) => this.#restart(acquisition, clusterId);
     const isHolder = (owner: string): boolean => [...this.#known].some(({ grants }) => grants.isAnyHeldBy(owner));
     this.#acquiring = { clock, gateway, changes, metrics, sends, surveys, isHolder, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
@@ -267,7 +267,16 @@ export class SessionPool implements OutageSource {
     return [...this.#known].find((session) => session.isOpen && session.grants.isHeldBy(owner, name));
   }
 
-  #admit(waiter: Acquisition | ImmediateRequest): void {
+  /** The requests of a lapsed session go back to the front of the queue, the newest first, so that they keep their order. */
+  #restart(acquisition: Acquisition, clusterId: string | undefined): void {
+    this.#askedIn.set(acquisition, clusterId);
+    if (this.#restarted.push(acquisition) > 1) return;
+    this.#deps.changes.tell(() => {
+      for (const each of this.#restarted.splice(0).reverse()) if (each.isUnsent) this.#admit(each, true);
+    });
+  }
+
+  #admit(waiter: Acquisition | ImmediateRequest, isFirst = false): void {
     this.#outage?.begin();
     const session = this.#sessionFor(waiter.body);
     const refusal = this.#options.gateway.refusal();
@@ -276,7 +285,11 @@ export class SessionPool implements OutageSource {
     else if (this.openRequests >= openRequestsMax) {
       const text = `more than ${openRequestsMax} requests of this process are open`;
       waiter.refuse((outcome) => new OverloadedError(text, { outcome }));
-    } else this.#sends.add(waiter, this.#openOrNone(session));
+    } else {
+      const open = this.#openOrNone(session);
+      if (isFirst) this.#sends.addFirst(waiter);
+      else this.#sends.add(waiter, open);
+    }
   }
 
   #sessionFor(body: RequestBody): Session | undefined {
@@ -419,6 +432,13 @@ export class SessionPool implements OutageSource {
     this.#sends.refuse(() => (outcome) => errorFor(failure, { outcome }));
     this.#notifyIfIdle();
     this.#notifyIfGone();
+  }
+
+  /** During a grace period, sessions stay open for as long as requests wait for them. */
+  #retireIdle(): void {
+    if (!this.#isRetiring) return;
+    for (const session of [...this.#known]) session.retire();
+    this.#notifyIfIdle();
   }
 
   #notifyIfIdle(): void {

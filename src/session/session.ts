@@ -413,6 +413,8 @@ export class Session implements AcquiringSession {
   }
 
   #leaveIfRetired(): void {
+    // At the end of a grace period, the writes that still wait need an open session.
+    if (this.#isClosing && this.deps.sends.size > 0) return;
     if (this.#isRetired && this.isOpen && this.isIdle) this.finish('closed', 'nothing was left in it');
   }
 

@@ -65,7 +65,8 @@ export class LocalQueue implements TurnQueue {
     this.#waiters.delete(waiter);
     const asked = this.#asked;
     if (asked === undefined || this.#waiters.size > 0) {
-      const outcome = { kind: 'given-up', why, outcome: 'not-applied', isUngranted: asked !== undefined } as const;
+      const [isUngranted, unsent] = [asked !== undefined, asked?.acquisition?.unsent];
+      const outcome = { kind: 'given-up', why, outcome: 'not-applied', isUngranted, unsent } as const;
       const unneeded = this.isWaitedFor ? undefined : this.#passed;
       if (unneeded === undefined) return waiter.settle(outcome);
       // The turn was passed on for this caller, whose process may exit as soon as it is told.

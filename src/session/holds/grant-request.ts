@@ -1,5 +1,6 @@
 import type { Answer, RequestBody, Sequence } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
+import type { Failure } from '../../gateway/index.ts';
 import type { Timer } from '../../platform/index.ts';
 import { handOverSoon } from '../requests/after-deliveries.ts';
 import type {
@@ -130,6 +131,10 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     return this.#stage.kind === 'unsent';
   }
 
+  get unsent(): Failure | undefined {
+    return this.isUnsent && this.#ungranted === 'not-applied' ? this.#deps.sends.delay : undefined;
+  }
+
   /** Sends the request, unless it was given up. */
   begin(session: Session): void {
     if (!this.isUnsent) return this.#deps.sends.remove(this);
@@ -152,8 +157,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
       sends.givenUp(this);
       if (stage.kind === 'sent') return this.#cancel(stage, why);
       if (stage.kind === 'unsent') {
-        const unsent = this.#ungranted === 'not-applied' ? sends.delay : undefined;
-        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, unsent });
+        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, unsent: this.unsent });
       }
       if (stage.kind !== 'granted' && stage.kind !== 'retrying' && stage.kind !== 'withdrawn') return;
       stage.session.unpark(this);

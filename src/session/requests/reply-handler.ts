@@ -98,6 +98,8 @@ export type AskPosition = (done: (outcome: QueryOutcome) => void) => void;
 
 /** A call that waits for a grant. */
 export interface PendingCall {
+  /** Why its request has not left this process. Undefined once it has. */
+  readonly unsent?: Failure | undefined;
   /** Withdraws the request. Only the first reason counts. */
   giveUp(why: AbandonReason): void;
 }

@@ -16,12 +16,12 @@ export class RequestOrder<T extends { readonly places: readonly Place<T>[] }> {
     return keys.some((key) => this.#queues.has(key));
   }
 
-  add(request: T, keys: readonly string[]): readonly Place<T>[] {
+  add(request: T, keys: readonly string[], how: 'push' | 'unshift'): readonly Place<T>[] {
     return keys.map((key) => {
       const queue = this.#queues.get(key) ?? new LinkedQueue<Place<T>>();
       if (queue.length === 0) this.#queues.set(key, queue);
       const place = { request, key, queue, ahead: undefined, behind: undefined };
-      queue.push(place);
+      queue[how](place);
       return place;
     });
   }

@@ -1,5 +1,5 @@
 import { type Linked, LinkedQueue } from '../../commands/index.ts';
-import type { AnswerTimes } from './answer-times.ts';
+import { AnswerTimes } from './answer-times.ts';
 
 /** A request that was sent and has had no answer yet. */
 export interface Unanswered extends Linked<Unanswered> {
@@ -17,11 +17,14 @@ export interface Unanswered extends Linked<Unanswered> {
 const sizeMin = 256;
 
 /**
- * An answer is timely within this many times the shortest one, or within `timelyMsMin`. With more, releases wait longer behind
- * a burst. With less, the cluster runs out of work between two answers.
+ * An answer is timely within this many times the time of one in the smallest window, or within `timelyMsMin`. With more,
+ * releases wait longer behind a burst. With less, the cluster runs out of work between two answers.
  */
 const slowdownMax = 3;
 const timelyMsMin = 50;
+
+/** Up to this many times the shortest answer, a request has waited for the network, and a smaller window would not help. */
+const jitterMax = 1.25;
 
 /** A burst begins with this many requests for each millisecond that an answer takes, so that distance does not slow it. */
 const firstPerMs = 100;
@@ -38,6 +41,8 @@ const firstPerMs = 100;
 export class RequestWindow {
   readonly #times: AnswerTimes;
   readonly #unanswered = new LinkedQueue<Unanswered>();
+  /** Of the requests that had no more than the smallest window beside them. */
+  readonly #baseTimes = new AnswerTimes();
   #size = sizeMin;
   #wasTimely = true;
 
@@ -64,7 +69,7 @@ export class RequestWindow {
   }
 
   isLate(now: number): boolean {
-    return this.longestWaitMs(now) > this.#timelyMs;
+    return this.longestWaitMs(now) > timelyMsFor(this.#times.shortestMs);
   }
 
   /** A burst may begin, because nothing waits and nothing is unanswered. */
@@ -86,6 +91,7 @@ export class RequestWindow {
     while (request.ahead !== undefined) this.remove(request.ahead);
     this.remove(request);
     this.#times.answered(request.sentAt, now);
+    if (count <= sizeMin) this.#baseTimes.answered(request.sentAt, now);
     if (!request.isGivenUp) this.#resize(request, count, now);
   }
 
@@ -107,16 +113,19 @@ export class RequestWindow {
     while (this.#unanswered.head !== undefined) this.remove(this.#unanswered.head);
   }
 
-  get #timelyMs(): number {
-    return Math.max(timelyMsMin, slowdownMax * this.#times.shortestMs);
-  }
-
-  /** In a long overload even the shortest answer is slow. So a timely one must also leave its caller half of its time. */
+  /** In an overload even the smallest window is slow. So a timely one must also leave its caller half of its time. */
   #resize({ sentAt, deadline }: Unanswered, count: number, now: number): void {
-    const timelyMs = Math.min(this.#timelyMs, (deadline - sentAt) / 2);
+    const { shortestMs } = this.#times;
+    const affordableMs = Math.max((deadline - sentAt) / 2, jitterMax * shortestMs);
+    // A window that callers have shrunk is restored only when the cluster is really fast again.
+    const baseMs = this.#size < sizeMin ? shortestMs : Math.max(shortestMs, this.#baseTimes.typicalMs);
+    const timelyMs = Math.min(timelyMsFor(baseMs), affordableMs);
     const tookMs = now - sentAt;
     this.#wasTimely = tookMs <= timelyMs;
-    const fitting = Math.max(sizeMin, count * (tookMs * slowdownMax > timelyMs ? timelyMs / tookMs : slowdownMax));
+    const growth = tookMs * slowdownMax > timelyMs ? timelyMs / tookMs : slowdownMax;
+    const fitting = Math.max(sizeMin, Math.floor(count * growth));
     this.#size = this.#wasTimely ? Math.max(this.#size, fitting) : Math.min(this.#size + 1, fitting);
   }
 }
+
+const timelyMsFor = (baseMs: number): number => Math.max(timelyMsMin, slowdownMax * baseMs);

@@ -62,6 +62,8 @@ export interface SendQueueDeps<Session> {
   /** The open session for a request that has none of its own. If there is none, one is opened, and then `wake` is called. */
   readonly sessionFor: (request: Outgoing<Session>) => Session | undefined;
   readonly hasSession: () => boolean;
+  /** The last request has left the queue. */
+  readonly emptied: () => void;
 }
 
 /** If no request was answered for this many milliseconds although heartbeats are, one more is sent. */
@@ -71,14 +73,18 @@ const probeAfterMs = 1_000;
  * Holds the requests of a process until the cluster can take them. A caller that gives up meanwhile costs the cluster nothing,
  * so a backlog ends with its cause. See docs/internals/overload.md.
  *
- * There are two lines, each with its own `RequestWindow`: one for new work, and one for urgent requests and clean-up. When it is
- * a request's turn, those that it must not overtake leave first.
+ * New work, urgent requests and clean-up each have a line with its own `RequestWindow`. When it is a request's turn, those that it
+ * must not overtake leave first, and take room in its window. Clean-up takes no room itself.
  */
 export class SendQueue<Session> {
   readonly times: AnswerTimes = new AnswerTimes();
   readonly #deps: SendQueueDeps<Session>;
   readonly #work: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
   readonly #urgent: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
+  readonly #cleanUp: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
+  readonly #lines = [this.#cleanUp, this.#urgent, this.#work];
+  /** Clean-up that has nothing ahead of it any more. */
+  readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
   /** In the order of their calls. */
   readonly #all = new Map<Ticketed, Waiting<Session>>();
@@ -119,17 +125,20 @@ export class SendQueue<Session> {
   /** Sends the request now or in its turn. `session`: the open one that it would use now, if there is one. */
   add(request: Outgoing<Session>, session: Session | undefined): void {
     const now = this.#deps.clock.now();
-    const line = request.isCleanUp === true || isUrgent(request.body) ? this.#urgent : this.#work;
+    const line = this.#lineOf(request);
     if (line.waiting.length === 0 && line.window.isEmpty) line.window.restart();
     if (session !== undefined && this.#mayLeave(request, line, now)) {
       this.#leftAtOnce();
       return this.#send(request, session, line, now, now);
     }
-    const waiting: Waiting<Session> = { request, since: now, line, places: [], ahead: undefined, behind: undefined };
-    waiting.places = this.#order.add(waiting, keysOf(request.body, request.owner));
-    line.waiting.push(waiting);
-    this.#all.set(request, waiting);
+    const waiting = this.#enqueue(request, 'push');
     if (this.#mayBlock) this.#beforeBlock(waiting);
+    this.wake();
+  }
+
+  /** Adds a request that had left before all that wait, and must be sent again in another session. */
+  addFirst(request: Outgoing<Session>): void {
+    this.#enqueue(request, 'unshift');
     this.wake();
   }
 
@@ -173,7 +182,8 @@ export class SendQueue<Session> {
   flush(open: Session | undefined): void {
     for (const request of this.#requests) {
       const session = asksForHold(request.body) ? undefined : (request.session ?? open);
-      if (session === undefined) continue;
+      // One that has left its line may have been overtaken.
+      if (session === undefined || this.#all.get(request)?.line === undefined) continue;
       this.remove(request);
       request.begin(session);
     }
@@ -210,7 +220,7 @@ export class SendQueue<Session> {
     if (this.#all.size === 0) return;
     const now = this.#deps.clock.now();
     this.#deps.changes.tell(() => {
-      for (const line of [this.#urgent, this.#work]) {
+      for (const line of this.#lines) {
         if (line.window.shortestWaitMs(now) >= probeAfterMs) this.#advance(line, true);
       }
     });
@@ -229,8 +239,32 @@ export class SendQueue<Session> {
 
   /** Sends the requests whose turn it is. */
   sendDue(): void {
-    while (this.#advance(this.#urgent));
-    while (this.#advance(this.#work));
+    for (const line of this.#lines) {
+      do this.#sendFreed();
+      while (this.#advance(line));
+    }
+  }
+
+  #sendFreed(): void {
+    if (this.#freed.size === 0) return;
+    for (const { request } of this.#freed) {
+      this.remove(request);
+      if (request.session !== undefined) request.begin(request.session);
+    }
+  }
+
+  #lineOf({ isCleanUp, body }: Outgoing<Session>): Line<Session> {
+    if (isCleanUp === true) return this.#cleanUp;
+    return isUrgent(body) ? this.#urgent : this.#work;
+  }
+
+  #enqueue(request: Outgoing<Session>, how: 'push' | 'unshift'): Waiting<Session> {
+    const [line, since] = [this.#lineOf(request), this.#deps.clock.now()];
+    const waiting: Waiting<Session> = { request, since, line, places: [], ahead: undefined, behind: undefined };
+    waiting.places = this.#order.add(waiting, keysOf(request.body, request.owner), how);
+    line.waiting[how](waiting);
+    this.#all.set(request, waiting);
+    return waiting;
   }
 
   #mayLeave(request: Outgoing<Session>, line: Line<Session>, now: number): boolean {
@@ -255,17 +289,17 @@ export class SendQueue<Session> {
     const next = this.#order.firstFor(turn);
     const { request } = next;
     const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
-    if (leftMs < (line.window.isEmpty ? 0 : 2 * this.times.typicalMs)) {
+    if (leftMs < (line.window.isEmpty ? 0 : this.times.neededMs)) {
       this.#leaveLine(next);
       this.#notePatience(now + leftMs - next.since);
       return true;
     }
     if (!isProbe && isOverdueFor(turn.request, line, now)) return false;
     const session = request.session ?? this.#deps.sessionFor(request) ?? turn.request.session;
+    // The search for a session can end one, and the requests with it.
+    if (next.line === undefined || turn.line === undefined) return true;
     if (session === undefined) return false;
-    // The search for a session reads the messages of a thread, which can end the request.
-    if (this.#all.get(request) !== next) return true;
-    if (line === this.#urgent && next !== turn && turn.line === line) rotate(line, turn);
+    if (line !== this.#work && next !== turn) rotate(line, turn);
     this.#takeOut(next);
     this.#send(request, session, line, next.since, now);
     return true;
@@ -287,7 +321,9 @@ export class SendQueue<Session> {
 
   #takeOut(waiting: Waiting<Session>): void {
     this.#leaveLine(waiting);
+    this.#freed.delete(waiting);
     this.#all.delete(waiting.request);
+    if (this.#all.size === 0) this.#deps.changes.tell(this.#deps.emptied);
   }
 
   #leaveLine(waiting: Waiting<Session>): void {
@@ -295,11 +331,15 @@ export class SendQueue<Session> {
     waiting.line.waiting.remove(waiting);
     waiting.line = undefined;
     this.#order.remove(waiting);
+    for (const { queue } of waiting.places) {
+      const next = queue.head?.request;
+      if (next?.line === this.#cleanUp && this.#order.firstFor(next) === next) this.#freed.add(next);
+    }
     if (this.#work.waiting.length === 0) this.#patienceMs = undefined;
   }
 
   #send(request: Outgoing<Session>, session: Session, { window }: Line<Session>, since: number, now: number): void {
-    const { isCleanUp, deadline = Number.POSITIVE_INFINITY } = request;
+    const { isCleanUp, deadline = now + (this.#patienceMs ?? Number.POSITIVE_INFINITY) } = request;
     if (isCleanUp !== true) request.ticket = { since, window, unanswered: window.add(now, deadline) };
     request.begin(session);
   }

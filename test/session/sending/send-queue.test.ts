@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { SessionRequest } from '../../../src/commands/index.ts';
+import { acquireParams } from '../../acquire-params.ts';
 import { Boundary } from '../../thread/boundary.ts';
 import { ScriptedProcess } from './scripted-process.ts';
 
@@ -68,6 +70,50 @@ describe('a request that waits in its process', () => {
     expect([acquire.outcome, ...lease]).toMatchObject([refusal, refusal]);
   });
 
+  it('is not sent by close after a later one has passed it for lack of time', () => {
+    const p = new ScriptedProcess();
+    p.moveAway(10);
+    p.burst('filler', 1_000);
+    const fillers = p.take();
+    p.write('r', 15);
+    p.write('r');
+    p.clock.pass(10);
+    p.answer(fillers.slice(0, 10), queued);
+    expect(p.sent).toEqual(['write r']);
+
+    p.pool.close(() => undefined);
+
+    expect(p.sent).toEqual(['write r']);
+  });
+
+  it('keeps the session open during a grace period, which ends when it has given up', () => {
+    const p = new ScriptedProcess();
+    p.hold.release(() => undefined);
+    p.answer(p.take(), { kind: 'released' });
+    p.gateway.reroute('down');
+    p.write('r', 100);
+    let isOver = false;
+
+    p.pool.retire(() => (isOver = true));
+    expect([isOver, p.gateway.ended]).toEqual([false, []]);
+    p.clock.pass(100);
+
+    expect([isOver, p.gateway.ended]).toEqual([true, [1]]);
+  });
+
+  it('says so to each caller that shares it', () => {
+    const p = new ScriptedProcess();
+    const outcomes: unknown[] = [];
+    p.fill();
+    for (const limitMs of [100, 200]) {
+      p.pool.acquireShared(acquireParams({ name: 'x', waits: true, limitMs }), (outcome) => outcomes.push(outcome));
+    }
+
+    p.clock.pass(200);
+
+    expect(outcomes).toMatchObject([{ unsent: { code: 'OVERLOADED' } }, { unsent: { code: 'OVERLOADED' } }]);
+  });
+
   it('is withdrawn if it is a proclamation that times out', () => {
     const p = new ScriptedProcess();
     const errors: unknown[] = [];
@@ -109,6 +155,38 @@ describe('the order', () => {
     p.hold.release(() => undefined);
 
     expect(p.sent).toEqual([expected, 'release held']);
+  });
+
+  it('lets neither a release wait for a backlog of leases, nor a lease for what a release takes along', () => {
+    const extension = (name: string) => ({ ...takeLease, kind: 'extend-lease', name }) as const;
+    const [one, other] = [new ScriptedProcess(), new ScriptedProcess()];
+    for (const p of [one, other]) p.fill();
+    for (let at = 0; at < 1_000; at += 1) one.run(extension(`lease${at}`));
+    one.write('r');
+    for (let at = 0; at < 1_000; at += 1) other.write('r');
+
+    for (const p of [one, other]) p.hold.release(() => undefined);
+    other.run(extension('lease'));
+
+    expect([one.sent.at(-1), other.sent.at(-1)]).toEqual(['release held', 'extend-lease lease']);
+  });
+
+  it('is kept when the session of a fleet lapses', () => {
+    const p = new ScriptedProcess();
+    p.gateway.fleetTtlMs = 10_000;
+    p.hold.release(() => undefined);
+    p.answer(p.take(), { kind: 'released' });
+    for (const name of ['a', 'b']) p.acquire(name, ofOwner(name, 'ann'));
+    p.take();
+    const resume = p.gateway.withhold();
+    p.gateway.reroute('down');
+    p.acquire('c', ofOwner('c', 'ann'));
+
+    p.clock.pass(10_000);
+    p.gateway.reroute('open');
+    resume();
+
+    expect(p.sent).toEqual(['acquire a', 'acquire b', 'acquire c']);
   });
 
   it('does not let a release take a write along during an outage', () => {
@@ -232,6 +310,36 @@ describe('the window', () => {
     p.answer(first, { kind: 'busy' });
 
     expect([first.length, p.take().length]).toEqual([2_000, 6_000]);
+  });
+
+  it('stays large if the timeout is less than two round trips', () => {
+    const p = new ScriptedProcess();
+    p.moveAway(120);
+    const rounds: SessionRequest[][] = [];
+
+    for (let round = 0; round < 100; round += 1) {
+      p.burst('x', 50, { limitMs: 200 });
+      rounds.push(p.take());
+      p.clock.pass(10);
+      p.answer(rounds[round - 11] ?? [], { kind: 'busy' });
+    }
+
+    expect(rounds.flat()).toHaveLength(5_000);
+  });
+
+  it('grows again when the cluster has become slower, whatever is sent', () => {
+    const p = new ScriptedProcess();
+    p.measure(1);
+    p.burst('x', 8_000);
+
+    const sizes = Array.from({ length: 8 }, () => {
+      const round = p.take();
+      p.clock.pass(100);
+      p.answer(round, { kind: 'busy' });
+      return round.length;
+    });
+
+    expect(Math.max(...sizes)).toBeGreaterThan(2_000);
   });
 
   it('shrinks to one request when callers give up, and is whole again after a timely answer', () => {
