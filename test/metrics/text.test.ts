@@ -22,7 +22,7 @@ const hostile = 'a "quoted"\nline\\ \u2028 <b>bold</b> {x="1"} # EOF';
 function clientNamed(name: string): MetricsSource {
   const metrics = new LockMetrics(new VirtualClock());
   metrics.acquires.observe('exclusive', 'granted', 3);
-  const sessions = { metrics, openRequests: 0, heartbeatAgeMs: 12 };
+  const sessions = { metrics, openRequests: 0, unsentRequests: 0, heartbeatAgeMs: 12 };
   return { type: 'client', name, clusterId: () => undefined, sessions, node: undefined };
 }
 

@@ -19,7 +19,9 @@ function forwarded(cluster: SimulatedCluster, arrivals: (count: number) => numbe
 }
 
 it('a request is not repeated while its entry waits for slow disks', () => {
-  const { cluster, followers } = readyCluster({ timings: { heartbeatIntervalMs: 100, electionTimeoutMs: 10_000 } });
+  const { cluster, followers } = readyCluster({
+    timings: { heartbeatIntervalMs: 100, electionTimeoutMs: 10_000, diskStallTimeoutMs: 10_000 },
+  });
   const client = openOn(cluster, followers[0], 1);
   const seen = forwarded(cluster);
   for (const id of three) cluster.diskMs.set(id, 5_000);
