@@ -3,6 +3,7 @@ import type { Held, LockClient } from '../load-generator/lock-client.ts';
 import type { Etcd3, Etcd3Package } from './etcd3-package.ts';
 import { packageAt } from './package-at.ts';
 import type { EtcdSettings } from './settings.ts';
+import { withinLimit } from './time-limit.ts';
 
 /** The package's lock does not wait: who did not get it asks again after 5 to 10 ms. */
 const retryMs = 5;
@@ -17,8 +18,16 @@ export async function openEtcd(settings: EtcdSettings): Promise<LockClient> {
     package: () => packageLock(client, ttlS, EtcdLockFailedError),
     service: () => serviceLock(client, ttlS, settings.port),
   };
+  const acquire = await locks[settings.lock]();
   return {
-    acquire: await locks[settings.lock](),
+    acquire,
+    acquireWithin: (name, timeoutMs) => withinLimit(timeoutMs, () => acquire(name, timeoutMs)),
+    keep: async (name) => {
+      await acquire(name);
+      // The package's lock has the name as its key. The others have a key below the name.
+      const prefix = settings.lock === 'package' ? name : `${name}/`;
+      return { isLost: async () => (await client.getAll().prefix(prefix).limit(1).exec()).kvs.length === 0 };
+    },
     status: async () => {
       const { leader, header } = await client.maintenance.status();
       return { isLeader: leader === header.member_id, leader };

@@ -10,6 +10,10 @@ export async function libraryAt(root: string): Promise<typeof import('holdfast')
   return await import(pathToFileURL(join(root, 'dist/src/index.js')).href);
 }
 
+export async function testingAt(root: string): Promise<typeof import('holdfast/testing')> {
+  return await import(pathToFileURL(join(root, 'dist/src/testing/public.js')).href);
+}
+
 export async function dashboardAt(root: string): Promise<typeof import('holdfast/dashboard')> {
   return await import(pathToFileURL(join(root, 'dist/src/dashboard/index.js')).href);
 }
@@ -21,6 +25,7 @@ export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<
   const node = await Holdfast.open({ nodeId, members, listen: members[nodeId], dataDir, limits, ...options });
   return {
     acquire: (name, timeoutMs) => node.acquireLock(name, timeoutMs === undefined ? undefined : { timeout: timeoutMs }),
+    ...limitedAndKept(() => node),
     acquireLocally: (name) => node.acquireLock(name, { localHandOff: true }),
     prepareRead: (kind, name) => prepareRead(node, kind, name),
     status: async () => {
@@ -47,9 +52,21 @@ export async function openHoldfastClient(settings: HoldfastClientSettings): Prom
   return {
     acquire: (name, timeoutMs) =>
       next().acquireLock(name, timeoutMs === undefined ? undefined : { timeout: timeoutMs }),
+    ...limitedAndKept(next),
     acquireLocally: (name) => next().acquireLock(name, { localHandOff: true }),
     prepareRead: (kind, name) => prepareRead(next(), kind, name),
     status: async () => ({ isLeader: false }),
     close: () => Promise.all(clients.map((client) => client.close())),
   };
 }
+
+const limitedAndKept = (
+  next: () => Pick<HoldfastClient, 'acquireLock'>,
+): Pick<LockClient, 'acquireWithin' | 'acquireUntil' | 'keep'> => ({
+  acquireWithin: (name, timeout) => next().acquireLock(name, { timeout }),
+  acquireUntil: (name, signal) => next().acquireLock(name, { signal }),
+  keep: async (name) => {
+    const handle = await next().acquireLock(name);
+    return { isLost: async () => !handle.isHeld };
+  },
+});

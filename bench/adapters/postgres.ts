@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
-import type { LockClient } from '../load-generator/lock-client.ts';
+import type { Held, LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { PostgresSettings } from './settings.ts';
+import { withinLimit } from './time-limit.ts';
 
 /** What the bench uses of the package `pg`. */
 interface PostgresPackage {
@@ -34,19 +35,45 @@ export async function openPostgres({ packages, port, user }: PostgresSettings): 
   const pool = new Pool({ host: '127.0.0.1', port, user, database: 'postgres', max: connectionsMax });
   pool.on('error', () => undefined);
   return {
-    acquire: async (name) => {
-      const connection = await pool.connect();
-      const values = [keyOf(name)];
-      await connection.query({ name: 'lock', text: 'select pg_advisory_lock($1)', values });
-      return {
-        release: async () => {
-          await connection.query({ name: 'unlock', text: 'select pg_advisory_unlock($1)', values });
+    acquire: async (name) => lockOn(await pool.connect(), name),
+    // A caller that times out while it waits for a connection sends nothing, as with the pool's own time limit.
+    acquireWithin: (name, timeoutMs) =>
+      withinLimit(timeoutMs, async (throwIfLate) => {
+        const connection = await pool.connect();
+        try {
+          throwIfLate();
+        } catch (error) {
           connection.release();
-        },
+          throw error;
+        }
+        return await lockOn(connection, name);
+      }),
+    keep: async (name) => {
+      const connection = await pool.connect();
+      await lockOn(connection, name);
+      // The lock lasts as long as its connection.
+      const probe = { name: 'probe', text: 'select 1', values: [] };
+      return {
+        isLost: () =>
+          connection.query(probe).then(
+            () => false,
+            () => true,
+          ),
       };
     },
     status: async () => ({ isLeader: true }),
     close: () => pool.end(),
+  };
+}
+
+async function lockOn(connection: PostgresConnection, name: string): Promise<Held> {
+  const values = [keyOf(name)];
+  await connection.query({ name: 'lock', text: 'select pg_advisory_lock($1)', values });
+  return {
+    release: async () => {
+      await connection.query({ name: 'unlock', text: 'select pg_advisory_unlock($1)', values });
+      connection.release();
+    },
   };
 }
 

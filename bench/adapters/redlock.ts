@@ -1,6 +1,8 @@
-import type { LockClient } from '../load-generator/lock-client.ts';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Held, KeptLock, LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { RedlockSettings } from './settings.ts';
+import { withinLimit } from './time-limit.ts';
 
 /** What the bench uses of the packages `ioredis` and `redlock`. */
 type RedisPackage = new (options: {
@@ -19,7 +21,14 @@ interface RedisClient {
 type RedlockPackage = new (
   clients: readonly RedisClient[],
   settings: { readonly retryCount: number; readonly retryDelay: number; readonly retryJitter: number },
-) => { lock(name: string, ttlMs: number): Promise<{ unlock(): Promise<unknown> }> };
+) => { lock(name: string, ttlMs: number): Promise<RedisLock> };
+
+interface RedisLock {
+  /** The time of `Date.now` until which it is valid. An extension moves it. */
+  readonly expiration: number;
+  extend(ttlMs: number): Promise<unknown>;
+  unlock(): Promise<unknown>;
+}
 
 /** Who did not get it asks again after 5 to 10 ms, for ever: the default of 200 ms would measure the waiting. */
 const retry = { retryCount: -1, retryDelay: 5, retryJitter: 5 } as const;
@@ -35,14 +44,29 @@ export async function openRedlock({ packages, ports, ttlMs }: RedlockSettings): 
   for (const client of clients) client.on('error', () => undefined);
   await Promise.all(clients.map((client) => new Promise<void>((resolve) => client.once('ready', resolve))));
   const redlock = new Redlock(clients, retry);
+  const acquire = async (name: string): Promise<Held> => {
+    const lock = await redlock.lock(name, ttlMs);
+    return { release: () => lock.unlock() };
+  };
   return {
-    acquire: async (name) => {
-      const lock = await redlock.lock(name, ttlMs);
-      return { release: () => lock.unlock() };
-    },
+    acquire,
+    acquireWithin: (name, timeoutMs) => withinLimit(timeoutMs, () => acquire(name)),
+    keep: async (name) => extended(await redlock.lock(name, ttlMs), ttlMs),
     status: async () => ({ isLeader: true }),
     close: async () => {
       for (const client of clients) client.disconnect();
     },
   };
+}
+
+function extended(lock: RedisLock, ttlMs: number): KeptLock {
+  const extendAgainAndAgain = async (): Promise<never> => {
+    for (;;) {
+      await pause(ttlMs / 3, undefined, { ref: false });
+      await lock.extend(ttlMs);
+    }
+  };
+  // The package gives up only on a lock that has expired.
+  extendAgainAndAgain().catch(() => undefined);
+  return { isLost: async () => lock.expiration < Date.now() };
 }

@@ -1,7 +1,8 @@
 import { connect, type Socket } from 'node:net';
-import type { LockClient } from '../load-generator/lock-client.ts';
+import type { Held, KeptLock, LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { ZooKeeperSettings } from './settings.ts';
+import { type ThrowIfLate, withinLimit } from './time-limit.ts';
 
 /** What the bench uses of the package `node-zookeeper-client`. */
 export interface ZooKeeperPackage {
@@ -41,10 +42,14 @@ export async function openZooKeeper({ packages, port, ttlMs }: ZooKeeperSettings
   const recipe = new Recipe(client, zookeeper.CreateMode);
   return {
     acquire: (name) => recipe.acquire(name),
+    acquireWithin: (name, timeoutMs) => withinLimit(timeoutMs, (throwIfLate) => recipe.acquire(name, throwIfLate)),
+    keep: (name) => recipe.keep(name),
     status: async () => ({ isLeader: /^Mode: leader$/m.test(await fourLetters(port, 'srvr')) }),
     close: async () => client.close(),
   };
 }
+
+const parentOf = (name: string): string => `/${name.replaceAll('/', '_')}`;
 
 class Recipe {
   readonly #client: ZooKeeperClient;
@@ -57,9 +62,10 @@ class Recipe {
     this.#modes = modes;
   }
 
-  async acquire(name: string): Promise<{ release(): Promise<unknown> }> {
-    const parent = `/${name.replaceAll('/', '_')}`;
+  async acquire(name: string, throwIfLate?: ThrowIfLate): Promise<Held> {
+    const parent = parentOf(name);
     await this.#makeParent(parent);
+    throwIfLate?.();
     const path = await new Promise<string>((resolve, reject) => {
       this.#client.create(`${parent}/n-`, null, this.#modes.EPHEMERAL_SEQUENTIAL, settle(resolve, reject));
     });
@@ -67,6 +73,15 @@ class Recipe {
     return {
       release: () => new Promise<void>((resolve, reject) => this.#client.remove(path, -1, settle(resolve, reject))),
     };
+  }
+
+  async keep(name: string): Promise<KeptLock> {
+    await this.acquire(name);
+    return { isLost: async () => (await this.#children(parentOf(name))).length === 0 };
+  }
+
+  #children(parent: string): Promise<readonly string[]> {
+    return new Promise((resolve, reject) => this.#client.getChildren(parent, settle(resolve, reject)));
   }
 
   async #makeParent(path: string): Promise<void> {
@@ -82,10 +97,7 @@ class Recipe {
 
   async #turn(parent: string, own: string): Promise<void> {
     for (;;) {
-      const children = await new Promise<readonly string[]>((resolve, reject) => {
-        this.#client.getChildren(parent, settle(resolve, reject));
-      });
-      const sorted = children.toSorted();
+      const sorted = (await this.#children(parent)).toSorted();
       const before = sorted[sorted.indexOf(own) - 1];
       if (before === undefined) return;
       await this.#gone(`${parent}/${before}`);

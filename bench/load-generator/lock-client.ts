@@ -6,6 +6,12 @@ export interface Held {
   release(): Promise<unknown>;
 }
 
+/** A lock that stays held until its client closes. */
+export interface KeptLock {
+  /** May have to ask the service, and rejects if that fails. */
+  isLost(): Promise<boolean>;
+}
+
 export type ReadKind = 'verify' | 'inspect' | 'kept-result';
 
 /** Something that was stored in order to be read. */
@@ -29,6 +35,12 @@ export interface ClientStatus {
 export interface LockClient {
   /** Waits for its turn, for ever or for `timeoutMs`; rejects if it did not come. */
   acquire(name: string, timeoutMs?: number): Promise<Held>;
+  /** Rejects after `timeoutMs`, and cleans up as a user of the service would, so that the lock does not stay held. */
+  acquireWithin(name: string, timeoutMs: number): Promise<Held>;
+  /** Rejects when `signal` aborts. Only Holdfast has it. */
+  readonly acquireUntil?: (name: string, signal: AbortSignal) => Promise<Held>;
+  /** Acquires a lock, and does whatever the service needs to keep it. */
+  keep(name: string): Promise<KeptLock>;
   /** Also gets the lock from other callers in this process. Absent if the service has nothing like that. */
   acquireLocally?(name: string): Promise<Held>;
   /** Only Holdfast has it. */
