@@ -5,10 +5,12 @@ import { answerCommands, endWithParent, type Handlers } from '../processes/answe
 import { alternatingLoop } from './alternating-loop.ts';
 import { blockHalf } from './blocks.ts';
 import { closedLoop } from './closed-loop.ts';
+import { KeptLocks } from './kept-locks.ts';
 import type { Held } from './lock-client.ts';
 import { LoopDelay } from './loop-delay.ts';
 import type { Answers, Commands, LoadProcessSettings } from './messages.ts';
 import { Neighbour } from './neighbour.ts';
+import { drain, openLoop, saturate } from './open-loop.ts';
 import { Profiler } from './profiler.ts';
 import { timeReads } from './reads.ts';
 import { Watch } from './watch.ts';
@@ -27,6 +29,7 @@ if (settings.isProfiled) await profiler.start();
 const client = await openClient(settings.adapter);
 const taken = new Map<string, Held>();
 const kept: Held[] = [];
+const keptLocks = new KeptLocks(client);
 let watch: Watch | undefined;
 let neighbour: Neighbour | undefined;
 let loopDelay: LoopDelay | undefined;
@@ -56,6 +59,14 @@ const handlers: Handlers<Commands, Answers> = {
   },
   read: (command) => timeReads(client, command),
   alternate: (command) => alternatingLoop(client, command),
+  arrive: (command) => openLoop(client, command),
+  saturate: (command) => saturate(client, command),
+  drain: (command) => drain(client, command),
+  keep: async (command) => {
+    await keptLocks.add(command);
+    return {};
+  },
+  audit: () => keptLocks.audit(),
   hold: gather,
   take: async ({ name }) => {
     taken.set(name, await client.acquire(name));

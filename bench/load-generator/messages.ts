@@ -1,6 +1,7 @@
 import type { AdapterSettings } from '../adapters/settings.ts';
 import type { SlotReport } from '../alternation/slots.ts';
 import type { Latency } from '../statistics.ts';
+import type { ArrivalPlan, ArrivalReport } from './arrivals.ts';
 import type { HotSpot } from './hot-spots.ts';
 import type { ClientStatus, ReadKind } from './lock-client.ts';
 
@@ -40,6 +41,21 @@ export interface Commands {
   readonly read: { readonly kind: ReadKind; readonly name: string; readonly count: number; readonly windowMs: number };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
   readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off'; readonly slotMs: number };
+  /** Calls arrive as planned, whether or not earlier ones have ended. Each takes a new lock below `name`. */
+  readonly arrive: ArrivalPlan & {
+    readonly name: string;
+    readonly timeoutMs: number;
+    /** Whether callers pass the time itself, or a signal that aborts after it. */
+    readonly limit: 'timeout' | 'signal';
+  };
+  /** Workers make the calls of `arrive`, each as soon as its last one has ended, and with a timeout that is long. */
+  readonly saturate: { readonly untilMs: number; readonly workers: number; readonly name: string };
+  /** Waits until pairs are quick again, or the time is over. */
+  readonly drain: { readonly name: string; readonly untilMs: number };
+  /** Acquires this many locks below `name`, one with each client in turn, and renews them if the service needs that. */
+  readonly keep: { readonly name: string; readonly count: number };
+  /** Checks the locks of `keep`. */
+  readonly audit: Record<never, never>;
   /** Acquires this many locks below `name` and keeps them. */
   readonly hold: { readonly name: string; readonly count: number };
   /** Acquires one lock and keeps it. */
@@ -77,6 +93,12 @@ export interface Answers {
   readonly stopNeighbour: Latency;
   readonly read: { readonly atOnceMs: number; readonly single: Latency };
   readonly alternate: AlternationReport;
+  readonly arrive: ArrivalReport;
+  readonly saturate: { readonly perSecond: number };
+  readonly drain: { readonly isDrained: boolean };
+  readonly keep: Record<never, never>;
+  /** `unknown`: the service did not tell in time. */
+  readonly audit: { readonly kept: number; readonly lost: number; readonly unknown: number };
   readonly hold: { readonly seconds: number };
   readonly take: { readonly grantedAtMs: number };
   readonly drop: Record<never, never>;
