@@ -13,6 +13,8 @@ export interface Summary {
 /** A spread above this is flagged. */
 export const spreadMax = 0.3;
 
+export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
 /** The middle of `values`, or the mean of the two in the middle; NaN of none. */
 export function median(values: readonly number[]): number {
   return percentile(
@@ -46,10 +48,9 @@ export function summaryOf(values: readonly number[]): Summary {
  * nobody; 1 when nobody got anything.
  */
 export function jainIndex(shares: readonly number[]): number {
-  const sum = shares.reduce((total, share) => total + share, 0);
   const squares = shares.reduce((total, share) => total + share * share, 0);
   if (shares.length === 0) return Number.NaN;
-  return squares === 0 ? 1 : (sum * sum) / (shares.length * squares);
+  return squares === 0 ? 1 : sum(shares) ** 2 / (shares.length * squares);
 }
 
 /** Latencies of one window, in milliseconds. */

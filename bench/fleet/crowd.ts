@@ -1,10 +1,11 @@
 import { libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
+import { sum } from '../statistics.ts';
 import { reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
 import { Cluster } from './cluster.ts';
 import { faults } from './faults.ts';
-import { Fleet, sum } from './fleet.ts';
+import { Fleet } from './fleet.ts';
 import type { SessionsReport } from './generator/messages.ts';
 import { countText, type FleetPart, type FleetRun, repeated, usageDuring } from './part.ts';
 import { makeWait, timeQueries } from './queries.ts';

@@ -1,13 +1,12 @@
 import { CommandProcess } from '../processes/command-process.ts';
 import { cpuUsOf } from '../processes/cost.ts';
+import { sum } from '../statistics.ts';
 import { share } from '../workloads/contended.ts';
 import type { Cluster } from './cluster.ts';
 import type { Answers, Commands, GeneratorSettings, Losses } from './generator/messages.ts';
 
 /** Connecting thousands of clients can take minutes. */
 const workMsMax = 600_000;
-
-export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
 /** The processes with the clients of a cluster. */
 export class Fleet {

@@ -1,6 +1,7 @@
+import { sum } from '../statistics.ts';
 import { reportFor } from '../suite.ts';
 import { Cluster } from './cluster.ts';
-import { Fleet, sum } from './fleet.ts';
+import { Fleet } from './fleet.ts';
 import { type FleetPart, type FleetRun, forEachService, repeated } from './part.ts';
 import type { Service } from './service.ts';
 
