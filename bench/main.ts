@@ -10,6 +10,7 @@ import { locksSuite } from './locks/suite.ts';
 import { withDelay } from './network/delayed-loopback.ts';
 import { checkDelayTools, hasOwnNetwork, runInOwnNetwork } from './network/namespace.ts';
 import { helpLine, type Options, optionsHelp, parseOptions, positive, someOf, UsageError, word } from './options.ts';
+import { overloadSuite } from './overload/suite.ts';
 import { dieTogether } from './processes/children.ts';
 import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
@@ -20,7 +21,7 @@ import { threadSuite } from './thread/suite.ts';
 
 // The benchmark: reads the command line, runs one suite, and prints its results.
 
-const suites: readonly Suite<object>[] = [locksSuite, threadSuite, fleetSuite, sickSuite, soakSuite];
+const suites: readonly Suite<object>[] = [locksSuite, threadSuite, fleetSuite, overloadSuite, sickSuite, soakSuite];
 
 /** From `.programs/bench`. */
 const root = fileURLToPath(new URL('../..', import.meta.url));

@@ -73,7 +73,7 @@ async function runRound(run: Run, plan: Plan, round: number, contenders: readonl
   }
 }
 
-const rotated = <T>(list: readonly T[], by: number): readonly T[] => [
+export const rotated = <T>(list: readonly T[], by: number): readonly T[] => [
   ...list.slice(by % list.length),
   ...list.slice(0, by % list.length),
 ];

@@ -74,6 +74,9 @@ export function cpuUsOf(pid: number): number {
   return childrenOf(pid).reduce((sum, child) => sum + cpuUsOf(child), own);
 }
 
+/** A process and all its descendants. Without Linux, only the process. */
+export const familyOf = (pid: number): readonly number[] => [pid, ...childrenOf(pid).flatMap(familyOf)];
+
 function childrenOf(pid: number): readonly number[] {
   const folder = `/proc/${pid}/task`;
   return (ifReadable(() => readdirSync(folder)) ?? []).flatMap((task) =>

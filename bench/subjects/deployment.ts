@@ -11,6 +11,8 @@ export interface Deployment {
   readonly three: readonly LoadProcess[];
   /** All processes of the service and of its users, but for their children. */
   readonly pids: readonly number[];
+  /** Those of them that serve locks. */
+  readonly serverPids: readonly number[];
   /** The load generator at a place as of now. */
   at(place: Place): Promise<LoadProcess>;
   /** A process that can hold locks and be killed; its session lives two seconds after it is heard last. */

@@ -81,6 +81,10 @@ export class HoldfastDeployment implements Deployment {
     return this.generators.map(({ pid }) => pid);
   }
 
+  get serverPids(): readonly number[] {
+    return this.three.map(({ pid }) => pid);
+  }
+
   async at(place: Place): Promise<LoadProcess> {
     if (place === 'remote') return known(this.#remote);
     const leader = await this.leader();

@@ -92,7 +92,11 @@ class PeerDeployment implements Deployment {
   }
 
   get pids(): readonly number[] {
-    return [...this.#servers.map(({ pid }) => pid), ...this.#generators.map(({ pid }) => pid)];
+    return [...this.serverPids, ...this.#generators.map(({ pid }) => pid)];
+  }
+
+  get serverPids(): readonly number[] {
+    return this.#servers.map(({ pid }) => pid);
   }
 
   async at(place: Place): Promise<LoadProcess> {
