@@ -2,6 +2,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Figure } from '../figures.ts';
 import type { JournalLine } from '../journal.ts';
 import { UsageError } from '../options.ts';
+import { curvesOf } from './curves.ts';
+import { lineChart } from './line-chart.ts';
 import { panelsOf } from './panels.ts';
 import { chart } from './svg.ts';
 
@@ -16,9 +18,17 @@ export function drawChart(args: readonly string[]): string {
     .map((line) => JSON.parse(line));
   const figures: readonly Figure[] = lines.filter((line) => line.line === 'figure');
   const panels = panelsOf(figures);
-  if (panels.length === 0) throw new UsageError(`${source} has no figures of pairs, contended, failover or holder`);
+  const curves = curvesOf(figures);
+  if (panels.length + curves.length === 0) {
+    throw new UsageError(`${source} has no figures of pairs, contended, failover, holder or sweep`);
+  }
   const run = lines.find((line) => line.line === 'run');
-  const title = `Median of the rounds, with least and largest (${run?.cores} cores, Node ${run?.node})`;
-  writeFileSync(target, chart(title, panels));
+  const machine = `(${run?.cores} cores, Node ${run?.node})`;
+  writeFileSync(
+    target,
+    curves.length > 0
+      ? lineChart(`Successes over offered load ${machine}`, curves)
+      : chart(`Median of the rounds, with least and largest ${machine}`, panels),
+  );
   return target;
 }

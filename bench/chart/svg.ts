@@ -16,7 +16,7 @@ export interface Panel {
   readonly bars: readonly Bar[];
 }
 
-const width = 860;
+export const width = 860;
 const labelWidth = 260;
 const valueWidth = 170;
 const barHeight = 16;
@@ -25,6 +25,8 @@ const panelGap = 44;
 
 /** Told apart by people who see few colours, too. */
 const colours = ['#0072b2', '#e69f00', '#009e73', '#cc79a7', '#56b4e9', '#d55e00', '#999933'] as const;
+
+export const colourOf = (hue: number): string => colours[hue % colours.length] ?? colours[0];
 
 /** A chart that stands alone: no script, no font, no reference to anything outside. */
 export function chart(title: string, panels: readonly Panel[]): string {
@@ -40,11 +42,16 @@ export function chart(title: string, panels: readonly Panel[]): string {
     }
     y += panelGap - rowHeight;
   }
-  const size = `width="${width}" height="${y}" viewBox="0 0 ${width} ${y}"`;
+  return page(title, y, parts);
+}
+
+/** The whole file around `parts`, with the title in its first 40 pixels. */
+export function page(title: string, height: number, parts: readonly string[]): string {
+  const size = `width="${width}" height="${height}" viewBox="0 0 ${width} ${height}"`;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" ${size} font-family="sans-serif" role="img">`,
     `<title>${escaped(title)}</title>`,
-    `<rect width="${width}" height="${y}" fill="#ffffff"/>`,
+    `<rect width="${width}" height="${height}" fill="#ffffff"/>`,
     text({ x: 16, y: 24, size: 16, weight: 'bold' }, title),
     ...parts,
     '</svg>\n',
@@ -54,7 +61,7 @@ export function chart(title: string, panels: readonly Panel[]): string {
 function barAt({ label, median, min, max, hue }: Bar, y: number, scale: number): string {
   const [left, middle] = [labelWidth, y + barHeight / 2];
   const end = (value: number): string => (left + Math.max(0, value) * scale).toFixed(1);
-  const colour = colours[hue % colours.length] ?? colours[0];
+  const colour = colourOf(hue);
   const range = min === max ? '' : ` (${figureText(min)} to ${figureText(max)})`;
   return [
     text({ x: left - 8, y: middle + 4, size: 12, anchor: 'end' }, label),
@@ -69,10 +76,10 @@ interface Place {
   readonly y: number;
   readonly size: number;
   readonly weight?: 'bold';
-  readonly anchor?: 'end';
+  readonly anchor?: 'middle' | 'end';
 }
 
-function text({ x, y, size, weight, anchor }: Place, words: string): string {
+export function text({ x, y, size, weight, anchor }: Place, words: string): string {
   const style = `${weight === undefined ? '' : ` font-weight="${weight}"`}${anchor === undefined ? '' : ` text-anchor="${anchor}"`}`;
   return `<text x="${x.toFixed(1)}" y="${y}" font-size="${size}" fill="#222222"${style}>${escaped(words)}</text>`;
 }

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { curvesOf } from '../../bench/chart/curves.ts';
+import { lineChart } from '../../bench/chart/line-chart.ts';
 import { panelsOf } from '../../bench/chart/panels.ts';
 import { chart } from '../../bench/chart/svg.ts';
 import type { Figure } from '../../bench/figures.ts';
@@ -42,5 +44,32 @@ describe('a chart', () => {
 
     expect(text).toContain('a &lt; b &amp; c');
     expect(text).not.toMatch(/NaN|Infinity/);
+  });
+});
+
+describe('the chart of a sweep', () => {
+  const swept = (subject: string, point: string, name: string, median: number): Figure =>
+    figure({ part: 'sweep', subject, point, figure: name, median, min: median, max: median });
+  const figures = [
+    swept('holdfast', 'closed loop', 'capacity', 12_000.4),
+    swept('holdfast', '2 x', 'offered', 160),
+    swept('holdfast', '2 x', 'succeeded', 110),
+    swept('etcd', 'closed loop', 'capacity', 700),
+    figure({}),
+  ];
+
+  it('puts each point at the load that was really offered, and names the capacity', () => {
+    expect(curvesOf(figures)).toEqual([
+      { label: 'Holdfast: 12,000', points: [{ offered: 160, median: 110, min: 110, max: 110 }] },
+      { label: 'etcd: 700', points: [] },
+    ]);
+  });
+
+  it('extends its axes to the largest values, and draws only finite shapes', () => {
+    const text = lineChart('sweep', curvesOf(figures));
+
+    expect(text).toContain('text-anchor="middle">175<');
+    expect(text).toContain('text-anchor="end">125<');
+    expect(text).not.toMatch(/NaN|Infinity|undefined/);
   });
 });
