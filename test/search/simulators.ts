@@ -26,7 +26,14 @@ export interface Simulator {
 }
 
 /** Layers that are too slow to run enough seeds for their counts with each commit. Only the search judges those. */
-const fewerFixedSeeds: Readonly<Record<string, number>> = { nodes: 100, fleet: 10, sick: 10, limits: 10, losses: 200 };
+const fewerFixedSeeds: Readonly<Record<string, number>> = {
+  nodes: 100,
+  fleet: 10,
+  sick: 10,
+  limits: 10,
+  losses: 200,
+  overload: 5,
+};
 
 const layerCalled = (name: LayerName): Simulator => ({
   name,

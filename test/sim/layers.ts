@@ -9,6 +9,8 @@ import { expectedEvents as expectedNodeEvents, rareEvents as rareNodeEvents } fr
 import { type NodeFault, type NodeOverrides, nodeFaults } from './nodes/node-conditions.ts';
 import { replayNodes, reportNodes, shrinkNodes } from './nodes/report.ts';
 import { simulateNodes } from './nodes/simulate.ts';
+import { overloadFaults } from './overload/conditions.ts';
+import { overloadCoverage, replayOverload, simulateOverload } from './overload/simulate.ts';
 import { replayCores, reportCores, shrinkCores } from './report.ts';
 import type { SeedResult } from './seed-result.ts';
 import { type SickOverrides, sickFaults } from './sick/sick-conditions.ts';
@@ -118,7 +120,21 @@ const limits: Layer = {
   },
 };
 
-export const layers = { core, nodes, fleet, sick, losses, limits } as const;
+const overload: Layer = {
+  faults: overloadFaults,
+  coverage: overloadCoverage,
+  run: simulateOverload,
+  shrink: async (seed, rule, options) => {
+    let { without } = options;
+    for (const fault of overloadFaults) {
+      const fewer = [...new Set([...without, fault])];
+      if ((await simulateOverload(seed, { without: fewer })).failure?.rule === rule) without = fewer;
+    }
+    return replayOverload(seed, { without });
+  },
+};
+
+export const layers = { core, nodes, fleet, sick, losses, limits, overload } as const;
 
 export type LayerName = keyof typeof layers;
 

@@ -9,8 +9,8 @@ import { sickRoles } from './sick/sick-conditions.ts';
 import { sicknessKinds } from './sickness.ts';
 import { simulateCores } from './simulate.ts';
 
-const usage = `npm run sim -- [--layer nodes|core|fleet|sick|losses|limits] [--seed N | --from N] [--seeds N] [--minutes M] [--keep]
-               [--jobs N] [--without FAULTS] [--safety-ms MS] [--clients N] [--mutant TEXT]
+const usage = `npm run sim -- [--layer nodes|core|fleet|sick|losses|limits|overload] [--seed N | --from N] [--seeds N] [--minutes M]
+               [--keep] [--jobs N] [--without FAULTS] [--safety-ms MS] [--clients N] [--mutant TEXT]
                [--sickness KIND] [--role ROLE] [--ttl MS] [--logs]
 
 Simulates clusters under random faults, and checks the rules of test/sim/README.md. Runs 1,000 seeds on all CPU cores until
@@ -20,7 +20,7 @@ ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} fo
 
 --layer      nodes: whole nodes and clients (default); core: only the Raft cores; fleet: processes that join by themselves;
              sick: whole nodes with default settings and a lasting sickness; losses: a holder must name the cause of its loss;
-             limits: time limits must end in time under recurring faults
+             limits: time limits must end in time under recurring faults; overload: calls at a fixed rate must succeed again after a fault
 --seed       runs only this seed
 --from       first seed (default 1)
 --seeds      number of seeds (default 1,000)
@@ -32,7 +32,7 @@ ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} fo
 --sickness   ${sicknessKinds.join(' ')} (sick only)
 --role       who gets sick: ${sickRoles.join(' ')} (sick only)
 --ttl        the TTL of all sessions, with which no lock may be lost (sick only)
---logs       prints the logs of all nodes and clients (sick and limits)
+--logs       prints the logs of all nodes and clients (sick, limits and overload)
 --mutant     plants the bug whose name contains TEXT, which must be found (core only)
 --without    switches these faults off, separated by commas:
   nodes: ${layers.nodes.faults.join(' ')}
@@ -40,7 +40,8 @@ ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} fo
   fleet: ${layers.fleet.faults.join(' ')}
   sick:  ${layers.sick.faults.join(' ')}
   losses: ${layers.losses.faults.join(' ')}
-  limits: ${layers.limits.faults.join(' ')}`;
+  limits: ${layers.limits.faults.join(' ')}
+  overload: ${layers.overload.faults.join(' ')}`;
 
 const seedsDefault = 1_000;
 
