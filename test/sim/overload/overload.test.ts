@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest';
+import { simulateOverload } from './simulate.ts';
+
+// `npm run sim -- --layer overload` runs more seeds, and judges their counts.
+it('some calls of embedded nodes end unsent in a stall, and callers succeed again after it', async () => {
+  const { failure, counts } = await simulateOverload(11, { without: ['spikes'] });
+
+  expect(failure?.report).toBeUndefined();
+  expect(counts.map(([event]) => event)).toEqual(
+    expect.arrayContaining(['embedded nodes', 'stalls', 'calls that ended unsent']),
+  );
+});
