@@ -42,6 +42,8 @@ export interface PendingRequest {
   sentAt?: number | undefined;
   /** The last index of this node's log when that copy became overdue. */
   overdueAtIndex?: number | undefined;
+  /** Of a cancel: its target, if that was taken out of the lane. */
+  holdsBack?: PendingRequest | undefined;
 }
 
 /** How far the log of this node is. */
@@ -229,7 +231,18 @@ export class PendingRequests {
     const pending = pendingOf(request, attachment.isResuming);
     this.#openCount += 1;
     attachment.open.set(request.sequence, pending);
+    if (request.kind === 'cancel') this.#holdBackTarget(pending, attachment.open.get(request.target), attachment.lane);
     attachment.lane.add(pending);
+  }
+
+  /**
+   * A request that is cancelled in its lane need not be granted and released: the answer to the cancel ends it. It goes back into
+   * the lane only if that does not, because a copy has come through another node before.
+   */
+  #holdBackTarget(cancel: PendingRequest, target: PendingRequest | undefined, lane: Lane<PendingRequest>): void {
+    if (target === undefined || !lane.isWaiting(target)) return;
+    lane.remove(target);
+    cancel.holdsBack = target;
   }
 
   /** Sends a command in the next turn. It may be lost, and is not repeated. */
@@ -425,7 +438,7 @@ export class PendingRequests {
     return pending;
   }
 
-  #repeat(pending: PendingRequest, request: SessionRequest, lane: Lane<PendingRequest>): void {
+  #repeat(pending: PendingRequest, request: Command, lane: Lane<PendingRequest>): void {
     pending.command = request;
     pending.attempts = 0;
     pending.mayBeRepeated = true;
@@ -473,6 +486,10 @@ export class PendingRequests {
     } else {
       attachment.open.delete(sequence);
       this.#openCount -= 1;
+    }
+    const { command, holdsBack } = pending;
+    if (holdsBack !== undefined && command.kind === 'cancel' && attachment.open.get(command.target) === holdsBack) {
+      if (attachment.lane !== undefined) this.#repeat(holdsBack, holdsBack.command, attachment.lane);
     }
     attachment.listener.answered(sequence, answer);
   }
@@ -543,6 +560,7 @@ const pendingOf = (command: Command, mayBeRepeated: boolean): PendingRequest => 
   firstSentAt: undefined,
   sentAt: undefined,
   overdueAtIndex: undefined,
+  holdsBack: undefined,
 });
 
 const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;

@@ -335,3 +335,33 @@ describe('the window of a burst', () => {
     expect([20, 20].map((ms) => round(node, ms))).toEqual([4, 12]);
   });
 });
+
+describe('a request that is cancelled in its lane', () => {
+  /** Request 2 has waited behind request 1, and its cancel has been sent. */
+  function cancelled(): Node {
+    const node = new Node(1);
+    node.acquire(1, 1, 2);
+    node.submit({ kind: 'cancel', session: 1, sequence: 3, mark: 0, target: 2 });
+    node.turn();
+    node.answer(1, [1]);
+    expect(node.turn()).toEqual(['1.3']);
+    return node;
+  }
+
+  it('is never sent', () => {
+    const node = cancelled();
+
+    node.answer(1, [2, 3], answers.cancelled);
+
+    expect(node.turn()).toEqual([]);
+    expect(node.requests.isEmpty).toBe(true);
+  });
+
+  it('is sent for its answer if the table has it from another node', () => {
+    const node = cancelled();
+
+    node.answer(1, [3], { kind: 'already-granted', token: 1 });
+
+    expect(node.turn()).toEqual(['1.2']);
+  });
+});
