@@ -80,7 +80,7 @@ export class SessionPool implements OutageSource {
   readonly #acquiring: AcquisitionDeps;
   /** The cluster in which a request was sent before its session lapsed. */
   readonly #askedIn = new WeakMap<object, string | undefined>();
-  /** The requests of a session that lapses at this moment, in their order. */
+  /** The requests of a session that lapses at this moment. */
   readonly #restarted: Acquisition[] = [];
 
   constructor(options: SessionPoolOptions) {
@@ -272,7 +272,8 @@ export class SessionPool implements OutageSource {
     this.#askedIn.set(acquisition, clusterId);
     if (this.#restarted.push(acquisition) > 1) return;
     this.#deps.changes.tell(() => {
-      for (const each of this.#restarted.splice(0).reverse()) if (each.isUnsent) this.#admit(each, true);
+      const newestFirst = this.#restarted.splice(0).sort((one, other) => other.number - one.number);
+      for (const each of newestFirst) if (each.isUnsent) this.#admit(each, true);
     });
   }
 

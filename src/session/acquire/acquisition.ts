@@ -49,10 +49,14 @@ interface Reentry {
   readonly terms: GrantTerms;
 }
 
+let calls = 0;
+
 /** One acquire of one or several locks, a steal or a take-over. */
 export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSession> implements OpenRequest {
   readonly request: AcquireRequest;
   readonly body: RequestBody;
+  /** Higher for a later call. */
+  readonly number: number = ++calls;
   readonly #params: AcquireParams;
   readonly #deps: AcquisitionDeps;
   readonly #startedAt: number;

@@ -41,7 +41,7 @@ const firstPerMs = 100;
 export class RequestWindow {
   readonly #times: AnswerTimes;
   readonly #unanswered = new LinkedQueue<Unanswered>();
-  /** Of the requests that had no more than the smallest window beside them. */
+  /** Of the requests that had no more than the smallest window beside them, and of those that were faster still. */
   readonly #baseTimes = new AnswerTimes();
   #size = sizeMin;
   #wasTimely = true;
@@ -91,7 +91,8 @@ export class RequestWindow {
     while (request.ahead !== undefined) this.remove(request.ahead);
     this.remove(request);
     this.#times.answered(request.sentAt, now);
-    if (count <= sizeMin) this.#baseTimes.answered(request.sentAt, now);
+    const isBase = count <= sizeMin || now - request.sentAt < this.#baseTimes.typicalMs;
+    if (isBase) this.#baseTimes.answered(request.sentAt, now);
     if (!request.isGivenUp) this.#resize(request, count, now);
   }
 

@@ -73,16 +73,17 @@ const probeAfterMs = 1_000;
  * Holds the requests of a process until the cluster can take them. A caller that gives up meanwhile costs the cluster nothing,
  * so a backlog ends with its cause. See docs/internals/overload.md.
  *
- * New work, urgent requests and clean-up each have a line with its own `RequestWindow`. When it is a request's turn, those that it
- * must not overtake leave first, and take room in its window. Clean-up takes no room itself.
+ * When it is a request's turn, those that it must not overtake leave first, and take room in its window. There are three lines,
+ * each with its own `RequestWindow`: one for new work, one for urgent requests, and one for those that must take new work along.
+ * Clean-up waits only in the last one, and takes no room itself.
  */
 export class SendQueue<Session> {
   readonly times: AnswerTimes = new AnswerTimes();
   readonly #deps: SendQueueDeps<Session>;
   readonly #work: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
   readonly #urgent: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
-  readonly #cleanUp: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
-  readonly #lines = [this.#cleanUp, this.#urgent, this.#work];
+  readonly #blocked: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
+  readonly #lines = [this.#blocked, this.#urgent, this.#work];
   /** Clean-up that has nothing ahead of it any more. */
   readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
@@ -254,7 +255,7 @@ export class SendQueue<Session> {
   }
 
   #lineOf({ isCleanUp, body }: Outgoing<Session>): Line<Session> {
-    if (isCleanUp === true) return this.#cleanUp;
+    if (isCleanUp === true) return this.#blocked;
     return isUrgent(body) ? this.#urgent : this.#work;
   }
 
@@ -262,7 +263,8 @@ export class SendQueue<Session> {
     const [line, since] = [this.#lineOf(request), this.#deps.clock.now()];
     const waiting: Waiting<Session> = { request, since, line, places: [], ahead: undefined, behind: undefined };
     waiting.places = this.#order.add(waiting, keysOf(request.body, request.owner), how);
-    line.waiting[how](waiting);
+    waiting.line = line === this.#urgent && this.#order.firstFor(waiting).line === this.#work ? this.#blocked : line;
+    waiting.line.waiting[how](waiting);
     this.#all.set(request, waiting);
     return waiting;
   }
@@ -333,13 +335,13 @@ export class SendQueue<Session> {
     this.#order.remove(waiting);
     for (const { queue } of waiting.places) {
       const next = queue.head?.request;
-      if (next?.line === this.#cleanUp && this.#order.firstFor(next) === next) this.#freed.add(next);
+      if (next?.request.isCleanUp === true && this.#order.firstFor(next) === next) this.#freed.add(next);
     }
     if (this.#work.waiting.length === 0) this.#patienceMs = undefined;
   }
 
   #send(request: Outgoing<Session>, session: Session, { window }: Line<Session>, since: number, now: number): void {
-    const { isCleanUp, deadline = now + (this.#patienceMs ?? Number.POSITIVE_INFINITY) } = request;
+    const { isCleanUp, deadline = Number.POSITIVE_INFINITY } = request;
     if (isCleanUp !== true) request.ticket = { since, window, unanswered: window.add(now, deadline) };
     request.begin(session);
   }

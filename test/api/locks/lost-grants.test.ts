@@ -225,11 +225,12 @@ describe('when the leader has long ended an overdue hold with a lock delay', () 
   });
 });
 
-it('a queued acquire that times out far from the cluster says that only its withdrawal is unconfirmed', async () => {
+it('a queued acquire that is aborted far from the cluster says that only its withdrawal is unconfirmed', async () => {
   await using cluster = await TestCluster.start(checkTestClusterOptions({ networkDelay: 20 }));
   await cluster.settle(cluster.client().acquireLock('job'));
 
-  const waiting = cluster.client().acquireLock('job', { timeout: 3_000 });
+  const stop = new AbortController();
+  const waiting = cluster.client().acquireLock('job', { signal: stop.signal, onQueued: () => stop.abort() });
 
   await expect(cluster.settle(waiting)).rejects.toThrow('the withdrawal is not confirmed yet');
 });

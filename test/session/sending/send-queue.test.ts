@@ -171,6 +171,16 @@ describe('the order', () => {
     expect([one.sent.at(-1), other.sent.at(-1)]).toEqual(['release held', 'extend-lease lease']);
   });
 
+  it('lets no lease wait for what the extension of another one takes along', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    for (let at = 0; at < 1_000; at += 1) p.run(takeLease);
+
+    for (const name of ['lease', 'other']) p.run({ ...takeLease, kind: 'extend-lease', name });
+
+    expect(p.sent.slice(-2)).toEqual(['take-lease lease', 'extend-lease other']);
+  });
+
   it('is kept when the session of a fleet lapses', () => {
     const p = new ScriptedProcess();
     p.gateway.fleetTtlMs = 10_000;
@@ -340,6 +350,21 @@ describe('the window', () => {
     });
 
     expect(Math.max(...sizes)).toBeGreaterThan(2_000);
+  });
+
+  it('follows a cluster that becomes fast again during a backlog', () => {
+    const p = new ScriptedProcess();
+    p.measure(500);
+    p.burst('x', 8_000);
+
+    const sizes = [500, 10, 100].map((ms) => {
+      const round = p.take();
+      p.clock.pass(ms);
+      p.answer(round, { kind: 'busy' });
+      return round.length;
+    });
+
+    expect(p.take().length).toBeLessThan(sizes[2] ?? 0);
   });
 
   it('shrinks to one request when callers give up, and is whole again after a timely answer', () => {
