@@ -106,6 +106,7 @@ export {
   type OutageSource,
   sealedCluster,
   timeoutError,
+  unsentText,
   withOutage,
 } from './outage.ts';
 export { revokedHoldOf } from './revoked-hold.ts';

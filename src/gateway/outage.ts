@@ -16,6 +16,9 @@ export const sealedCluster: Failure = {
 /** What errors say of a call that was given up while it waited for its turn. */
 export const neverLeft = 'the request never left this process';
 
+/** Says that, and why. Undefined for a request that has left. */
+export const unsentText = (why: Failure | undefined): string | undefined => why && withOutage(`(${neverLeft})`, why);
+
 /** The error for a call that was not confirmed in time, with the reason if it is known. */
 export const timeoutError = (
   text: string,

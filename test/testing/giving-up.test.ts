@@ -10,7 +10,7 @@ describe.each(['client', 'node'])('a %s', (mode) => {
   it('leaves nothing of calls that were given up during an outage, and says why they never left', async () => {
     const cluster = await start();
     const provider = providerOf(cluster);
-    const before = await cluster.settle(provider.acquireLock('before'));
+    const before = await cluster.settle(provider.createElection('before').campaign('first'));
     const stopped = mode === 'node' ? ['b', 'c'] : cluster.nodeIds;
     for (const id of stopped) cluster.kill(id);
     await cluster.advance(3_000);
@@ -21,6 +21,7 @@ describe.each(['client', 'node'])('a %s', (mode) => {
       provider.createLease('y', 'first').tryAcquire({ ttl: 3_600_000, timeout: 500 }),
       provider.acquireLock('x', { signal: stop.signal }),
       provider.createLease('y', 'first').tryAcquire({ ttl: 3_600_000, signal: stop.signal }),
+      before.proclaim('second', { signal: stop.signal }),
     ].map(errorOf);
     stop.abort();
     const errors = await cluster.settle(Promise.all(calls));
@@ -28,9 +29,10 @@ describe.each(['client', 'node'])('a %s', (mode) => {
     const after = await cluster.settle(provider.createLease('y', 'second').tryAcquire({ ttl: 1_000 }));
 
     const message = expect.stringMatching(/never left this process\): .*(leader|no node)/);
-    const codes = ['TIMEOUT', 'TIMEOUT', 'CANCELLED', 'CANCELLED'];
+    const codes = ['TIMEOUT', 'TIMEOUT', 'CANCELLED', 'CANCELLED', 'CANCELLED'];
     expect(errors).toMatchObject(codes.map((code) => ({ code, outcome: 'not-applied', message })));
     expect(after?.fencingToken).toBe(before.fencingToken + 1);
+    expect(await cluster.settle(provider.createElection('before').leader())).toMatchObject({ value: 'first' });
   });
 
   it('learns holder and position of a timeout in a quiet cluster, at a distance too', async () => {

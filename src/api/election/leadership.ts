@@ -1,6 +1,6 @@
 import { isMetadataTooLong, metadataBytesMax, validateMetadata } from '../../commands/index.ts';
 import { outOfRange, TimeoutError, wrongType } from '../../errors.ts';
-import { type OutageSource, timeoutError } from '../../gateway/index.ts';
+import { type OutageSource, timeoutError, unsentText } from '../../gateway/index.ts';
 import { rethrow } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
@@ -60,8 +60,10 @@ export class Leadership extends LockHandle {
    */
   proclaim(value: string, options?: SignalOptions): Promise<void> {
     const checked = checkValue(value);
-    const call = { signal: signalIn(options, 'proclaim'), what: 'proclaim', outcome: 'unknown' } as const;
-    return cancellable(call, () => this.#proclaim(checked)).catch(rethrow);
+    const unsent: Unsent = {};
+    const withdraw = (): string | undefined => unsentText(unsent.withdraw?.());
+    const call = { signal: signalIn(options, 'proclaim'), what: 'proclaim', outcome: 'unknown', withdraw } as const;
+    return cancellable(call, () => this.#proclaim(checked, unsent)).catch(rethrow);
   }
 
   /** Like {@link LockHandle.release}: ends the leadership, so that the next candidate is elected. */
@@ -69,9 +71,9 @@ export class Leadership extends LockHandle {
     return this.release(options);
   }
 
-  #proclaim(value: string): Promise<void> {
+  #proclaim(value: string, unsent: Unsent): Promise<void> {
     return new Promise<void>((resolve, reject) => {
-      this.#hold.proclaim({ value, limitMs: this.#ttlMs }, (error) => {
+      unsent.withdraw = this.#hold.proclaim({ value, limitMs: this.#ttlMs }, (error) => {
         if (error instanceof TimeoutError && error.cause === undefined) {
           return reject(timeoutError(error.message, error.outcome, this.#pool?.outage));
         }
@@ -93,3 +95,7 @@ export const checkValue = (value: unknown): string => {
   const text = `the value of a leadership must be at most ${metadataBytesMax} bytes of well-formed text; this is ${bad}`;
   throw isMetadataTooLong(value) ? outOfRange(text) : wrongType(text);
 };
+
+interface Unsent {
+  withdraw?: ReturnType<Hold['proclaim']>;
+}

@@ -153,7 +153,8 @@ function acquire<H>(
   const request: AcquireRequest = isPlain
     ? { kind: 'acquire', name, mode: 'X', waits }
     : { kind: 'acquire-all', parts: parts ?? exclusive(name), waits, owner, reenters: reentrant, options };
-  const params: AcquireParams = { request, guard, onQueued, limitMs, withdrawMs };
+  const isPatient = !asked.timeout && signal === undefined;
+  const params: AcquireParams = { request, guard, onQueued, limitMs, withdrawMs, isPatient };
   // The cluster must answer for each of these itself: it compares owners, checks guards and counts the queue.
   const isOwn = owner !== undefined || guard !== undefined || hold?.queueLengthMax !== undefined;
   const subject = { shown, signal, now, pool, handleOf, isShared: localHandOff && waits && !isOwn };

@@ -1,5 +1,5 @@
 import type { Answer } from '../../commands/index.ts';
-import { neverLeft, withOutage } from '../../gateway/index.ts';
+import { unsentText } from '../../gateway/index.ts';
 import { withCallerStack } from '../../platform/index.ts';
 import type { ImmediateOutcome, SessionPool } from '../../session/index.ts';
 import { cancellable } from '../arguments.ts';
@@ -15,13 +15,11 @@ export function answerTo(
   { signal, what }: { readonly signal: AbortSignal | undefined; readonly what: string },
 ): Promise<Answer> {
   let request: ReturnType<SessionPool['run']> | undefined;
-  const withdraw = (): string | undefined => {
-    const unsent = request?.withdraw();
-    return unsent && withOutage(`(${neverLeft})`, unsent);
-  };
+  const isPatient = signal === undefined && (params.timeoutMs ?? params.limitMs ?? pool.ttlMs) >= pool.ttlMs;
+  const withdraw = (): string | undefined => unsentText(request?.withdraw());
   return cancellable({ signal, what, outcome: 'unknown', withdraw }, async () => {
     const outcome = await new Promise<ImmediateOutcome>((resolve) => {
-      request = pool.run(params, resolve);
+      request = pool.run({ ...params, isPatient }, resolve);
     });
     if (outcome.ok) return outcome.answer;
     throw withCallerStack(outcome.error);

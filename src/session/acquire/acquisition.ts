@@ -22,6 +22,8 @@ export interface AcquireParams {
   readonly limitMs: number | undefined;
   /** How long a call that was given up waits until its request is withdrawn, in milliseconds. Default: `answerMs`. */
   readonly withdrawMs?: number | undefined;
+  /** See `Outgoing`. */
+  readonly isPatient?: boolean | undefined;
 }
 
 type Granted<H> = { readonly kind: 'granted'; readonly hold: H; readonly others: readonly H[] };
@@ -93,6 +95,10 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   override get continuesWork(): boolean {
     const { request } = this;
     return request.kind === 'acquire-all' && request.owner !== undefined && this.#deps.isHolder(request.owner);
+  }
+
+  get isPatient(): boolean | undefined {
+    return this.#params.isPatient;
   }
 
   get beginsWork(): boolean {

@@ -18,7 +18,7 @@ import { type ExtendCallback, Extension, extensionRefusal } from './extension.ts
 import type { EndedBy, Grant, GrantView } from './grant.ts';
 import type { GrantTerms } from './grants.ts';
 import type { Hold, HoldListener } from './hold.ts';
-import { type ProclaimCallback, type ProclaimParams, Proclamations } from './proclamations.ts';
+import { type ProclaimCallback, type ProclaimParams, Proclamations, type WithdrawValue } from './proclamations.ts';
 
 /** Passes a grant on among callers of this process. Implemented by `SharedHold`. */
 export interface HoldSharing {
@@ -200,9 +200,10 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     });
   }
 
-  proclaim(params: ProclaimParams, done: ProclaimCallback): void {
-    this.#proclamations ??= new Proclamations(this);
-    this.#deps.changes.make(() => this.#proclamations?.add(params, done));
+  proclaim(params: ProclaimParams, done: ProclaimCallback): WithdrawValue {
+    const proclamations = this.#proclamations ?? new Proclamations(this);
+    this.#proclamations = proclamations;
+    return this.#deps.changes.make(() => proclamations.add(params, done));
   }
 
   lose(cause: TerminationCause, by: EndedBy): void {

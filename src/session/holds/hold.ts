@@ -3,7 +3,7 @@ import type { ForcedBy, LockLostError } from '../../errors.ts';
 import type { PendingCall, ReleaseOutcome } from '../requests/reply-handler.ts';
 import type { ConversionOutcome, ConversionParams } from './conversion.ts';
 import type { ExtendCallback } from './extension.ts';
-import type { ProclaimCallback, ProclaimParams } from './proclamations.ts';
+import type { ProclaimCallback, ProclaimParams, WithdrawValue } from './proclamations.ts';
 
 /** Receives the events of a hold, after the change of state that caused them. Implemented by the handle. */
 export interface HoldListener {
@@ -69,5 +69,5 @@ export interface Hold {
   /** Moves the maximum hold time to `ms` from now, unless it ends later; `done` is called once. Needs `leasesLevel`. */
   extend(ms: number, done: ExtendCallback): void;
   /** Replaces the metadata of the hold; `done` is called once. Values are applied in the order of the calls. */
-  proclaim(params: ProclaimParams, done: ProclaimCallback): void;
+  proclaim(params: ProclaimParams, done: ProclaimCallback): WithdrawValue;
 }

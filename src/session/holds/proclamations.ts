@@ -1,6 +1,6 @@
 import type { Answer, RequestBody } from '../../commands/index.ts';
 import { type LockError, type LockLostError, type LockOutcome, NotHeldError, TimeoutError } from '../../errors.ts';
-import { neverLeft, timeoutError } from '../../gateway/index.ts';
+import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
 import { afterEffect } from '../requests/after-effect.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { ReplyHandler, SessionTermination } from '../requests/reply-handler.ts';
@@ -10,6 +10,9 @@ import type { Grant } from './grant.ts';
 
 /** The outcome of `proclaim`: undefined once the cluster has confirmed the value, or an error. */
 export type ProclaimCallback = (error: LockError | RangeError | undefined) => void;
+
+/** Drops the value if it has not left this process, and returns why it has not. */
+export type WithdrawValue = () => Failure | undefined;
 
 export interface ProclaimParams {
   readonly value: string;
@@ -53,17 +56,23 @@ export class Proclamations implements ReplyHandler {
     return { kind: 'proclaim', name, token, metadata: [...this.#unsent].at(-1)?.value ?? '' };
   }
 
-  add({ value, limitMs }: ProclaimParams, done: ProclaimCallback): void {
+  add({ value, limitMs }: ProclaimParams, done: ProclaimCallback): WithdrawValue {
     const { changes, sends, outage } = this.session.deps;
+    const withdraw = (): Failure | undefined => {
+      if (!this.#unsent.delete(caller)) return undefined;
+      if (this.#unsent.size === 0 && this.#underWay === undefined) changes.make(() => sends.givenUp(this));
+      return outage?.() ?? sends.delay;
+    };
     const settle = changes.firstOutcome(done, limitMs, () => {
       const text = `the value of ${shownHold(this.#hold.grant)} was not confirmed within ${limitMs} ms`;
-      if (!this.#unsent.delete(caller)) return new TimeoutError(text, { outcome: 'unknown' });
-      if (this.#unsent.size === 0 && this.#underWay === undefined) sends.givenUp(this);
-      return timeoutError(`${text} (${neverLeft})`, 'not-applied', outage?.() ?? sends.delay);
+      const unsent = withdraw();
+      if (unsent === undefined) return new TimeoutError(text, { outcome: 'unknown' });
+      return timeoutError(`${text} (${neverLeft})`, 'not-applied', unsent);
     });
     const caller: Caller = { value, settle };
     this.#unsent.add(caller);
     if (this.#unsent.size === 1) this.#queue();
+    return withdraw;
   }
 
   answered(answer: Answer): void {

@@ -15,6 +15,8 @@ export interface ImmediateRequestParams {
   readonly limitMs?: number | undefined;
   /** For the message: the time limit of the whole call, if `limitMs` is only what is left of it. */
   readonly timeoutMs?: number | undefined;
+  /** See `Outgoing`. */
+  readonly isPatient?: boolean | undefined;
 }
 
 /** The requests of administrators, such as a forced release. */
@@ -41,6 +43,7 @@ export type ImmediateOutcome =
 export class ImmediateRequest implements ReplyHandler {
   readonly body: RequestBody;
   readonly deadline: number;
+  readonly isPatient: boolean | undefined;
   ticket: Ticketed['ticket'];
   readonly #deps: SessionDeps;
   readonly #timer: Timer;
@@ -49,12 +52,13 @@ export class ImmediateRequest implements ReplyHandler {
 
   /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
-    { body, undone, limitMs, timeoutMs }: ImmediateRequestParams,
+    { body, undone, limitMs, timeoutMs, isPatient }: ImmediateRequestParams,
     deps: SessionDeps,
     done: (outcome: ImmediateOutcome) => void,
   ) {
     const waitMs = limitMs ?? deps.ttlMs;
     this.body = body;
+    this.isPatient = isPatient;
     this.deadline = deps.clock.now() + waitMs;
     this.#deps = deps;
     this.#done = done;

@@ -13,29 +13,33 @@ export interface Unanswered extends Linked<Unanswered> {
   isGivenUp: boolean;
 }
 
-/** Only callers that give up bring the window below this size, because smaller batches cost the cluster more. */
-const sizeMin = 256;
+/** Only callers that give up bring the window below this size. So few requests hardly delay each other. */
+const sizeMin = 16;
 
 /**
  * An answer is timely within this many times the time of one in the smallest window, or within `timelyMsMin`. With more,
  * releases wait longer behind a burst. With less, the cluster runs out of work between two answers.
  */
 const slowdownMax = 3;
-const timelyMsMin = 50;
+const timelyMsMin = 100;
 
-/** Up to this many times the shortest answer, a request has waited for the network, and a smaller window would not help. */
+/** A signal has no known deadline, so no caller is expected to have more milliseconds than this. */
+const patienceMsMax = 1_000;
+
+/** Up to this many times the time in the smallest window, a smaller window would not help. */
 const jitterMax = 1.25;
 
-/** A burst begins with this many requests for each millisecond that an answer takes, so that distance does not slow it. */
-const firstPerMs = 100;
+/** A burst begins with so many requests: `perMs` for each millisecond that an answer takes, so that distance does not slow it. */
+const first = { min: 256, perMs: 50 };
 
 /**
  * How many unanswered requests a process may have: as many as the cluster answers in time.
  *
- * Say that 60 ms are timely. If 1,000 requests were unanswered and one took 20 ms, the window grows to 3,000. If it took
- * 120 ms, the window shrinks to 500, and never below 256.
+ * Say that 100 ms are timely. If 1,000 requests were unanswered and one took 50 ms, the window grows to 2,000. If it took
+ * 200 ms, the window shrinks to 500. If answers are still slow in the smallest window, the cluster is slow whatever this process
+ * sends. More time then counts as timely, and the window grows again.
  *
- * That is too much if hundreds of processes share the cluster. Their callers then give up before the answer. Each such caller
+ * Even the smallest window is too much if hundreds of processes share the cluster. Their callers then give up before the answer. Each such caller
  * halves the window, down to one request, and each late answer that is still awaited adds one.
  */
 export class RequestWindow {
@@ -43,7 +47,7 @@ export class RequestWindow {
   readonly #unanswered = new LinkedQueue<Unanswered>();
   /** Of the requests that had no more than the smallest window beside them, and of those that were faster still. */
   readonly #baseTimes = new AnswerTimes();
-  #size = sizeMin;
+  #size = first.min;
   #wasTimely = true;
 
   constructor(times: AnswerTimes) {
@@ -54,8 +58,12 @@ export class RequestWindow {
     return this.#unanswered.length === 0;
   }
 
-  get isFull(): boolean {
-    return this.#unanswered.length >= this.#size;
+  /** It does not wait for a late answer to shrink it, because the backlog would go on growing until then. */
+  isFull(now: number): boolean {
+    const count = this.#unanswered.length;
+    if (count >= this.#size) return true;
+    const oldest = this.#unanswered.head;
+    return count >= sizeMin && oldest !== undefined && now - oldest.sentAt > this.#timelyMsOf(oldest);
   }
 
   /** For how long the oldest request has been unanswered; 0 without one. */
@@ -72,9 +80,10 @@ export class RequestWindow {
     return this.longestWaitMs(now) > timelyMsFor(this.#times.shortestMs);
   }
 
-  /** A burst may begin, because nothing waits and nothing is unanswered. */
+  /** Call it while no request waits. If few are unanswered too, a burst may begin. */
   restart(): void {
-    if (this.#wasTimely) this.#size = Math.max(sizeMin, firstPerMs * this.#times.shortestMs);
+    if (!this.#wasTimely || this.#unanswered.length >= sizeMin) return;
+    this.#size = Math.max(first.min, first.perMs * this.#times.shortestMs);
   }
 
   add(sentAt: number, deadline: number): Unanswered {
@@ -114,18 +123,26 @@ export class RequestWindow {
     while (this.#unanswered.head !== undefined) this.remove(this.#unanswered.head);
   }
 
-  /** In an overload even the smallest window is slow. So a timely one must also leave its caller half of its time. */
-  #resize({ sentAt, deadline }: Unanswered, count: number, now: number): void {
+  /** In an overload even the smallest window is slow. So a timely answer must also leave its caller half of its time. */
+  #timelyMsOf({ sentAt, deadline }: Unanswered): number {
     const { shortestMs } = this.#times;
-    const affordableMs = Math.max((deadline - sentAt) / 2, jitterMax * shortestMs);
     // A window that callers have shrunk is restored only when the cluster is really fast again.
     const baseMs = this.#size < sizeMin ? shortestMs : Math.max(shortestMs, this.#baseTimes.typicalMs);
-    const timelyMs = Math.min(timelyMsFor(baseMs), affordableMs);
-    const tookMs = now - sentAt;
+    const affordableMs = Math.min(deadline - sentAt, patienceMsMax) / 2;
+    return Math.min(timelyMsFor(baseMs), Math.max(affordableMs, jitterMax * baseMs));
+  }
+
+  /**
+   * `count`: as many were unanswered at its sending or now, whichever is more. The window grows only by the former, because
+   * the answer says nothing about requests that were sent after it.
+   */
+  #resize(request: Unanswered, count: number, now: number): void {
+    const timelyMs = this.#timelyMsOf(request);
+    const tookMs = now - request.sentAt;
+    const factor = tookMs * slowdownMax > timelyMs ? timelyMs / tookMs : slowdownMax;
     this.#wasTimely = tookMs <= timelyMs;
-    const growth = tookMs * slowdownMax > timelyMs ? timelyMs / tookMs : slowdownMax;
-    const fitting = Math.max(sizeMin, Math.floor(count * growth));
-    this.#size = this.#wasTimely ? Math.max(this.#size, fitting) : Math.min(this.#size + 1, fitting);
+    if (this.#wasTimely) this.#size = Math.max(this.#size, sizeMin, Math.floor(request.count * factor));
+    else this.#size = Math.min(this.#size + 1, Math.max(sizeMin, Math.floor(count * factor)));
   }
 }
 

@@ -32,6 +32,8 @@ export interface Outgoing<Session> extends Ticketed {
   readonly deadline?: number | undefined;
   /** It is never dropped, and waits only for the requests that it must not overtake. */
   readonly isCleanUp?: boolean;
+  /** Its caller has given neither a time limit nor a signal. */
+  readonly isPatient?: boolean | undefined;
   /** It begins new work, which a process refuses during its grace period. */
   readonly beginsWork?: boolean;
   /** Sends it. If its own session has ended, that fails it instead. */
@@ -127,13 +129,13 @@ export class SendQueue<Session> {
   add(request: Outgoing<Session>, session: Session | undefined): void {
     const now = this.#deps.clock.now();
     const line = this.#lineOf(request);
-    if (line.waiting.length === 0 && line.window.isEmpty) line.window.restart();
+    if (line.waiting.length === 0) line.window.restart();
     if (session !== undefined && this.#mayLeave(request, line, now)) {
       this.#leftAtOnce();
       return this.#send(request, session, line, now, now);
     }
     const waiting = this.#enqueue(request, 'push');
-    if (this.#mayBlock) this.#beforeBlock(waiting);
+    if (this.#mayBlock) this.#beforeBlock(waiting, session);
     this.wake();
   }
 
@@ -203,7 +205,7 @@ export class SendQueue<Session> {
   /** The opening tells how far away the cluster is, before the first request leaves. */
   sessionOpened(askedAt: number): void {
     this.times.opened(askedAt, this.#deps.clock.now());
-    if (this.#work.window.isEmpty) this.#work.window.restart();
+    this.#work.window.restart();
   }
 
   /** The session is about to end. Its clean-up goes first, and its other requests fail afterwards. */
@@ -272,20 +274,20 @@ export class SendQueue<Session> {
   #mayLeave(request: Outgoing<Session>, line: Line<Session>, now: number): boolean {
     if (line.waiting.length > 0 || this.isAnyAhead(request.body, request.owner)) return false;
     if (this.#deps.gateway.route === 'down') return false;
-    return this.#isTurnOpen || (this.#hasRoom(line) && !isOverdueFor(request, line, now));
+    return this.#isTurnOpen || (this.#hasRoom(line, now) && !isOverdueFor(request, line, now));
   }
 
   /** A leader with a full disk leaves requests unanswered that need space. They must not keep others from it. */
-  #hasRoom({ window }: Line<Session>): boolean {
+  #hasRoom({ window }: Line<Session>, now: number): boolean {
     if (!window.isEmpty && this.#deps.gateway.route === 'disk-full') window.clear();
-    return !window.isFull;
+    return !window.isFull(now);
   }
 
   /** Takes one request out of the queue, if it is time for that. Returns whether it did. */
   #advance(line: Line<Session>, isProbe = false): boolean {
-    if (line.waiting.length === 0 || !(this.#hasRoom(line) || isProbe)) return false;
-    if (this.#deps.gateway.route === 'down') return false;
+    if (line.waiting.length === 0) return false;
     const now = this.#deps.clock.now();
+    if (!(this.#hasRoom(line, now) || isProbe) || this.#deps.gateway.route === 'down') return false;
     const turn = this.#nextIn(line, now);
     if (turn === undefined) return false;
     const next = this.#order.firstFor(turn);
@@ -360,10 +362,14 @@ export class SendQueue<Session> {
     });
   }
 
-  /** Reads the answers that may make room. Clean-up cannot rely on later ones, so it takes along all that is ahead of it. */
-  #beforeBlock(waiting: Waiting<Session>): void {
-    const { session, isCleanUp } = waiting.request;
-    if (isCleanUp !== true || session === undefined) {
+  /**
+   * No answer may make room for a long time. So clean-up leaves at once with all that is ahead of it, and so does a request that
+   * is unlikely to be given up. For any other, the answers that have arrived are read.
+   */
+  #beforeBlock(waiting: Waiting<Session>, session: Session | undefined): void {
+    const { isCleanUp, isPatient } = waiting.request;
+    const mustLeave = isCleanUp === true || (isPatient === true && this.#deps.gateway.route !== 'down');
+    if (!mustLeave || session === undefined) {
       return this.#deps.changes.tell(() => this.#deps.gateway.inbox?.deliver());
     }
     while (waiting.line !== undefined) {

@@ -73,7 +73,7 @@ describe('a request that waits in its process', () => {
   it('is not sent by close after a later one has passed it for lack of time', () => {
     const p = new ScriptedProcess();
     p.moveAway(10);
-    p.burst('filler', 1_000);
+    p.burst('filler', 500);
     const fillers = p.take();
     p.write('r', 15);
     p.write('r');
@@ -223,20 +223,22 @@ describe('the order', () => {
     expect(p.sent).toEqual(['release held']);
   });
 
-  it('is oldest first until a caller gives up, and then newest first, except for the patient', () => {
+  it.each([
+    ['oldest first', undefined, 'abcd'],
+    ['newest first once a caller has given up', 0, 'dcba'],
+    ['oldest first again for those that have waited twice as long', 100, 'abcd'],
+  ])('is %s', (_, afterMs, expected) => {
     const p = new ScriptedProcess();
-    const fillers = p.fill();
-    const free = (count: number) => p.answer(fillers.splice(0, count), queued);
-    p.clock.pass(100);
-    const [, impatient] = ['a', 'b', 'c', 'd', 'e'].map((name) => p.acquire(name));
-    free(1);
+    p.gateway.reroute('down');
+    for (const name of 'abcd') p.acquire(name);
+    const impatient = afterMs === undefined ? undefined : p.acquire('e');
     p.clock.pass(100);
     impatient?.giveUp(abort);
-    free(1);
-    p.clock.pass(100);
-    free(1);
+    p.clock.pass(afterMs ?? 0);
 
-    expect(p.sent).toEqual(['acquire a', 'acquire e', 'acquire c']);
+    p.gateway.reroute('open');
+
+    expect(p.sent).toEqual([...expected].map((name) => `acquire ${name}`));
   });
 
   it('holds for random calls with common names and owners, and each call that stays is sent', () => {
@@ -319,7 +321,7 @@ describe('the window', () => {
     p.clock.pass(20);
     p.answer(first, { kind: 'busy' });
 
-    expect([first.length, p.take().length]).toEqual([2_000, 6_000]);
+    expect([first.length, p.take().length]).toEqual([1_000, 3_000]);
   });
 
   it('stays large if the timeout is less than two round trips', () => {
@@ -337,37 +339,27 @@ describe('the window', () => {
     expect(rounds.flat()).toHaveLength(5_000);
   });
 
-  it('grows again when the cluster has become slower, whatever is sent', () => {
+  it('shrinks when answers are late, grows again if that does not help, and follows a cluster that recovers', () => {
     const p = new ScriptedProcess();
     p.measure(1);
-    p.burst('x', 8_000);
+    const sizesAt = (...times: number[]) =>
+      times.map((ms) => {
+        p.burst('x', 2_000 - p.pool.unsentRequests);
+        const round = p.take();
+        p.clock.pass(ms);
+        p.answer(round, { kind: 'busy' });
+        return round.length;
+      });
 
-    const sizes = Array.from({ length: 8 }, () => {
-      const round = p.take();
-      p.clock.pass(100);
-      p.answer(round, { kind: 'busy' });
-      return round.length;
-    });
+    const slow = sizesAt(...Array(16).fill(300));
+    const recovered = sizesAt(10, 300, 300, 300);
 
-    expect(Math.max(...sizes)).toBeGreaterThan(2_000);
+    expect([slow[0], Math.min(...slow)]).toEqual([256, 16]);
+    expect(slow.at(-1)).toBeGreaterThan(256);
+    expect(recovered.at(-1)).toBeLessThan((recovered[1] ?? 0) / 4);
   });
 
-  it('follows a cluster that becomes fast again during a backlog', () => {
-    const p = new ScriptedProcess();
-    p.measure(500);
-    p.burst('x', 8_000);
-
-    const sizes = [500, 10, 100].map((ms) => {
-      const round = p.take();
-      p.clock.pass(ms);
-      p.answer(round, { kind: 'busy' });
-      return round.length;
-    });
-
-    expect(p.take().length).toBeLessThan(sizes[2] ?? 0);
-  });
-
-  it('shrinks to one request when callers give up, and is whole again after a timely answer', () => {
+  it('shrinks to one request when callers give up, and grows again after a timely answer', () => {
     const p = new ScriptedProcess();
     const calls = p.burst('x', 10);
     const first = p.take();
@@ -380,7 +372,7 @@ describe('the window', () => {
 
     p.grantAll();
 
-    expect(p.sent).toHaveLength(99);
+    expect(p.sent).toHaveLength(16);
   });
 
   it('holds a call back that has less time than an earlier request has waited, but never in an idle process', () => {
@@ -406,6 +398,21 @@ describe('with maxEventLoopBlock', () => {
     for (let at = 0; at < 1_000; at += 1) boundary.acquire({ name: `y${at}` });
 
     expect(boundary.inner.submitted).toHaveLength(1_001);
+  });
+
+  it('a call without a time limit leaves behind a backlog of an earlier turn', () => {
+    const boundary = new Boundary();
+    boundary.hold();
+    for (let at = 0; at < 300; at += 1) boundary.acquire({ name: `y${at}` });
+    boundary.block();
+    const { length } = boundary.inner.submitted;
+
+    const request = { kind: 'acquire', name: 'z', mode: 'X', waits: true } as const;
+    boundary.pool.acquire({ request, limitMs: undefined, isPatient: true }, () => undefined);
+    boundary.time.advance(1);
+
+    expect(length).toBe(257);
+    expect(boundary.inner.submitted.slice(length)).toMatchObject([{ name: 'z' }]);
   });
 
   it('a release takes an earlier request along although the route is down', () => {
