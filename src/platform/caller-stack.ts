@@ -1,12 +1,20 @@
 import { types } from 'node:util';
 
+/** The errors that `withoutStack` has made, until they get their lines. */
+const bare = new WeakSet<object>();
+
 /**
  * Adds the lines of the callers to the stack of an error, and returns it. An error that was made in a callback of a timer
  * or socket does not have them. Call it in a reaction of the promise that the caller awaits: only there V8 knows the
  * async functions that wait for it.
  */
 export function withCallerStack<T>(error: T, below: (...args: never) => unknown = withCallerStack): T {
-  if (!types.isNativeError(error) || typeof error.stack !== 'string') return error;
+  if (!types.isNativeError(error)) return error;
+  if (bare.delete(error) && !Object.isFrozen(error)) {
+    Error.captureStackTrace(error, below);
+    return error;
+  }
+  if (typeof error.stack !== 'string') return error;
   const here: { stack?: unknown } = {};
   Error.captureStackTrace(here, below);
   // A program can format stacks in its own way.
@@ -20,15 +28,17 @@ export function withCallerStack<T>(error: T, below: (...args: never) => unknown 
 }
 
 /**
- * Makes errors without lines in their stacks. Collecting those costs more than a successful call, and in a timer they say
- * nothing. Use it for causes, and for errors that get the lines of the callers later.
+ * Makes an error and its cause without lines in their stacks. Collecting those costs more than a successful call, and in a timer
+ * they say nothing. Use it for errors that get the lines of the callers later.
  */
-export function withoutStack<T>(make: () => T): T {
+export function withoutStack<T extends Error>(make: () => T): T {
   const { stackTraceLimit } = Error;
   // An assignment would throw under `--frozen-intrinsics`.
   Reflect.set(Error, 'stackTraceLimit', 0);
   try {
-    return make();
+    const error = make();
+    bare.add(error);
+    return error;
   } finally {
     Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
   }

@@ -73,6 +73,7 @@ export class SessionPool implements OutageSource {
   /** Set while the pool retires. */
   #whenIdle: (() => void) | undefined;
   #isRetiring = false;
+  #outageOfTurn: { readonly found: Failure | undefined } | undefined;
   readonly #outage: OutageWatch | undefined;
   readonly #losses: LossLog;
   readonly #local: LocalQueues;
@@ -135,8 +136,16 @@ export class SessionPool implements OutageSource {
     });
   }
 
+  /** Finding it out takes longer than a call. So thousands of calls that give up in one turn of the event loop share it. */
   get outage(): Failure | undefined {
-    return this.#options.outage?.() ?? (this.#options.gateway.isSealed === true ? sealedCluster : undefined);
+    const { outage, gateway, clock } = this.#options;
+    if (this.#outageOfTurn === undefined) {
+      this.#outageOfTurn = { found: outage?.() };
+      clock.soon(() => {
+        this.#outageOfTurn = undefined;
+      });
+    }
+    return this.#outageOfTurn.found ?? (gateway.isSealed === true ? sealedCluster : undefined);
   }
 
   /** A query, which needs no session, starts to wait. Call the returned function when it is answered. */

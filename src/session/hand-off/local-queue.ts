@@ -108,7 +108,8 @@ export class LocalQueue implements TurnQueue {
       asked.askPosition = askPosition;
       this.#notifyQueued(this.#waiters);
     };
-    const params = { request: this.#request, onQueued, limitMs: undefined };
+    const [first] = this.#waiters;
+    const params = { request: this.#request, onQueued, limitMs: undefined, isPatient: first?.isPatient };
     asked.acquisition = this.#deps.acquire(params, (outcome) => this.#answered(asked, outcome));
   }
 

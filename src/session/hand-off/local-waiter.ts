@@ -28,6 +28,10 @@ export class LocalWaiter {
     if (limitMs !== undefined) this.#timer = deps.clock.after(limitMs, () => this.giveUp({ kind: 'timeout' }));
   }
 
+  get isPatient(): boolean {
+    return this.#params.isPatient === true;
+  }
+
   /** Ends the wait. Only the first reason counts. */
   giveUp(why: AbandonReason): void {
     if (this.#state !== 'waiting') return;

@@ -158,6 +158,10 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
     return this.#grant.session;
   }
 
+  get isPatient(): boolean {
+    return this.deadline === undefined;
+  }
+
   get owner(): string | undefined {
     return this.#grant.requestOwner;
   }

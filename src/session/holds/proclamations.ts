@@ -37,6 +37,8 @@ interface Caller {
  */
 export class Proclamations implements ReplyHandler {
   ticket: Ticketed['ticket'];
+  /** A hold has only one such request at a time. */
+  readonly isPatient = true;
   readonly #hold: ProclaimingHold;
   /** The calls that the open request answers, if there is one. */
   #underWay: readonly Caller[] | undefined;

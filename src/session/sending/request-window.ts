@@ -45,7 +45,7 @@ const first = { min: 256, perMs: 50 };
 export class RequestWindow {
   readonly #times: AnswerTimes;
   readonly #unanswered = new LinkedQueue<Unanswered>();
-  /** Of the requests that had no more than the smallest window beside them, and of those that were faster still. */
+  /** Of the requests that had no more than the smallest window beside them, and of those that were far faster still. */
   readonly #baseTimes = new AnswerTimes();
   #size = first.min;
   #wasTimely = true;
@@ -100,7 +100,7 @@ export class RequestWindow {
     while (request.ahead !== undefined) this.remove(request.ahead);
     this.remove(request);
     this.#times.answered(request.sentAt, now);
-    const isBase = count <= sizeMin || now - request.sentAt < this.#baseTimes.typicalMs;
+    const isBase = count <= sizeMin || now - request.sentAt < this.#baseTimes.typicalMs / 2;
     if (isBase) this.#baseTimes.answered(request.sentAt, now);
     if (!request.isGivenUp) this.#resize(request, count, now);
   }

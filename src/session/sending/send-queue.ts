@@ -32,7 +32,7 @@ export interface Outgoing<Session> extends Ticketed {
   readonly deadline?: number | undefined;
   /** It is never dropped, and waits only for the requests that it must not overtake. */
   readonly isCleanUp?: boolean;
-  /** Its caller has given neither a time limit nor a signal. */
+  /** Its caller has given no signal, and no time limit below the usual one. */
   readonly isPatient?: boolean | undefined;
   /** It begins new work, which a process refuses during its grace period. */
   readonly beginsWork?: boolean;
@@ -242,10 +242,8 @@ export class SendQueue<Session> {
 
   /** Sends the requests whose turn it is. */
   sendDue(): void {
-    for (const line of this.#lines) {
-      do this.#sendFreed();
-      while (this.#advance(line));
-    }
+    do this.#sendFreed();
+    while (this.#advance(this.#urgent) || this.#advance(this.#blocked) || this.#advance(this.#work));
   }
 
   #sendFreed(): void {
@@ -303,7 +301,8 @@ export class SendQueue<Session> {
     // The search for a session can end one, and the requests with it.
     if (next.line === undefined || turn.line === undefined) return true;
     if (session === undefined) return false;
-    if (line !== this.#work && next !== turn) rotate(line, turn);
+    // A request with many others ahead of it takes turns with the rest of its line.
+    if (line !== this.#work && next !== turn) moveToEnd(turn, line);
     this.#takeOut(next);
     this.#send(request, session, line, next.since, now);
     return true;
@@ -337,7 +336,9 @@ export class SendQueue<Session> {
     this.#order.remove(waiting);
     for (const { queue } of waiting.places) {
       const next = queue.head?.request;
-      if (next?.request.isCleanUp === true && this.#order.firstFor(next) === next) this.#freed.add(next);
+      if (next?.line !== this.#blocked || this.#order.firstFor(next) !== next) continue;
+      if (next.request.isCleanUp === true) this.#freed.add(next);
+      else moveToEnd(next, this.#urgent);
     }
     if (this.#work.waiting.length === 0) this.#patienceMs = undefined;
   }
@@ -373,9 +374,12 @@ export class SendQueue<Session> {
       return this.#deps.changes.tell(() => this.#deps.gateway.inbox?.deliver());
     }
     while (waiting.line !== undefined) {
-      const { request } = this.#order.firstFor(waiting);
+      const first = this.#order.firstFor(waiting);
+      const { request } = first;
+      const own = request.session ?? this.#deps.sessionFor(request) ?? session;
+      if (first.line === undefined || waiting.line === undefined) continue;
       this.remove(request);
-      request.begin(request.session ?? session);
+      request.begin(own);
     }
   }
 }
@@ -384,10 +388,10 @@ export class SendQueue<Session> {
 const isOverdueFor = <S>({ deadline }: Outgoing<S>, { window }: Line<S>, now: number): boolean =>
   deadline !== undefined && !window.isEmpty && window.longestWaitMs(now) > deadline - now;
 
-/** A request with many others ahead of it takes turns with the rest of its line. */
-function rotate<S>({ waiting }: Line<S>, turn: Waiting<S>): void {
-  waiting.remove(turn);
-  waiting.push(turn);
+function moveToEnd<S>(waiting: Waiting<S>, line: Line<S>): void {
+  waiting.line?.waiting.remove(waiting);
+  waiting.line = line;
+  line.waiting.push(waiting);
 }
 
 const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };

@@ -181,6 +181,20 @@ describe('the order', () => {
     expect(p.sent.slice(-2)).toEqual(['take-lease lease', 'extend-lease other']);
   });
 
+  it('lets an extension go as soon as the new work on its own name has given up', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    for (let at = 0; at < 1_000; at += 1) p.write('r');
+    p.hold.release(() => undefined);
+    p.run(takeLease, 50);
+    p.run({ ...takeLease, kind: 'extend-lease' });
+    p.take();
+
+    p.clock.pass(50);
+
+    expect(p.sent).toEqual(['extend-lease lease']);
+  });
+
   it('is kept when the session of a fleet lapses', () => {
     const p = new ScriptedProcess();
     p.gateway.fleetTtlMs = 10_000;
