@@ -48,6 +48,9 @@ import { hasPlace, sicknessField, statusOf } from './status/node-status.ts';
 /** After this many election timeouts without a confirmation, a linearizable query fails. */
 const queryElections = 5;
 
+/** For how many milliseconds the route is taken to stay as it is, unless the status changes. */
+const routeEveryMs = 10;
+
 /** See `isAlone`. The quarter is for the round trip. */
 const aloneElections = 2.25;
 
@@ -64,6 +67,7 @@ export class Runtime implements Gateway {
   readonly #lifecycle: NodeLifecycle;
   /** Undefined until this node is a member. */
   #replica: Replica | undefined;
+  #route: { readonly found: Route; readonly foundAt: number } = { found: 'down', foundAt: Number.NEGATIVE_INFINITY };
 
   constructor(options: RuntimeOptions) {
     this.#options = options;
@@ -138,13 +142,19 @@ export class Runtime implements Gateway {
     return this.#lifecycle.statusWatchers.add(watcher);
   }
 
+  /** Every request asks for it, and finding it out takes longer than the rest of the request. */
   get route(): Route {
-    if (!this.isReady) return 'down';
-    return this.#pendingRequests.waitsForSpace ? 'disk-full' : 'open';
+    return this.#options.clock.now() - this.#route.foundAt < routeEveryMs ? this.#route.found : this.#findRoute();
+  }
+
+  #findRoute(): Route {
+    const open = this.#pendingRequests.waitsForSpace ? 'disk-full' : 'open';
+    this.#route = { found: this.isReady ? open : 'down', foundAt: this.#options.clock.now() };
+    return this.#route.found;
   }
 
   watchRoute(changed: () => void): void {
-    const read = (): string => `${this.route} ${this.#replica?.term}`;
+    const read = (): string => `${this.#findRoute()} ${this.#replica?.term}`;
     let known = read();
     this.watchStatus(() => {
       const former = known;

@@ -1,4 +1,4 @@
-import { type Linked, LinkedQueue, type RequestBody, type WriteBody } from '../../commands/index.ts';
+import { ChurnMap, type Linked, LinkedQueue, type RequestBody, type WriteBody } from '../../commands/index.ts';
 
 /** The place of a request among those with one key. */
 export interface Place<T> extends Linked<Place<T>> {
@@ -9,7 +9,7 @@ export interface Place<T> extends Linked<Place<T>> {
 
 /** Keeps the order of waiting requests that have a name, a guard or an owner in common. */
 export class RequestOrder<T extends { readonly places: readonly Place<T>[] }> {
-  readonly #queues = new Map<string, LinkedQueue<Place<T>>>();
+  readonly #queues = new ChurnMap<string, LinkedQueue<Place<T>>>();
 
   /** Whether a request with one of these keys waits. */
   hasAny(keys: readonly string[]): boolean {

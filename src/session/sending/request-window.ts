@@ -18,10 +18,10 @@ const sizeMin = 16;
 
 /**
  * An answer is timely within this many times the time of one in the smallest window, or within `timelyMsMin`. With more,
- * releases wait longer behind a burst. With less, the cluster runs out of work between two answers.
+ * releases wait longer behind a burst. With less, the cluster runs out of work between two answers, or after a garbage collection.
  */
 const slowdownMax = 3;
-const timelyMsMin = 100;
+const timelyMsMin = 250;
 
 /** A signal has no known deadline, so no caller is expected to have more milliseconds than this. */
 const patienceMsMax = 1_000;
@@ -35,8 +35,8 @@ const first = { min: 256, perMs: 50 };
 /**
  * How many unanswered requests a process may have: as many as the cluster answers in time.
  *
- * Say that 100 ms are timely. If 1,000 requests were unanswered and one took 50 ms, the window grows to 2,000. If it took
- * 200 ms, the window shrinks to 500. If answers are still slow in the smallest window, the cluster is slow whatever this process
+ * Say that 250 ms are timely. If 1,000 requests were unanswered and one took 125 ms, the window grows to 2,000. If it took
+ * 500 ms, the window shrinks to 500. If answers are still slow in the smallest window, the cluster is slow whatever this process
  * sends. More time then counts as timely, and the window grows again.
  *
  * Even the smallest window is too much if hundreds of processes share the cluster. Their callers then give up before the answer. Each such caller

@@ -1,4 +1,4 @@
-import { type Linked, LinkedQueue, type RequestBody } from '../../commands/index.ts';
+import { ChurnMap, type Linked, LinkedQueue, type RequestBody } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
@@ -90,7 +90,7 @@ export class SendQueue<Session> {
   readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
   /** In the order of their calls. */
-  readonly #all = new Map<Ticketed, Waiting<Session>>();
+  readonly #all = new ChurnMap<Ticketed, Waiting<Session>>();
   /** The longest wait after which a caller has given up, since new work began to wait. */
   #patienceMs: number | undefined;
   #isDue = false;

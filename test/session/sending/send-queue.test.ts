@@ -365,8 +365,8 @@ describe('the window', () => {
         return round.length;
       });
 
-    const slow = sizesAt(...Array(16).fill(300));
-    const recovered = sizesAt(10, 300, 300, 300);
+    const slow = sizesAt(...Array(24).fill(800));
+    const recovered = sizesAt(10, 800, 800, 800);
 
     expect([slow[0], Math.min(...slow)]).toEqual([256, 16]);
     expect(slow.at(-1)).toBeGreaterThan(256);
