@@ -68,6 +68,8 @@ export class Runtime implements Gateway {
   /** Undefined until this node is a member. */
   #replica: Replica | undefined;
   #route: { readonly found: Route; readonly foundAt: number } = { found: 'down', foundAt: Number.NEGATIVE_INFINITY };
+  /** A request may have seen a change that is over before the watchers look. */
+  #routeChanges = 0;
 
   constructor(options: RuntimeOptions) {
     this.#options = options;
@@ -149,12 +151,14 @@ export class Runtime implements Gateway {
 
   #findRoute(): Route {
     const open = this.#pendingRequests.waitsForSpace ? 'disk-full' : 'open';
-    this.#route = { found: this.isReady ? open : 'down', foundAt: this.#options.clock.now() };
-    return this.#route.found;
+    const found = this.isReady ? open : 'down';
+    if (found !== this.#route.found) this.#routeChanges += 1;
+    this.#route = { found, foundAt: this.#options.clock.now() };
+    return found;
   }
 
   watchRoute(changed: () => void): void {
-    const read = (): string => `${this.#findRoute()} ${this.#replica?.term}`;
+    const read = (): string => `${this.#findRoute()} ${this.#routeChanges} ${this.#replica?.term}`;
     let known = read();
     this.watchStatus(() => {
       const former = known;

@@ -11,7 +11,7 @@ const setUp = () => {
   const { hold } = asked;
   const outcomes: unknown[] = [];
   const proclaim = (value: string, by: Hold = hold): void =>
-    by.proclaim({ value, limitMs: ttlMs }, (error) => outcomes.push(error ?? value));
+    void by.proclaim({ value, limitMs: ttlMs }, (error) => outcomes.push(error ?? value));
   const shown = () => cluster.table.views.inspect('x')?.holders.map(({ metadata }) => metadata);
   return { clock, cluster, one, hold, outcomes, proclaim, shown };
 };
