@@ -211,7 +211,7 @@ export const threadMutants: readonly Mutant[] = [
     guard: 'a wait does not go on in a cluster that has replaced its own during a block',
     in: 'SessionPool',
     find: 'this.#askedIn.set(acquisition, clusterId);',
-    plant: 'this.#askedIn.set(acquisition, gateway.clusterId);',
+    plant: 'this.#askedIn.set(acquisition, this.#options.gateway.clusterId);',
     killer: replies,
   },
   {
