@@ -61,12 +61,12 @@ describe('a request that waits in its process', () => {
     p.fill();
     const [acquire, lease] = [p.acquire('x'), p.run(takeLease)];
     p.write('r');
-    p.hold.release(() => undefined);
+    expect(p.sent).toEqual([]);
 
     p.pool.close(() => undefined);
 
     const refusal = { error: { code: 'SHUTTING_DOWN', outcome: 'not-applied' } };
-    expect(p.sent).toEqual(['write r', 'release held']);
+    expect(p.sent).toEqual(['write r']);
     expect([acquire.outcome, ...lease]).toMatchObject([refusal, refusal]);
   });
 
