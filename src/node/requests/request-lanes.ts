@@ -44,6 +44,8 @@ interface Probe<T> {
   readonly sentAt: number;
   /** What the lanes with a backlog had in progress then. */
   readonly burstWeight: number;
+  /** How many requests of other nodes have been answered since. */
+  elsewhere: number;
 }
 
 /** After this many milliseconds in its lane, a request is sent although there is no room. */
@@ -125,10 +127,14 @@ export class RequestLanes<T> {
     this.#served = lane;
     this.#servedAt = this.#deps.clock.now();
     const probe = this.#probe;
-    if (probe === undefined || probe.request !== request) return;
+    if (probe === undefined) return;
+    if (lane === undefined) probe.elsewhere += 1;
+    if (probe.request !== request) return;
     const tookMs = this.#servedAt - probe.sentAt;
     if (!this.#deps.mayBeRepeated(probe.request)) this.timed(tookMs);
-    if (probe.burstWeight > 0) this.#window.resize(probe.burstWeight, tookMs);
+    // Without a limit, bursts at three nodes would raise each other's windows for ever.
+    const elsewhere = Math.min(probe.elsewhere, this.#deps.aloneInProgressMax);
+    if (probe.burstWeight > 0) this.#window.resize(probe.burstWeight, tookMs, elsewhere);
   }
 
   /** A command took so long from this node through the log. It need not have used a lane. */
@@ -148,7 +154,7 @@ export class RequestLanes<T> {
     const probe = this.#probe;
     const sentAt = this.#deps.clock.now();
     if (probe === undefined || (probe.burstWeight === 0 && burstWeight > 0) || sentAt - probe.sentAt >= waitMsMax) {
-      this.#probe = { request, sentAt, burstWeight };
+      this.#probe = { request, sentAt, burstWeight, elsewhere: 0 };
     }
   }
 

@@ -213,9 +213,10 @@ describe('beside a connection with a backlog', () => {
 
 describe('the window of a burst', () => {
   /** Sends what there is room for, and answers it after `ms`. Returns how many requests that were. */
-  function round(node: Node, ms: number): number {
+  function round(node: Node, ms: number, answersAtOtherNodes = 0): number {
     const sent = node.turn();
     node.clock.pass(ms);
+    for (let sequence = 1; sequence <= answersAtOtherNodes; sequence += 1) node.answer(9, [sequence]);
     for (const each of sent) {
       const [session = 0, sequence = 0] = each.split('.').map(Number);
       node.answer(session, [sequence]);
@@ -238,6 +239,17 @@ describe('the window of a burst', () => {
     node.acquire(1, 1, 500);
 
     expect([20, 20, 40, 80, 2_000, 20].map((ms) => round(node, ms))).toEqual([4, 12, 36, 54, 40, 2]);
+  });
+
+  it('is as large as the work of the other nodes, however late the answers are, up to the higher bound', () => {
+    const node = new Node(4, 50, 3);
+    for (const sequence of [1, 2]) {
+      node.acquire(3, sequence);
+      round(node, 2);
+    }
+    node.acquire(1, 1, 500);
+
+    expect([10, 30, 900, 1, 1, 1].map((others) => round(node, 100, others))).toEqual([4, 10, 30, 50, 3, 2]);
   });
 
   it('is shared equally', () => {
