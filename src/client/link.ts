@@ -65,10 +65,7 @@ export interface LinkOptions {
   readonly insecure: boolean;
   readonly tls?: TlsSecurity | undefined;
   readonly token?: string | undefined;
-  /**
-   * How often a node is pinged while it is silent, in milliseconds. After three pings without any message, the link is closed
-   * at the next interval.
-   */
+  /** In milliseconds. The link is closed if no message arrives for three such intervals after a ping. */
   readonly pingIntervalMs: number;
   /** How long each step of the connection may take, in milliseconds. */
   readonly dialTimeoutMs: number;
@@ -294,7 +291,7 @@ export class Link {
     }
   }
 
-  /** Counts pings without an answer. A pause of this process counts as one, however long it was. */
+  /** Counts the intervals without an answer to a ping. A pause of this process counts as one, however long it was. */
   #schedulePing(): void {
     const intervalMs = this.#isAfterPause ? Math.min(pings.afterPauseMs, this.#pingIntervalMs) : this.#pingIntervalMs;
     // The wall clock also shows a suspend. If it has only been set forward, a few early pings do no harm.
@@ -320,7 +317,8 @@ export class Link {
       this.#closed({ kind: 'timeout', text: `silent ${silent}`, code: undefined });
       return this.#channel.close();
     }
-    this.ping();
+    // A stream loses nothing. Further pings would only add to what a stalled node must read before it can answer.
+    if (this.#misses === 1) this.ping();
     this.#schedulePing();
     if (this.isSilent) this.#events.silent(this, this.#misses === pings.missesMax);
   }

@@ -96,6 +96,19 @@ it('a client that reconnects attaches its existing sessions before it opens new 
   expect(sent.map(({ kind }) => kind).filter((kind) => kind !== 'ping')).toEqual(['query', 'attach', 'open']);
 });
 
+it('a client pings a silent node once, and again only after it has heard from it', () => {
+  const { gateway, sent, hear, accept, pass } = setUp();
+  const pings = (): number => sent.filter(({ kind }) => kind === 'ping').length;
+  accept();
+
+  pass(4_500);
+  const duringSilence = [pings(), gateway.delay?.kind];
+  hear({ kind: 'pong', id: 1 });
+  pass(3_000);
+
+  expect([duringSilence, pings()]).toEqual([[1, 'silent'], 2]);
+});
+
 it('a client does not dial members that are reported with an invalid address, and continues', () => {
   const { endpoints, hear, accept, lose } = setUp();
   const wrong = ['', 'nowhere', 'b:99999', '[::1:1', 'c:1'];

@@ -43,7 +43,7 @@ export function thresholdsFor(intervalMs: number, spreadMs: number, nearestMs: n
 export const crowdWaitMsFor = (intervalMs: number, spreadMs: number): number => Math.min(spreadMs, 2 * intervalMs);
 
 export const pings = {
-  /** A link is closed after this many pings without any message. */
+  /** A link is closed if no message arrives for this many intervals after a ping. */
   missesMax: 3,
   /** A quiet node is pinged after this many intervals. Heartbeats come more often, so a session needs no pings. */
   quietIntervals: { serving: 3, spare: 30 },
