@@ -33,6 +33,8 @@ export class Follower implements RoleState {
    * need wait for the election timeout. Contact with the leader clears it.
    */
   #waived = false;
+  /** Whether this process was paused since the leader was last heard. */
+  #wasPaused = false;
   /**
    * Up to here, this log agrees with that on the leader's disk, and the two copies are enough for a commit. It never
    * falls, and can be ahead of this member's own disk. It holds only for this term, and ends with this role.
@@ -106,12 +108,7 @@ export class Follower implements RoleState {
   tick(wasPaused: boolean): Transition | undefined {
     const { now, options } = this.#state;
     for (const id of this.#reads.expired(now - options.electionTimeout)) refuseRead(this.#state, id, this.#leader);
-    if (wasPaused) {
-      // After a stall, a live leader needs a moment to reach this process. The jitter separates nodes that resume
-      // together.
-      const anchor = now + (2 + this.#state.random()) * options.heartbeatInterval;
-      this.#deadline = Math.max(this.#deadline, anchor);
-    }
+    if (wasPaused) this.#postponeAfterPause();
     if (now < this.#deadline) return undefined;
     // The candidate cannot have won with a vote that has not left yet, so its election is not overdue.
     const mayCampaign = this.#state.isPromotable && this.#votedAt === undefined;
@@ -191,10 +188,25 @@ export class Follower implements RoleState {
     this.#recordContact(leader);
   }
 
+  /**
+   * The leader may have stalled too, and must then read all that its clients have sent meanwhile. So it gets a whole election
+   * timeout, but only once: a process that keeps pausing must still campaign. The jitter separates nodes that resume together.
+   */
+  #postponeAfterPause(): void {
+    const { now, options } = this.#state;
+    const mayLeaderResume = this.#leader !== undefined && !this.#waived && !this.#wasPaused;
+    const anchor = mayLeaderResume
+      ? this.#state.electionDeadline()
+      : now + (2 + this.#state.random()) * options.heartbeatInterval;
+    this.#deadline = Math.max(this.#deadline, anchor);
+    this.#wasPaused = true;
+  }
+
   #recordContact(leader: MemberId): void {
     this.#leader ??= leader;
     if (this.#leader !== leader) violation(`${this.#leader} and ${leader} lead one term`);
     this.#heardAt = this.#state.now;
+    this.#wasPaused = false;
     this.#waived = false;
     this.#votedAt = undefined;
     this.#deadline = this.#state.electionDeadline();

@@ -180,7 +180,34 @@ describe('a disk that hangs', () => {
 });
 
 describe('a process that was paused', () => {
-  test('waits for two heartbeat intervals before it campaigns', () => {
+  const resumedFollower = (): Node => new Node('a').receive(heartbeat({ term: 1 })).pass(3 * electionTimeout);
+
+  test('gives its leader a whole election timeout, and again after it has heard from it', () => {
+    const node = resumedFollower().wait(electionTimeout - 50);
+    const afterFirst = node.status.role;
+    node.receive(heartbeat({ term: 1 })).pass(3 * electionTimeout);
+    const afterSecond = node.wait(electionTimeout - 50).status.role;
+
+    node.wait(electionTimeout + 50);
+
+    expect([afterFirst, afterSecond, node.status.role]).toEqual(['follower', 'follower', 'pre-candidate']);
+  });
+
+  test('gives a leader that stays silent only three heartbeat intervals after a further pause', () => {
+    const node = resumedFollower().pass(3 * electionTimeout);
+
+    expect(node.wait(3 * heartbeatInterval).status.role).toBe('pre-candidate');
+  });
+
+  test('does not wait an election timeout for a leader whose host refuses connections', () => {
+    const node = new Node('a').receive(heartbeat({ term: 1 })).step({ kind: 'unreachable', peer: 'b', refused: true });
+
+    node.pass(3 * electionTimeout).wait(3 * heartbeatInterval);
+
+    expect(node.status.role).toBe('pre-candidate');
+  });
+
+  test('without a leader waits for two heartbeat intervals before it campaigns', () => {
     const node = new Node('a').pass(0).pass(10 * electionTimeout);
     const atOnce = node.status.role;
     node.wait(2 * heartbeatInterval - 50);
