@@ -336,7 +336,22 @@ export class Connection {
       const isMajority = new Set(this.#lowDisks).size > view.members.length / 2;
       if (isMajority || search.endpoints.balancers.length === 0) this.#diskLowSince = Number.NEGATIVE_INFINITY;
     }
-    search.take(link);
+    if (!this.#mayAllHaveStalled(view)) return this.#takeCandidate(link);
+    search.setDeadline(link);
+    link.confirm();
+  }
+
+  /**
+   * Both nodes of this client are silent, and a third still follows the one in use. If they have all stalled, that one answers before
+   * the third can confirm a read. A move would only repeat the open requests, while the cluster has the most to do.
+   */
+  #mayAllHaveStalled({ nodeId, leader }: NodeView): boolean {
+    const areBothSlow = this.#link?.isSilent === true && this.#spare.link?.isSlow === true;
+    return this.#isIn('failing') && areBothSlow && leader === this.view?.nodeId && leader !== nodeId;
+  }
+
+  #takeCandidate(link: Link): void {
+    this.#search.take(link);
     this.#finishSearchAt(link);
   }
 
@@ -359,6 +374,10 @@ export class Connection {
   }
 
   #onConfirmation(link: Link, confirmation: Confirmation): void {
+    if (this.#search.isCandidate(link)) {
+      if (this.#canServe(link)) return this.#needsNode ? this.#takeCandidate(link) : this.#keepAsSpare(link);
+      return;
+    }
     const reason = this.#spare.confirmed(link, confirmation);
     if (link !== this.#spare.link || !confirmation.isCurrent || !this.#canServe(link)) return;
     if (reason === undefined && !this.#needsNode) return;

@@ -275,3 +275,41 @@ describe('a client', () => {
     expect(served.map(({ isOpen }) => isOpen)).toEqual([false, true]);
   });
 });
+
+describe('a client of the leader whose two nodes are silent', () => {
+  function atLeader() {
+    const { cluster, leader, followers } = readyCluster();
+    const client = clientAt(cluster, 'client');
+    cluster.time.advance(1_000);
+    makePairs(cluster, client, 20);
+    cluster.time.advance(4_000);
+    const dials = client.dials.length;
+    const untilDial = () => cluster.time.until(() => client.dials.length > dials, 6_000, 'it dials the third node');
+    return { cluster, leader, followers, client, untilDial };
+  }
+
+  it('stays if all nodes had stalled, and the leader resumes last', () => {
+    const { cluster, leader, followers, client, untilDial } = atLeader();
+    for (const id of three) cluster.pause(id);
+    untilDial();
+
+    for (const id of followers) cluster.resume(id);
+    cluster.time.advance(600);
+    const meanwhile = client.node();
+    cluster.resume(leader);
+    cluster.time.advance(2_000);
+
+    expect([meanwhile, client.node(), cluster.leader(), holders([client])]).toEqual([leader, leader, leader, 1]);
+  });
+
+  it('moves to the third at once if only its own connections are broken', () => {
+    const { cluster, leader, followers, client, untilDial } = atLeader();
+    const third = followers.find((id) => id !== client.spare());
+    for (const id of [leader, client.spare()]) cluster.cut('client', id);
+    untilDial();
+
+    cluster.time.advance(100);
+
+    expect([client.node(), holders([client])]).toEqual([third, 1]);
+  });
+});
