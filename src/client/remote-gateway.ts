@@ -79,6 +79,8 @@ export class RemoteGateway implements Gateway {
   readonly #repeats: RepeatWatch;
   readonly #leaderInquiry = new LeaderInquiry();
   readonly #delayed = new Set<Timer>();
+  /** For a request that was cancelled, the sequence number of the cancel. */
+  readonly #cancels = new WeakMap<SessionRequest, Sequence>();
   readonly #served: RemoteGatewayOptions['served'];
   #blockage: { readonly failure: Failure; readonly until: number } | undefined;
   readonly #routeWatchers: (() => void)[] = [];
@@ -238,6 +240,8 @@ export class RemoteGateway implements Gateway {
     const session = this.#sessions.get(request.session);
     if (session === undefined) return;
     session.open.set(request.sequence, request);
+    const target = request.kind === 'cancel' ? session.open.get(request.target) : undefined;
+    if (target !== undefined) this.#cancels.set(target, request.sequence);
     if (session.isAttached) this.#sendRequest(request);
     this.#connection.requested();
   }
@@ -423,12 +427,20 @@ export class RemoteGateway implements Gateway {
 
   #later({ session, sequence, retryAfterMs = laterMs }: ServerMessage & { readonly kind: 'later' }): void {
     this.#repeats.answered(session, sequence);
+    this.#repeatLater(session, sequence, retryAfterMs);
+  }
+
+  /** The answer to a cancel nearly always ends its target, so that is not repeated meanwhile. */
+  #repeatLater(session: SessionId, sequence: Sequence, retryAfterMs: number): void {
     const waitMs = jittered(this.#random, retryAfterMs);
     const timer = this.#clock.after(waitMs, () => {
       this.#delayed.delete(timer);
       const known = this.#sessions.get(session);
       const request = known?.open.get(sequence);
-      if (known?.isAttached === true && request !== undefined) this.#sendRequest(request);
+      if (known?.isAttached !== true || request === undefined) return;
+      const cancel = this.#cancels.get(request);
+      if (cancel !== undefined && known.open.has(cancel)) this.#repeatLater(session, sequence, laterMs);
+      else this.#sendRequest(request);
     });
     this.#delayed.add(timer);
   }

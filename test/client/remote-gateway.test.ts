@@ -239,6 +239,25 @@ it('a client repeats a request within the time that an overloaded node names', (
   expect([early, requests()]).toEqual([1, 2]);
 });
 
+it('a client does not repeat a postponed request while its cancel is unanswered', () => {
+  const { gateway, sent, hear, pass } = withSession();
+  gateway.submit({ kind: 'acquire', session: 7, sequence: 1, mark: 0, name: 'x', mode: 'X', waits: true });
+  gateway.submit({ kind: 'cancel', session: 7, sequence: 2, mark: 0, target: 1 });
+  const requests = () => sent.flatMap((message) => (message.kind === 'submit' ? [message.request.sequence] : []));
+
+  hear({ kind: 'later', session: 7, sequence: 1, retryAfterMs: 500 });
+  pass(1_500);
+  const meanwhile = requests();
+  // This answer does not tell the outcome of the request.
+  hear({ kind: 'answer', session: 7, sequence: 2, answer: { kind: 'stale' } });
+  pass(500);
+
+  expect([meanwhile, requests()]).toEqual([
+    [1, 2],
+    [1, 2, 1],
+  ]);
+});
+
 it('a client sends no frame above the limit of the transport, however large its requests are', () => {
   const { gateway, frames, pass } = withSession();
   const name = (at: number): string => String(at).padEnd(512, 'x');

@@ -190,6 +190,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   protected override survey(session: AcquiringSession, sequence: Sequence): WaitReport | undefined {
+    if (this.#deps.sends.isLate(this)) return undefined;
     return this.#deps.surveys.atTimeout(this.names, this.#askPosition(session, sequence, 'local'));
   }
 

@@ -76,8 +76,9 @@ export class RequestWindow {
     return now - (this.#unanswered.tail?.sentAt ?? now);
   }
 
-  isLate(now: number): boolean {
-    return this.longestWaitMs(now) > timelyMsFor(this.#times.shortestMs);
+  /** Whether the answer to this request is late, by default that to the oldest one. */
+  isLate(now: number, request: Unanswered | undefined = this.#unanswered.head): boolean {
+    return request !== undefined && now - request.sentAt > timelyMsFor(this.#times.shortestMs);
   }
 
   /** Call it while no request waits. If few are unanswered too, a burst may begin. */

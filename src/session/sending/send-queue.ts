@@ -119,6 +119,11 @@ export class SendQueue<Session> {
     return this.#work.waiting.length > 0 || this.#work.window.isLate(this.#deps.clock.now());
   }
 
+  /** Whether the first answer to this request is late. Later ones may have been answered, if an overloaded node has put it off. */
+  isLate({ ticket }: Ticketed): boolean {
+    return ticket?.window.isLate(this.#deps.clock.now(), ticket.unanswered) === true;
+  }
+
   /** Why requests wait, unless the host knows of an outage. */
   get delay(): Failure {
     if (!this.#deps.hasSession()) return noSession;

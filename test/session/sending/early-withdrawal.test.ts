@@ -135,6 +135,17 @@ describe('the queries for the holder and the position', () => {
     expect(p.gateway.queries).toEqual([]);
   });
 
+  it('are left out for a request whose own answer is late, although later ones were answered', () => {
+    const p = new ScriptedProcess();
+    p.acquire('postponed', { limitMs: 1_000 });
+    p.take();
+    p.measure(10);
+
+    p.clock.pass(1_000);
+
+    expect([p.sent, p.gateway.queries]).toEqual([['cancel'], []]);
+  });
+
   it('end when timeouts keep coming, although each is answered', () => {
     const p = new ScriptedProcess();
     p.gateway.query = (query, done) => {
