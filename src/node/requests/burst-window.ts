@@ -14,9 +14,6 @@ const periodMs = 10_000;
  * window becomes 256 × 60 / 24 = 640. It grows while the time is spent on the network, and stops growing when requests
  * queue up for a processor or a disk.
  *
- * The delay need not come from this node. If all nodes are busy, even the smallest window is late, and a node that kept to it
- * would pass on fewer requests than arrive. So the window is at least what the other nodes had answered in the same time.
- *
  * The base time is too long if it was measured during a stall, or beside a burst at another node. A full window would hide that
  * for as long as its burst lasts. So it starts again from nothing after each period, and a request is timed with few ahead of it.
  */
@@ -53,13 +50,13 @@ export class BurstWindow {
     this.#shortestMs = Math.min(this.#shortestMs, tookMs);
   }
 
-  /** The last of `count` requests in progress took so long. Meanwhile, `elsewhere` requests of other nodes were answered. */
-  resize(count: number, tookMs: number, elsewhere: number): void {
+  /** The last of `count` requests in progress took so long. The window gets at least `sizeMin`, however late that is. */
+  resize(count: number, tookMs: number, sizeMin: number): void {
     const baseMs = Math.min(this.#shortestMs, this.#shortestBeforeMs);
     if (baseMs === Number.POSITIVE_INFINITY || tookMs <= 0) return;
     const now = this.#clock.now();
     if (this.size === 0) this.#openedAt = now;
-    const fitting = Math.max(elsewhere, Math.floor(count * this.#slowdownMax * Math.min(1, baseMs / tookMs)));
+    const fitting = Math.max(sizeMin, Math.floor(count * this.#slowdownMax * Math.min(1, baseMs / tookMs)));
     // The window shrinks only because of a late answer, not because the senders had too few requests to fill it.
     this.#size = fitting < count ? fitting : Math.max(fitting, this.size);
     this.#sizedAt = now;

@@ -42,10 +42,11 @@ interface LaneState<T> {
 interface Probe<T> {
   readonly request: T;
   readonly sentAt: number;
-  /** What the lanes with a backlog had in progress then. */
+  /** The lanes that had a backlog then, and what they had in progress. */
+  readonly bursts: readonly Lane<T>[];
   readonly burstWeight: number;
-  /** How many requests of other nodes have been answered since. */
-  elsewhere: number;
+  /** The answers since then to all senders but the first of those, also at other nodes. */
+  othersAnswers: number;
 }
 
 /** After this many milliseconds in its lane, a request is sent although there is no room. */
@@ -128,13 +129,21 @@ export class RequestLanes<T> {
     this.#servedAt = this.#deps.clock.now();
     const probe = this.#probe;
     if (probe === undefined) return;
-    if (lane === undefined) probe.elsewhere += 1;
+    if (lane !== probe.bursts[0]) probe.othersAnswers += 1;
     if (probe.request !== request) return;
     const tookMs = this.#servedAt - probe.sentAt;
     if (!this.#deps.mayBeRepeated(probe.request)) this.timed(tookMs);
-    // Without a limit, bursts at three nodes would raise each other's windows for ever.
-    const elsewhere = Math.min(probe.elsewhere, this.#deps.aloneInProgressMax);
-    if (probe.burstWeight > 0) this.#window.resize(probe.burstWeight, tookMs, elsewhere);
+    if (probe.burstWeight > 0) this.#window.resize(probe.burstWeight, tookMs, this.#sizeBesideOthers(probe));
+  }
+
+  /**
+   * Beside other busy senders, even the smallest window is late. If each lane took that delay for its own, they would all pass on
+   * less than arrives, and a backlog would never end. So the factor of the window also applies to work: with a factor of three, a lane
+   * may add twice as much as all others have under way. Bursts thus raise each other's windows, up to the higher fixed bound.
+   */
+  #sizeBesideOthers({ bursts, othersAnswers }: Probe<T>): number {
+    const { burstSlowdownMax, aloneInProgressMax } = this.#deps;
+    return Math.min(bursts.length * (burstSlowdownMax - 1) * othersAnswers, aloneInProgressMax);
   }
 
   /** A command took so long from this node through the log. It need not have used a lane. */
@@ -144,17 +153,18 @@ export class RequestLanes<T> {
 
   /** Sends the waiting requests for which there is room, and the overdue ones. Call it in each turn. */
   advance(): void {
-    const burstWeight = this.#backlogged.size === 0 ? 0 : this.#fillAll();
-    if (this.#lastSent !== undefined) this.#offerProbe(this.#lastSent, burstWeight);
+    const bursts = [...this.#backlogged.values()];
+    const burstWeight = bursts.length === 0 ? 0 : this.#fillAll();
+    if (this.#lastSent !== undefined) this.#offerProbe(this.#lastSent, bursts, burstWeight);
     this.#lastSent = undefined;
   }
 
   /** One request is timed at a time. It gives way to the start of a burst, and if it gets no answer. */
-  #offerProbe(request: T, burstWeight: number): void {
+  #offerProbe(request: T, bursts: readonly Lane<T>[], burstWeight: number): void {
     const probe = this.#probe;
     const sentAt = this.#deps.clock.now();
     if (probe === undefined || (probe.burstWeight === 0 && burstWeight > 0) || sentAt - probe.sentAt >= waitMsMax) {
-      this.#probe = { request, sentAt, burstWeight, elsewhere: 0 };
+      this.#probe = { request, sentAt, bursts, burstWeight, othersAnswers: 0 };
     }
   }
 

@@ -241,15 +241,40 @@ describe('the window of a burst', () => {
     expect([20, 20, 40, 80, 2_000, 20].map((ms) => round(node, ms))).toEqual([4, 12, 36, 54, 40, 2]);
   });
 
-  it('is as large as the work of the other nodes, however late the answers are, up to the higher bound', () => {
+  /** A node at which a single request takes 2 ms, and whose higher bound is 50. */
+  function nearNode(): Node {
     const node = new Node(4, 50, 3);
     for (const sequence of [1, 2]) {
       node.acquire(3, sequence);
       round(node, 2);
     }
+    return node;
+  }
+
+  it('has twice the work of other nodes, however late the answers are, up to the higher bound', () => {
+    const node = nearNode();
     node.acquire(1, 1, 500);
 
-    expect([10, 30, 900, 1, 1, 1].map((others) => round(node, 100, others))).toEqual([4, 10, 30, 50, 3, 2]);
+    expect([5, 15, 900, 1, 1, 1].map((others) => round(node, 100, others))).toEqual([4, 10, 30, 50, 3, 2]);
+  });
+
+  it('grows to the higher bound beside a second burst, however late the answers are', () => {
+    const node = nearNode();
+    for (const session of [1, 2]) node.acquire(session, 1, 500);
+
+    expect([100, 100, 100, 100, 100].map((ms) => round(node, ms))).toEqual([8, 16, 32, 50, 50]);
+  });
+
+  it('does not grow beside single calls while answers are late', () => {
+    const node = nearNode();
+    node.acquire(1, 1, 500);
+
+    const rounds = [1, 2, 3].map((sequence) => {
+      node.acquire(2, sequence);
+      return round(node, 100);
+    });
+
+    expect(rounds).toEqual([5, 3, 3]);
   });
 
   it('is shared equally', () => {
