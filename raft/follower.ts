@@ -23,6 +23,8 @@ export class Follower implements RoleState {
   #leader: MemberId | undefined;
   /** When the leader was last heard; minus infinity if this role has never known one. It never falls. */
   #heardAt: number;
+  /** The time of the last tick, or of the start of this role. */
+  #tickedAt: number;
   /**
    * When the election timeout ends. Contact with the leader begins a new one, and so does a vote that becomes durable.
    * A pause of the process can postpone it. Signs that the leader is gone can bring it forward.
@@ -33,8 +35,6 @@ export class Follower implements RoleState {
    * need wait for the election timeout. Contact with the leader clears it.
    */
   #waived = false;
-  /** Whether this process was paused since the leader was last heard. */
-  #wasPaused = false;
   /**
    * Up to here, this log agrees with that on the leader's disk, and the two copies are enough for a commit. It never
    * falls, and can be ahead of this member's own disk. It holds only for this term, and ends with this role.
@@ -50,6 +50,7 @@ export class Follower implements RoleState {
     this.#state = state;
     this.#leader = leader;
     this.#heardAt = leader === undefined ? Number.NEGATIVE_INFINITY : state.now;
+    this.#tickedAt = state.now;
     this.#deadline = deadline ?? state.electionDeadline();
     if (leader === undefined && state.votedFor !== undefined && !state.ballotIsDurable) this.#votedAt = state.now;
   }
@@ -109,6 +110,7 @@ export class Follower implements RoleState {
     const { now, options } = this.#state;
     for (const id of this.#reads.expired(now - options.electionTimeout)) refuseRead(this.#state, id, this.#leader);
     if (wasPaused) this.#postponeAfterPause();
+    this.#tickedAt = now;
     if (now < this.#deadline) return undefined;
     // The candidate cannot have won with a vote that has not left yet, so its election is not overdue.
     const mayCampaign = this.#state.isPromotable && this.#votedAt === undefined;
@@ -189,24 +191,22 @@ export class Follower implements RoleState {
   }
 
   /**
-   * The leader may have stalled too, and must then read all that its clients have sent meanwhile. So it gets a whole election
-   * timeout, but only once: a process that keeps pausing must still campaign. The jitter separates nodes that resume together.
+   * A leader that was heard until the pause may have stalled too, and must then read all that its clients have sent. So that pause
+   * does not count towards the timeout. After any other, a live leader still needs a moment to reach this process. The jitter
+   * separates nodes that resume together.
    */
   #postponeAfterPause(): void {
     const { now, options } = this.#state;
-    const mayLeaderResume = this.#leader !== undefined && !this.#waived && !this.#wasPaused;
-    const anchor = mayLeaderResume
-      ? this.#state.electionDeadline()
-      : now + (2 + this.#state.random()) * options.heartbeatInterval;
-    this.#deadline = Math.max(this.#deadline, anchor);
-    this.#wasPaused = true;
+    const pausedAt = Math.max(this.#tickedAt, this.#heardAt);
+    const wasLeaderAlive = !this.#waived && pausedAt - this.#heardAt < options.electionTimeout / 2;
+    if (wasLeaderAlive) this.#deadline += now - pausedAt;
+    this.#deadline = Math.max(this.#deadline, now + (2 + this.#state.random()) * options.heartbeatInterval);
   }
 
   #recordContact(leader: MemberId): void {
     this.#leader ??= leader;
     if (this.#leader !== leader) violation(`${this.#leader} and ${leader} lead one term`);
     this.#heardAt = this.#state.now;
-    this.#wasPaused = false;
     this.#waived = false;
     this.#votedAt = undefined;
     this.#deadline = this.#state.electionDeadline();

@@ -182,7 +182,7 @@ describe('a disk that hangs', () => {
 describe('a process that was paused', () => {
   const resumedFollower = (): Node => new Node('a').receive(heartbeat({ term: 1 })).pass(3 * electionTimeout);
 
-  test('gives its leader a whole election timeout, and again after it has heard from it', () => {
+  test('does not count the pause against a leader that it heard until then, each time', () => {
     const node = resumedFollower().wait(electionTimeout - 50);
     const afterFirst = node.status.role;
     node.receive(heartbeat({ term: 1 })).pass(3 * electionTimeout);
@@ -191,6 +191,14 @@ describe('a process that was paused', () => {
     node.wait(electionTimeout + 50);
 
     expect([afterFirst, afterSecond, node.status.role]).toEqual(['follower', 'follower', 'pre-candidate']);
+  });
+
+  test('gives a leader that was silent before the pause only three heartbeat intervals', () => {
+    const node = new Node('a').receive(heartbeat({ term: 1 })).wait(electionTimeout / 2);
+
+    node.pass(3 * electionTimeout).wait(3 * heartbeatInterval);
+
+    expect(node.status.role).toBe('pre-candidate');
   });
 
   test('gives a leader that stays silent only three heartbeat intervals after a further pause', () => {
