@@ -3,7 +3,7 @@ import type { RandomStream } from '../../../src/testing/index.ts';
 import { Attempt, type CallerKind, callerKinds } from './callers.ts';
 import type { Application, World } from './world.ts';
 
-const retriesMax = 2;
+export const retriesMax = 2;
 
 const kinds = Object.keys(callerKinds).filter((kind): kind is CallerKind => kind in callerKinds);
 
