@@ -4,6 +4,7 @@ import { report, type Timer } from '../platform/index.ts';
 import type { ClientMessage, ServerMessage } from '../protocol/index.ts';
 import { choose, type Occasion } from './choice/choose.ts';
 import type { Decision, MoveReason } from './choice/decision.ts';
+import { mayAllHaveStalled } from './choice/failover.ts';
 import type { NodeView } from './choice/node-view.ts';
 import { crowdWaitMsFor, failover } from './choice/thresholds.ts';
 import { ClusterReplacement } from './cluster-replacement.ts';
@@ -336,18 +337,10 @@ export class Connection {
       const isMajority = new Set(this.#lowDisks).size > view.members.length / 2;
       if (isMajority || search.endpoints.balancers.length === 0) this.#diskLowSince = Number.NEGATIVE_INFINITY;
     }
-    if (!this.#mayAllHaveStalled(view)) return this.#takeCandidate(link);
+    const mayStay = this.#isIn('failing') && mayAllHaveStalled(this.#meter.measure(this.#link, this.#spare.link), view);
+    if (!mayStay) return this.#takeCandidate(link);
     search.setDeadline(link);
     link.confirm();
-  }
-
-  /**
-   * Both nodes of this client are silent, and a third still follows the one in use. If they have all stalled, that one answers before
-   * the third can confirm a read. A move would only repeat the open requests, while the cluster has the most to do.
-   */
-  #mayAllHaveStalled({ nodeId, leader }: NodeView): boolean {
-    const areBothSlow = this.#link?.isSilent === true && this.#spare.link?.isSlow === true;
-    return this.#isIn('failing') && areBothSlow && leader === this.view?.nodeId && leader !== nodeId;
   }
 
   #takeCandidate(link: Link): void {
@@ -375,8 +368,8 @@ export class Connection {
 
   #onConfirmation(link: Link, confirmation: Confirmation): void {
     if (this.#search.isCandidate(link)) {
-      if (this.#canServe(link)) return this.#needsNode ? this.#takeCandidate(link) : this.#keepAsSpare(link);
-      return;
+      if (!confirmation.isCurrent || !this.#canServe(link)) return;
+      return this.#needsNode ? this.#takeCandidate(link) : this.#keepAsSpare(link);
     }
     const reason = this.#spare.confirmed(link, confirmation);
     if (link !== this.#spare.link || !confirmation.isCurrent || !this.#canServe(link)) return;
@@ -416,6 +409,8 @@ export class Connection {
       this.#spare.restart();
       this.#options.lost?.();
     }
+    const ready = link === serving ? this.#search.candidates.find((each) => this.#canServe(each)) : undefined;
+    if (ready !== undefined && this.#isIn('searching')) this.#takeCandidate(ready);
     if (this.#isIn('searching')) this.#fallBackOnSpare();
     if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
       this.replacement.failed(link.endpoint, failure, link.clusterId !== undefined);

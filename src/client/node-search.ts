@@ -116,6 +116,10 @@ export class NodeSearch {
     this.#dial(endpoint);
   }
 
+  get candidates(): readonly Link[] {
+    return this.#attempts.links;
+  }
+
   isCandidate(link: Link): boolean {
     return this.#attempts.has(link);
   }

@@ -302,6 +302,19 @@ describe('a client of the leader whose two nodes are silent', () => {
     expect([meanwhile, client.node(), cluster.leader(), holders([client])]).toEqual([leader, leader, leader, 1]);
   });
 
+  it('takes the third without a confirmed read when it gives the leader up', () => {
+    const { cluster, leader, followers, client, untilDial } = atLeader();
+    const third = followers.find((id) => id !== client.spare()) ?? '';
+    for (const id of three) cluster.pause(id);
+    untilDial();
+    cluster.time.advance(500);
+
+    cluster.resume(third);
+    cluster.time.until(() => client.node() !== leader, 600, 'it leaves the leader');
+
+    expect(client.node()).toBe(third);
+  });
+
   it('moves to the third at once if only its own connections are broken', () => {
     const { cluster, leader, followers, client, untilDial } = atLeader();
     const third = followers.find((id) => id !== client.spare());

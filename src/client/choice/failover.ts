@@ -2,6 +2,7 @@
 
 import { type Decision, type MoveReason, move, probe, stay } from './decision.ts';
 import { isStalled, type Measurements, type Served } from './measurements.ts';
+import type { NodeView } from './node-view.ts';
 
 /** A search has found a node, after the one in use was silent or not ready for `waitedMs`. */
 export interface NodeFound {
@@ -31,6 +32,15 @@ export function onServingEnded({ spare }: Measurements): Decision {
 export function onLeaderOverdue(measured: Served, waitedMs: number): Decision {
   if (waitedMs < measured.thresholds.outageMs && isOutageShared(measured)) return probe('no node can have a leader');
   return { action: 'search', why: 'another node may have a leader' };
+}
+
+/**
+ * The node in use is silent, the spare one has been late too, and a third still follows the first. If they have all stalled, the one in use
+ * answers before the third can confirm a read. A move would only repeat the open requests, while the cluster has the most to do.
+ */
+export function mayAllHaveStalled({ serving, spare }: Measurements, third: NodeView): boolean {
+  if (serving?.isSilent !== true || spare?.isSlow !== true) return false;
+  return third.leader === serving.view.nodeId && third.leader !== third.nodeId;
 }
 
 /** The client moves in any case. But after an election or a stall of all nodes, the target has only recovered first. */
