@@ -1,6 +1,6 @@
 import type { RandomStream } from '../../../src/testing/index.ts';
 import type { OverloadFault } from './conditions.ts';
-import { retriesMax, type Workload } from './workload.ts';
+import type { Workload } from './workload.ts';
 import { ttlMs, type World } from './world.ts';
 
 /** Resolves when the fault has ended. Only a long outage or the death of its process may cost a holder its lock. */
@@ -28,10 +28,7 @@ async function stall(world: World, stream: RandomStream): Promise<void> {
 async function spike(world: World, stream: RandomStream, workload: Workload): Promise<void> {
   workload.load = stream.between(1.5, 2.5);
   await world.sleep(stream.between(2_000, 4_000));
-  const { load, retryShare, timeoutMs } = world.conditions;
-  workload.load = load;
-  // Callers of the spike that time out arrive again, so it lasts until their last attempt begins.
-  if (retryShare > 0) await world.sleep(retriesMax * timeoutMs);
+  workload.load = world.conditions.load;
 }
 
 async function killLeader(world: World, stream: RandomStream): Promise<void> {

@@ -42,6 +42,8 @@ export interface Calm {
   readonly after: string;
   readonly from: number;
   readonly to: number;
+  /** The popular lock is judged this much later. */
+  readonly popularDelayMs?: number;
 }
 
 /** Compares what the callers see with what the lock table has done. The marks of the rules are those of the README. */
@@ -142,7 +144,7 @@ export class OverloadOracle {
   }
 
   /** Judges the attempts that began in each second of a calm. Call it when they have ended. */
-  judge({ after, from, to }: Calm): void {
+  judge({ after, from, to, popularDelayMs = 0 }: Calm): void {
     const { journal } = this.#deps;
     for (let second = from; second < to - 1; second += 1_000) {
       const begun = this.#attempts.filter(({ at }) => at >= second && at < second + 1_000);
@@ -151,7 +153,7 @@ export class OverloadOracle {
       const when = `from ${second.toFixed(0)} on, after ${after}`;
       journal.violate('R1', `${succeeded} of ${begun.length} attempts succeed in the second ${when}`);
     }
-    const grants = this.#popularGrants.filter(({ at }) => at >= from && at < to);
+    const grants = this.#popularGrants.filter(({ at }) => at >= from + popularDelayMs && at < to + popularDelayMs);
     const used = grants.filter(({ token }) => this.#received.has(token)).length;
     if (used === 0 || used < usedShareMin * grants.length)
       journal.violate('R2', `${used} of ${grants.length} grants of the popular lock reach a caller after ${after}`);

@@ -6,7 +6,7 @@ import { callerKinds } from './callers.ts';
 import { drawOverloadConditions, overloadFaults, populations } from './conditions.ts';
 import { faults } from './faults.ts';
 import { type Calm, recoveryMs } from './oracle.ts';
-import { Workload } from './workload.ts';
+import { retriesMax, Workload } from './workload.ts';
 import { ttlMs, World } from './world.ts';
 
 interface OverloadOptions {
@@ -83,8 +83,10 @@ async function run(world: World): Promise<void> {
 /** The arrivals go on for one more timeout, so that the next fault does not hit the attempts that are judged. */
 async function awaitCalm(world: World, after: string, fromMs: number): Promise<void> {
   const { time, oracle, conditions } = world;
-  const calm: Calm = { after, from: time.now + fromMs, to: time.now + fromMs + calmMs };
-  await world.sleep(fromMs + calmMs + conditions.timeoutMs);
+  // The retries of a spike's callers keep answers slow, and no withdrawal may lead by more than a quarter of the timeout.
+  const popularDelayMs = after === 'spikes' && conditions.retryShare > 0 ? retriesMax * conditions.timeoutMs : 0;
+  const calm: Calm = { after, from: time.now + fromMs, to: time.now + fromMs + calmMs, popularDelayMs };
+  await world.sleep(fromMs + calmMs + popularDelayMs + conditions.timeoutMs);
   oracle.judge(calm);
 }
 
