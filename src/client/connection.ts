@@ -37,6 +37,9 @@ type State =
 
 const isStopping = ({ view }: Link): boolean => view?.role === 'stopped';
 
+/** Whether this candidate could serve, but was first asked to confirm a read. See `mayAllHaveStalled`. */
+const wasPutOff = (candidate: Link): boolean => candidate.isUnconfirmed && !isStopping(candidate);
+
 const stopping: LinkFailure = { text: 'it is stopping', code: undefined };
 const lowDisk: LinkFailure = { text: 'it has too little disk space', code: 'NOT_READY' };
 
@@ -325,6 +328,8 @@ export class Connection {
     if (this.#canServe(link) && !this.#needsNode) return this.#keepAsSpare(link);
     search.endpoints.learn(view, link.endpoint);
     if (!this.#canServe(link)) {
+      // The leader has really failed. Heartbeats that wait at a node reach the next one soonest.
+      if (this.#needsNode && wasPutOff(link)) return this.#takeCandidate(link);
       // A balancer has chosen the node that this client is waiting for already.
       const isSameNode = view.nodeId === this.view?.nodeId && !this.#isIn('redirected');
       return isSameNode ? search.giveUp(link, noLeader) : search.setDeadline(link, failover.leaderWaitMs);

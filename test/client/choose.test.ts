@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { choose, type Occasion } from '../../src/client/choice/choose.ts';
 import type { SpareRead } from '../../src/client/choice/comparison.ts';
 import type { Decision, MoveReason } from '../../src/client/choice/decision.ts';
-import type { Attachment, NodeFound } from '../../src/client/choice/failover.ts';
+import { type Attachment, mayAllHaveStalled, type NodeFound } from '../../src/client/choice/failover.ts';
 import { isReviewUrgent } from '../../src/client/choice/review.ts';
-import { type Changes, measurements, membersOf } from './measurements.ts';
+import { type Changes, measurements, membersOf, viewAt } from './measurements.ts';
 
 const check: Occasion = { kind: 'spare-check' };
 const opened: Occasion = { kind: 'spare-opened' };
@@ -246,4 +246,14 @@ it.each<[string, boolean, Changes]>([
   ['a full node', true, { serving: full }],
 ])('%s brings the review forward: %s', (_, isUrgent, changes) => {
   expect(isReviewUrgent(measurements(changes))).toBe(isUrgent);
+});
+
+it.each<[string, Changes, string, boolean]>([
+  ['both nodes are late, and it follows the one in use', { serving: silent, spare: slow }, 'a', true],
+  ['it follows another leader', { serving: silent, spare: slow }, 'b', false],
+  ['the spare node answers in time', { serving: silent }, 'a', false],
+  ['there is no spare link', { serving: silent, spare: 'none' }, 'a', false],
+  ['the node in use answers pings', { spare: slow }, 'a', false],
+])('whether a third node must confirm a read if %s', (_, changes, leader, must) => {
+  expect(mayAllHaveStalled(measurements(changes), viewAt('c', { leader }))).toBe(must);
 });

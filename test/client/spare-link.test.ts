@@ -304,15 +304,37 @@ describe('a client of the leader whose two nodes are silent', () => {
 
   it('takes the third without a confirmed read when it gives the leader up', () => {
     const { cluster, leader, followers, client, untilDial } = atLeader();
-    const third = followers.find((id) => id !== client.spare()) ?? '';
+    const spare = client.spare();
+    const third = followers.find((id) => id !== spare) ?? '';
     for (const id of three) cluster.pause(id);
     untilDial();
     cluster.time.advance(500);
 
     cluster.resume(third);
-    cluster.time.until(() => client.node() !== leader, 600, 'it leaves the leader');
+    cluster.time.advance(300);
+    const meanwhile = client.node();
+    cluster.time.until(() => client.node() !== leader, 300, 'it leaves the leader');
+    const afterwards = client.node();
+    cluster.resume(spare);
+    cluster.time.advance(ttlMs);
 
-    expect(client.node()).toBe(third);
+    expect([meanwhile, afterwards, holders([client])]).toEqual([leader, third, 1]);
+  });
+
+  it('takes the third as soon as that loses its leader', () => {
+    const { cluster, leader, followers, client, untilDial } = atLeader();
+    const spare = client.spare();
+    const third = followers.find((id) => id !== spare) ?? '';
+    for (const id of [leader, spare]) cluster.cut('client', id);
+    untilDial();
+    for (const id of [leader, spare]) cluster.pause(id);
+    cluster.time.advance(100);
+    const meanwhile = client.node();
+
+    cluster.kill(leader);
+    cluster.time.advance(500);
+
+    expect([meanwhile, client.node(), client.gateway.view?.isReady]).toEqual([leader, third, false]);
   });
 
   it('moves to the third at once if only its own connections are broken', () => {
