@@ -125,8 +125,7 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {
-    const handle = await acquire(locks, () => nameOf(request), withinHandlerTimeout(options, reply), reply);
-    if (handle === undefined) return await reply;
+    const handle = await acquire(locks, () => nameOf(request), options, reply);
     request.lock = handle;
     // A time limit of the application may have answered during the wait.
     if (reply.sent) return await handle[Symbol.asyncDispose]();
@@ -140,28 +139,15 @@ const filling =
   ({ params }: FastifyRequest): string =>
     template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
 
-/** Nobody waits for the lock once Fastify's `handlerTimeout` has passed. Earlier versions of Fastify have no such option. */
-function withinHandlerTimeout(options: ReentrantOptions, reply: FastifyReply): ReentrantOptions {
-  const { handlerTimeout } = reply.request.routeOptions;
-  if (!handlerTimeout) return options;
-  const leftMs = Math.max(1, Math.ceil(handlerTimeout - reply.elapsedTime));
-  return { ...options, timeout: Math.min(options.timeout ?? leftMs, leftMs) };
-}
-
-const hasTimedOut = (request: FastifyRequest): boolean =>
-  request.routeOptions.handlerTimeout > 0 && fieldOf(request.signal.reason, 'code') === 'FST_ERR_HANDLER_TIMEOUT';
-
-/** Undefined if there is no lock, and Fastify answers with its own timeout. */
 async function acquire(
   { provider, waits }: RouteLocks,
   nameOf: () => string,
   options: ReentrantOptions,
   reply: FastifyReply,
-): Promise<LockHandle | undefined> {
+): Promise<LockHandle> {
   try {
     return await waits.run(options.signal, (signal) => provider.acquireLock(nameOf(), { ...options, signal }));
   } catch (error) {
-    if (hasTimedOut(reply.request)) return undefined;
     // The server has closed its idle connections already, and would wait for this one until its keep-alive ends.
     if (waits.isClosing && reply.request.raw.httpVersionMajor === 1) void reply.header('connection', 'close');
     throw error instanceof LockError ? neutralError(error, statusOf(error)) : error;

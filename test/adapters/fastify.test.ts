@@ -78,25 +78,6 @@ describe('a route with a lock', () => {
     expect(cluster.node('a').status().role).not.toBe('stopped');
   });
 
-  it.each([undefined, 600_000])('leaves the queue at its handlerTimeout, if its timeout is %s', async (timeout) => {
-    const logged: string[] = [];
-    const app = Fastify({ logger: { level: 'error', stream: { write: (line) => void logged.push(line) } } });
-    using directory = temporaryDirectory();
-    await app.register(holdfastPlugin, { ...quick, dataDir: directory.path });
-    app.setErrorHandler<{ code: string }>(async ({ code }) => {
-      await expect.poll(async () => (await app.holdfast.inspect('busy')).waiting).toBe(0);
-      return code;
-    });
-    app.get('/', { handlerTimeout: 100, config: { lock: { name: 'busy', timeout } } }, async () => 'never');
-    const held = await app.holdfast.acquireLock('busy');
-
-    const answer = await app.inject('/');
-    await held.release();
-    await app.close();
-
-    expect([answer.body, logged]).toEqual(['FST_ERR_HANDLER_TIMEOUT', []]);
-  });
-
   it('never runs unlocked if it was declared before the plugin was loaded', async () => {
     const app = Fastify();
     const config = { lock: 'early' };
