@@ -224,8 +224,9 @@ export class Link {
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
     this.#askedAt ??= this.#clock.now();
-    // Only requests wait here. Heartbeats and other messages are sent before them.
-    if (this.#batcher.isSlow && message.kind === 'submit') this.#waiting.push(message);
+    // Only requests wait here, and the close of a session, which would void them. Heartbeats and other messages go first.
+    const mayWait = message.kind === 'submit' || (message.kind === 'end' && this.#waiting.length > 0);
+    if (this.#batcher.isSlow && mayWait) this.#waiting.push(message);
     // The batcher sends at the end of this turn of the event loop, and the application may block it before that.
     else if (message.kind === 'beat') this.#batcher.sendNow(clientTuple(message));
     else this.#batcher.send(clientTuple(message), isLarge(message));

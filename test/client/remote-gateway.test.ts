@@ -37,6 +37,7 @@ const setUp = ({ requireLeader = true } = {}) => {
   const dialled: ConnectOptions[] = [];
   const sent: ClientMessage[] = [];
   const frames: Value[] = [];
+  let isReading = true;
   const gateway = new RemoteGateway({
     endpoints: ['a:1', 'b:1'],
     clock,
@@ -58,7 +59,7 @@ const setUp = ({ requireLeader = true } = {}) => {
           const message = parseClientMessage(body);
           if (message.kind !== 'bad') sent.push(message);
         }
-        return true;
+        return isReading;
       };
       return { send, close: () => {} };
     },
@@ -76,11 +77,17 @@ const setUp = ({ requireLeader = true } = {}) => {
     dialled.at(-1)?.handlers.closed({ text: 'lost', refused: undefined });
     clock.pass(waitMs);
   };
+  /** Whether the last node keeps up with the frames of the client. */
+  const setReading = (reads: boolean): void => {
+    isReading = reads;
+    if (reads) dialled.at(-1)?.handlers.drained();
+    clock.pass(0);
+  };
   gateway.start(() => {});
   clock.pass(0);
   const pass = (ms: number): void => clock.pass(ms);
   const endpoints = (): readonly string[] => dialled.map(({ endpoint }) => endpoint);
-  return { clock, gateway, warnings, sent, frames, endpoints, hear, accept, lose, pass };
+  return { clock, gateway, warnings, sent, frames, endpoints, hear, accept, lose, pass, setReading };
 };
 
 it('a client that reconnects attaches its existing sessions before it opens new ones', () => {
@@ -256,6 +263,20 @@ it('a client does not repeat a postponed request while its cancel is unanswered'
     [1, 2],
     [1, 2, 1],
   ]);
+});
+
+it('the close of a session does not overtake requests that wait for a slow connection', () => {
+  const { gateway, sent, setReading } = withSession();
+  setReading(false);
+  sent.length = 0;
+  for (let sequence = 1; sequence <= 300; sequence += 1) {
+    gateway.submit({ kind: 'release', session: 7, sequence, mark: 0, name: 'x', token: sequence });
+  }
+
+  gateway.end(7, false);
+  setReading(true);
+
+  expect(sent.map(({ kind }) => kind)).toEqual([...Array(300).fill('submit'), 'end']);
 });
 
 it('a client sends no frame above the limit of the transport, however large its requests are', () => {
