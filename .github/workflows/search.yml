@@ -41,4 +41,4 @@ jobs:
         with:
           node-version: 20
           cache: npm
-      - run: npm run mutants -- --jobs 4
+      - run: npm run mutants -- --simulator --jobs 4

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { catalogue } from './catalogue.ts';
+import { KillerRecord, recordPath } from './killer-record.ts';
 import type { Mutant } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
 
@@ -27,6 +28,15 @@ describe('the catalogue of mutants', () => {
   it('names each of them once, and has at least 25', () => {
     expect(new Set(catalogue.map(({ id }) => id)).size).toBe(catalogue.length);
     expect(catalogue.length).toBeGreaterThanOrEqual(25);
+  });
+
+  it('has each mutant of the record of killers, whose test file exists and is among the tests of that mutant', () => {
+    const stale = [...new KillerRecord(at(recordPath)).killers].filter(([id, { path }]) => {
+      const tests = catalogue.find((mutant) => mutant.id === id)?.killer.tests ?? [];
+      return !existsSync(at(path)) || !tests.some((listed) => path.startsWith(listed));
+    });
+
+    expect(stale, `correct or remove these lines of ${recordPath}`).toEqual([]);
   });
 
   it('refuses a text that is missing or occurs twice', () => {

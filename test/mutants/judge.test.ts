@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { Judge, type TestedCopy } from './judge.ts';
 import type { Mutant } from './mutant.ts';
+import type { TestName } from './runner/messages.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const mutant: Mutant = { id: 'x', guard: 'a guard', in: 'f', find: 'a', plant: 'b', killer: { tests: ['test/raft'] } };
@@ -57,5 +58,50 @@ describe('a mutant', () => {
   it('is not killed by a single timeout, after which all its tests run again', async () => {
     expect(await verdictAfter([timesOut, passes, passes], [passes])).toBe('lives');
     expect(await verdictAfter([timesOut, passes, fails], [passes])).toBe('dead');
+  });
+});
+
+describe('a recorded killer', () => {
+  const recorded = { path: 'test/raft/a.test.ts', name: 'a test (S01)' };
+  const alone = 'test/raft/a.test.ts ^a test \\(S01\\)$';
+
+  /** What runs with the mutant, and what the record says afterwards, if only `killer` fails. */
+  async function judged(killer: TestName | undefined) {
+    const record = new Map([[mutant.id, recorded]]);
+    const runs: string[] = [];
+    let isPlanted = false;
+    const copy: TestedCopy = {
+      path: root,
+      tests: {
+        run: async (paths, { only = '.*' } = {}) => {
+          if (isPlanted) runs.push(`${paths} ${only}`);
+          const isKilled = isPlanted && killer !== undefined && new RegExp(only).test(killer.name);
+          return { passed: 1, failed: isKilled ? { ...killer, message: fails } : undefined, broken: [] };
+        },
+      },
+      with: (_mutant, work) => {
+        isPlanted = true;
+        return work().finally(() => {
+          isPlanted = false;
+        });
+      },
+      withBuild: (work) => work(),
+    };
+    const { isDead } = await new Judge(copy, record).verdictOn(mutant, 0);
+    return { isDead, runs, killer: record.get(mutant.id) };
+  }
+
+  it('is the only test that runs if it still fails', async () => {
+    expect(await judged(recorded)).toMatchObject({ isDead: true, runs: [alone], killer: recorded });
+  });
+
+  it('is replaced if it passes and another test fails', async () => {
+    const other = { path: 'test/raft/b.test.ts', name: 'another' };
+
+    expect(await judged(other)).toMatchObject({ isDead: true, runs: [alone, 'test/raft .*'], killer: other });
+  });
+
+  it('is removed if the mutant lives', async () => {
+    expect(await judged(undefined)).toMatchObject({ isDead: false, killer: undefined });
   });
 });

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Copy } from './copy.ts';
-import type { LastKillers } from './last-killers.ts';
+import type { KillerRecord } from './killer-record.ts';
 import type { Mutant } from './mutant.ts';
 import type { FailedTest, TestName } from './runner/messages.ts';
 
 /** What the tests made of one mutant. */
 export interface Verdict {
   readonly isDead: boolean;
-  /** The seed and the test that found it, or the guard that no test covers. */
+  /** The seed and the test that found it with its error, or the guard that no test covers. */
   readonly details: readonly string[];
 }
 
@@ -26,36 +26,40 @@ export const needsBuild = (root: string, { killer }: Mutant): boolean =>
 /**
  * Runs the tests of one mutant after the other. A mutant is dead if a test fails with it and passes without it. A busy
  * machine can cause a timeout too, so a test that timed out must then fail with the mutant once more.
+ *
+ * The recorded killer runs alone. Only if it does not fail do all tests of the mutant run, and the record is corrected.
  */
 export class Judge {
   readonly #copy: TestedCopy;
-  readonly #lastKillers: Pick<LastKillers, 'get' | 'set'>;
+  readonly #record: Pick<KillerRecord, 'get' | 'set' | 'delete'>;
   /** The tests that have passed without a mutant. */
   readonly #soundTests = new Set<string>();
   /** The simulator's seeds up to this one have passed without a mutant. */
   #soundSeeds = 0;
 
-  constructor(copy: TestedCopy, lastKillers: Pick<LastKillers, 'get' | 'set'>) {
+  constructor(copy: TestedCopy, record: Pick<KillerRecord, 'get' | 'set' | 'delete'>) {
     this.#copy = copy;
-    this.#lastKillers = lastKillers;
+    this.#record = record;
   }
 
-  /** Rejects if the runs prove nothing. `seeds` applies to a mutant without a number of its own. */
+  /** Rejects if the runs prove nothing. The node simulator runs this many `seeds` as well. */
   async verdictOn(mutant: Mutant, seeds: number): Promise<Verdict> {
     const test = await this.#confirmedKiller(mutant);
-    const seedsToRun = mutant.killer.seeds ?? seeds;
-    const details = [test?.name ?? mutant.guard];
-    if (seedsToRun === 0) return { isDead: test !== undefined, details };
-    const violation = await this.#confirmedViolation(mutant, seedsToRun);
+    const details = test === undefined ? [mutant.guard] : [test.name, test.message];
+    if (seeds === 0) return { isDead: test !== undefined, details };
+    const violation = await this.#confirmedViolation(mutant, seeds);
     return {
       isDead: test !== undefined && (violation !== undefined || mutant.killer.seeds === undefined),
-      details: [violation ?? `not in ${seedsToRun} seeds`, ...details],
+      details: [violation ?? `not in ${seeds} seeds`, ...details],
     };
   }
 
   async #confirmedKiller(mutant: Mutant, attemptsLeft = 3): Promise<FailedTest | undefined> {
     const failed = await this.#with(mutant, () => this.#firstFailingTest(mutant));
-    if (failed === undefined) return undefined;
+    if (failed === undefined) {
+      this.#record.delete(mutant.id);
+      return undefined;
+    }
     const isTimeout = timeout.test(failed.message);
     const key = `${failed.path} ${failed.name}`;
     if (isTimeout || !this.#soundTests.has(key)) {
@@ -68,15 +72,15 @@ export class Judge {
       if (again.failed === undefined && attemptsLeft === 1) throw new Error(`this times out only at times: ${key}`);
       if (again.failed === undefined) return this.#confirmedKiller(mutant, attemptsLeft - 1);
     }
-    this.#lastKillers.set(mutant.id, failed);
+    this.#record.set(mutant.id, failed);
     return failed;
   }
 
   async #firstFailingTest({ id, killer }: Mutant): Promise<FailedTest | undefined> {
     const { tests } = this.#copy;
-    const last = this.#lastKillers.get(id);
-    const isListed = last !== undefined && killer.tests.some((path) => last.path.startsWith(path));
-    const again = isListed ? await tests.run([last.path], only(last)) : undefined;
+    const recorded = this.#record.get(id);
+    const isListed = recorded !== undefined && killer.tests.some((path) => recorded.path.startsWith(path));
+    const again = isListed ? await tests.run([recorded.path], only(recorded)) : undefined;
     if (again?.failed !== undefined) return again.failed;
     const { failed, broken, passed } = await tests.run(killer.tests, { env });
     if (failed === undefined && (broken.length > 0 || passed === 0))

@@ -1,32 +1,35 @@
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { catalogue } from './catalogue.ts';
 import { changedFirst } from './changes.ts';
 import { Copy } from './copy.ts';
 import { Judge, type Verdict } from './judge.ts';
-import { LastKillers } from './last-killers.ts';
+import { KillerRecord, recordPath } from './killer-record.ts';
 import type { Mutant } from './mutant.ts';
 
 const usage = `npm run mutants -- [OPTION...]
 
 Plants the bugs of test/mutants one at a time in a copy of the repository, and shows which test notices each. Exits with 1
-if one of them survives or cannot be judged.
+if one of them survives or cannot be judged. Runs the test that ${recordPath} names, searches for
+another if that one does not fail, and updates the file.
 
   --only TEXT      only those whose id contains TEXT, or one of several comma-separated texts
+  --unrecorded     only those without a recorded killer
   --since COMMIT   first those in code that has changed since that commit
   --minutes N      stops after N minutes, and lists those that did not run
-  --record FILE    adds each verdict to this file, and skips the mutants that it lists as dead
   --jobs N         runs N at once (default 2)
-  --seeds N        also runs N seeds of the node simulator for each mutant that does not specify its own number
-  --check          runs none of them, and only finds those whose code uses unknown names`;
+  --simulator      the node simulator must also find each mutant that specifies a number of seeds
+  --seeds N        like --simulator, and also runs N seeds for each of the other mutants
+  --check          runs none of them, and only finds those whose code uses unknown names, or that have no recorded killer`;
 
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
     since: { type: 'string' },
     minutes: { type: 'string', default: 'Infinity' },
-    record: { type: 'string' },
+    unrecorded: { type: 'boolean', default: false },
+    simulator: { type: 'boolean', default: false },
     jobs: { type: 'string', default: '2' },
     seeds: { type: 'string', default: '0' },
     check: { type: 'boolean', default: false },
@@ -36,6 +39,8 @@ const { values } = parseArgs({
 
 /** From `.programs/test/mutants`. */
 const root = fileURLToPath(new URL('../../..', import.meta.url));
+const record = new KillerRecord(join(root, recordPath));
+const isUnrecorded = ({ id }: Mutant): boolean => record.get(id) === undefined;
 
 function fail(message: string): never {
   console.error(message);
@@ -51,20 +56,13 @@ function selectedMutants(): readonly Mutant[] {
   const texts = values.only.split(',');
   const named = catalogue.filter(({ id }) => texts.some((text) => id.includes(text)));
   if (named.length === 0) fail(`no mutant has "${values.only}" in its id`);
-  return values.since === undefined ? named : changedFirst(root, values.since, named);
-}
-
-/** The ids of the mutants that earlier batches have killed. */
-function recordedDead(): ReadonlySet<string | undefined> {
-  const record = values.record !== undefined && existsSync(values.record) ? readFileSync(values.record, 'utf8') : '';
-  return new Set([...record.matchAll(/^dead +(\S+)/gm)].map(([, id]) => id));
+  const selected = values.unrecorded ? named.filter(isUnrecorded) : named;
+  return values.since === undefined ? selected : changedFirst(root, values.since, selected);
 }
 
 function report({ id }: Mutant, { isDead, details }: Verdict, tookMs: number): void {
   const seconds = (tookMs / 1_000).toFixed(1).padStart(5);
-  const line = `${isDead ? 'dead ' : 'LIVES'} ${id.padEnd(30)} ${seconds} s  ${details.join(' · ')}`;
-  console.log(line);
-  if (values.record !== undefined) appendFileSync(values.record, `${line}\n`);
+  console.log(`${isDead ? 'dead ' : 'LIVES'} ${id.padEnd(30)} ${seconds} s  ${details.join(' · ')}`);
 }
 
 const notJudged = (error: unknown): Verdict => ({
@@ -76,15 +74,15 @@ const notJudged = (error: unknown): Verdict => ({
 async function judgeAll(mutants: readonly Mutant[]): Promise<ReadonlyMap<Mutant, Verdict>> {
   const endsAtMs = numberOf('minutes') * 60_000;
   const seeds = numberOf('seeds');
-  const lastKillers = new LastKillers(root);
+  const seedsFor = ({ killer }: Mutant): number => (values.simulator || seeds > 0 ? (killer.seeds ?? seeds) : 0);
   const waiting = [...mutants];
   const verdicts = new Map<Mutant, Verdict>();
   const work = async (): Promise<void> => {
     await using copy = await Copy.of(root, endsAtMs);
-    const judge = new Judge(copy, lastKillers);
+    const judge = new Judge(copy, record);
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       const startedAtMs = performance.now();
-      const verdict = await judge.verdictOn(mutant, seeds).catch(notJudged);
+      const verdict = await judge.verdictOn(mutant, seedsFor(mutant)).catch(notJudged);
       if (performance.now() >= endsAtMs) return;
       verdicts.set(mutant, verdict);
       report(mutant, verdict, performance.now() - startedAtMs);
@@ -102,18 +100,24 @@ async function checkNames(mutants: readonly Mutant[]): Promise<void> {
 
 const idsOf = (mutants: readonly Mutant[]): string => mutants.map(({ id }) => id).join(',');
 
+function listUnrecorded(mutants: readonly Mutant[]): void {
+  const unrecorded = mutants.filter(isUnrecorded);
+  if (unrecorded.length === 0) return;
+  console.log(`${unrecorded.length} have no recorded killer: ${idsOf(unrecorded)}`);
+  console.log('To search for their killers: npm run mutants -- --unrecorded');
+}
+
 async function run(): Promise<number> {
-  const selected = selectedMutants();
-  const dead = recordedDead();
-  const mutants = selected.filter(({ id }) => !dead.has(id));
+  const mutants = selectedMutants();
   await checkNames(mutants);
-  if (values.check) return 0;
-  const verdicts = await judgeAll(mutants);
+  const verdicts = values.check ? undefined : await judgeAll(mutants);
+  listUnrecorded(mutants);
+  if (verdicts === undefined) return 0;
   const left = mutants.filter((mutant) => !verdicts.has(mutant));
   const survivors = mutants.filter((mutant) => verdicts.get(mutant)?.isDead === false);
   if (left.length > 0) console.log(`${left.length} did not run: ${idsOf(left)}`);
   if (survivors.length > 0) console.log(`To repeat those that live: npm run mutants -- --only ${idsOf(survivors)}`);
-  console.log(`${selected.length - left.length - survivors.length} of ${selected.length} mutants are dead`);
+  console.log(`${mutants.length - left.length - survivors.length} of ${mutants.length} mutants are dead`);
   return survivors.length > 0 ? 1 : 0;
 }
 
