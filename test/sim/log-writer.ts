@@ -21,11 +21,16 @@ export class LogWriter {
     this.#installed = installed;
   }
 
-  /** Keeps a received snapshot for its installation. Returns false while another one is being installed. */
+  /** Keeps a received snapshot for its installation. Like a real node, it returns false while it keeps another one. */
   receive(table: Table): boolean {
-    if (this.#isInstalling) return false;
+    if (this.#received !== undefined) return false;
     this.#received = table;
     return true;
+  }
+
+  /** The core has decided about the received snapshot. It is dropped unless it is being installed. */
+  decided(): void {
+    if (!this.#isInstalling) this.#received = undefined;
   }
 
   write(persist: Persist): void {

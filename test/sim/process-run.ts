@@ -127,6 +127,7 @@ export class ProcessRun implements ProcessContext {
       this.#carryOut(this.simulation.mutant.effects?.(effects, this.#core) ?? effects);
       if (this.#isOver) return;
     }
+    this.#writer.decided();
     this.#applier.saveIfDue();
     const { trace } = this.simulation;
     for (const part of [this.#status.term, this.#status.lastIndex, this.#status.commitIndex]) trace.fold(part);

@@ -50,6 +50,30 @@ it('the simulated disk acknowledges nothing that a later term has overwritten in
   expect(sentTerms).toEqual([1, 3]);
 });
 
+it('the simulated disk takes no second snapshot until the first is installed or declined', () => {
+  const time = new VirtualTime();
+  const installed: number[] = [];
+  const context = {
+    simulation: { conditions: { disk: { groupCommit: true }, electionTimeout: 1_000 } },
+    disk: { write: (_batch: unknown, _table: unknown, done: () => void) => time.at(1, done) },
+    later: (ms: number, run: () => void) => time.at(ms, run),
+    hear: () => undefined,
+  };
+  const writer = new LogWriter(context as never, ({ head }) => installed.push(head.position.index));
+  const takes = (index: number): boolean => writer.receive({ head: { position: { index } } } as never);
+
+  expect([takes(20), takes(10)]).toEqual([true, false]);
+  writer.write({ id: 1, write: { install: { snapshot: { position: { index: 20 } } } }, thenSend: [] } as never);
+  writer.decided();
+  expect(takes(10)).toBe(false);
+  time.advance(10);
+  expect(installed).toEqual([20]);
+
+  expect([takes(10), takes(30)]).toEqual([true, false]);
+  writer.decided();
+  expect(takes(30)).toBe(true);
+});
+
 it('the simulated operator does not take the voters of a former leader for the result of a change', () => {
   const leaderOf = (term: number, ids: readonly string[]) => {
     const configuration = { voters: ids.map((id) => ({ id })), outgoing: [], learners: [] };

@@ -165,6 +165,14 @@ export const nodeMutants: readonly Mutant[] = [
     killer: { ...nodes, seeds: 100 },
   },
   {
+    id: 'snapshot-replaced-by-older',
+    guard: 'no transfer starts while a received snapshot waits for its installation',
+    in: 'IncomingSnapshot',
+    find: 'term < this.#deps.term() || this.#receiving?.isHandedOn === true',
+    plant: 'term < this.#deps.term()',
+    killer: { tests: ['test/node/snapshots/overlapping-snapshots.test.ts'] },
+  },
+  {
     id: 'former-members-kept',
     guard: 'an installed snapshot brings its members with it, into every later checkpoint (S67, S73)',
     in: 'Applier',
