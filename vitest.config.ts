@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { pollMsMax } from './test/support/waiting.ts';
 
 /** Patterns for the test files with these names below `test/`. */
 const tests = (...names: readonly string[]): string[] => names.map((name) => `test/${name}.test.ts`);
@@ -154,6 +155,7 @@ export default defineConfig({
     // These limits only end tests that hang. A busy machine can be several times slower than an idle one.
     testTimeout: 180_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: pollMsMax } },
     projects,
   },
 });

@@ -12,6 +12,7 @@ import { freshName } from '../api/pair.ts';
 import { quick } from '../api/real-cluster.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { bodies, pausingWork } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 
@@ -229,7 +230,7 @@ it('a request that waits for its lock gets 503 when the application closes, and 
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
 
   const closed = app.close();
-  await vi.waitUntil(() => !app.server.listening);
+  await vi.waitUntil(() => !app.server.listening, pollMsMax);
   await vi.advanceTimersByTimeAsync(2_000);
 
   expect((await answer).status).toBe(503);

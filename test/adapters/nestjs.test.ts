@@ -93,7 +93,7 @@ describe('a scheduled method', () => {
       (await slotsOf('above')).length,
       (await slotsOf('below')).length,
     ];
-    await expect.poll(counts, { timeout: 10_000 }).not.toContain(0);
+    await expect.poll(counts).not.toContain(0);
 
     expect((await slotsOf('above')).filter((slot) => slot % 1_000 !== 0)).toEqual([]);
     expect(Math.min(ran.above, ran.below)).toBeGreaterThan(0);
@@ -134,7 +134,7 @@ it('an application without shutdown hooks is warned once', async () => {
   for (const [signal] of listeners) process.removeAllListeners(signal);
   const app = await applicationWith(class {});
   await expect
-    .poll(() => warn.mock.calls, { timeout: 5_000 })
+    .poll(() => warn.mock.calls)
     .toEqual([['call app.enableShutdownHooks(), or a stopped process keeps its locks until its session expires']]);
   for (const [signal, known] of listeners) for (const listener of known) process.on(signal, listener);
   warn.mockRestore();

@@ -4,6 +4,7 @@ import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/inde
 import { outcomeOf } from '../api/pair.ts';
 import { quick } from '../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { collected } from './collected.ts';
 
 describe('a backup', () => {
@@ -73,7 +74,7 @@ describe('a backup', () => {
       { name: 'TypeError', code: 'INVALID_ARGUMENT' },
       { name: 'TypeError', code: 'INVALID_ARGUMENT' },
     ]);
-    await vi.waitFor(() => expect(next.status().isSealed).toBe(true));
+    await vi.waitFor(() => expect(next.status().isSealed).toBe(true), pollMsMax);
     await next.unseal({ wait: false });
     expect(next.status().isSealed).toBe(false);
   });

@@ -5,11 +5,12 @@ import { runDoctor } from '../../src/cli/inspect/doctor.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
-import { quick, RealCluster } from '../api/real-cluster.ts';
+import { RealCluster } from '../api/real-cluster.ts';
 import { DirectoriesCopy } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts, portOf } from '../support/ports.ts';
 import { TcpProxy } from '../support/proxy.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { doctor, flagsFor, printedBy } from './doctor-run.ts';
 
 /** Passes connections to these addresses in turn. Without any, it accepts them and stays silent. */
@@ -216,7 +217,7 @@ describe('a cluster of three', () => {
   /** Without what a busy machine causes. */
   const findingsAt = async (endpoints: readonly string[]): Promise<readonly string[]> =>
     (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
-  const polling = { timeout: 4 * quick.readyTimeout, interval: 200 };
+  const polling = { timeout: pollMsMax, interval: 200 };
 
   it('that was started without join could form a second one, which any one endpoint shows of all members', async () => {
     const expected = ['a', 'b', 'c'].map((id) => `warning second-cluster ${id}`);
@@ -269,7 +270,7 @@ describe('a cluster of three', () => {
 it('a member that advertises a wrong port is a warning, unlike one with a second address that works', async () => {
   const cluster = await RealCluster.start();
   onTestFinished(() => cluster.stop());
-  const polling = { timeout: 4 * quick.readyTimeout, interval: 200 };
+  const polling = { timeout: pollMsMax, interval: 200 };
   const id = await cluster.close(await vi.waitFor(() => cluster.follower, polling));
   const real = cluster.members[id] ?? '';
   const [port] = await freePorts(1);

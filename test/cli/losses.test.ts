@@ -49,7 +49,7 @@ describe('the losses in holdfast locks NAME', () => {
     expect(await lossesOfLock(client, 'x', { ...flags, local: true })).toMatchObject({ losses: [] });
     // On a busy machine, a member can miss its time limit.
     await expect
-      .poll(() => lossesOfLock(client, 'x', flags), { timeout: 20_000 })
+      .poll(() => lossesOfLock(client, 'x', flags))
       .toMatchObject({ losses: [{ label: 'worker', why: '"ann" released it by force: "stuck"' }], lossCount: 1 });
   });
 

@@ -34,7 +34,7 @@ it.each<[string, string | undefined, ((socket: Socket) => void) | undefined]>([
     silencesIn((await survey({ endpoints, connectTimeout: 200 })).answers).map((silence) => silence.cause);
 
   // On a busy machine, the time limit may come first.
-  await expect.poll(causes, { timeout: 20_000 }).toEqual([cause]);
+  await expect.poll(causes).toEqual([cause]);
 });
 
 it.each([
@@ -50,5 +50,5 @@ it.each([
   const found = async (): Promise<unknown[]> =>
     silencesIn((await survey({ endpoints, connectTimeout: 200 })).answers).map((each) => [each.reason, each.cause]);
 
-  await expect.poll(found, { timeout: 20_000 }).toEqual([['no answer', cause]]);
+  await expect.poll(found).toEqual([['no answer', cause]]);
 });

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { uiHandler } from '../../src/dashboard/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { type Answer, ask, closeAll, post, send, serve, startCluster } from './site.ts';
 
 afterAll(closeAll);
@@ -125,7 +126,7 @@ describe('an operator', () => {
       .acquireLock('contended')
       .catch(() => undefined);
     const node = cluster.node('a');
-    await vi.waitFor(async () => expect((await node.inspect('contended')).waiting).toBe(1), { timeout: 15_000 });
+    await vi.waitFor(async () => expect((await node.inspect('contended')).waiting).toBe(1), pollMsMax);
     const { holders } = await node.inspect('contended');
 
     const locks = await ask(operating, 'session-locks', { session: String(holders[0]?.session) });

@@ -2,11 +2,12 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Dashboard } from '../../src/dashboard/dashboard.ts';
 import { type Clock, systemClock } from '../../src/platform/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { closeAll, closeAtEnd, startCluster } from './site.ts';
 
 afterAll(closeAll);
 
-const polling = { timeout: 15_000, interval: 20 };
+const polling = { timeout: pollMsMax, interval: 20 };
 
 let cluster: TestCluster;
 
@@ -45,6 +46,7 @@ it('the TTL of a holder is known whose session is younger than the list of thous
 
   await cluster.client('young').acquireLock('young');
 
+  // With a longer limit, the regular refresh of the list would satisfy the test.
   await vi.waitFor(async () => expect((await dashboard.lock('young')).holders).toMatchObject([{ ttlMs: 10_000 }]), {
     ...polling,
     timeout: 2_000,

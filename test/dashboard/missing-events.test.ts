@@ -4,11 +4,12 @@ import { ClusterRecord } from '../../src/dashboard/cluster-record.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { type Clock, systemClock } from '../../src/platform/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { closeAll, closeAtEnd } from './site.ts';
 
 afterAll(closeAll);
 
-const polling = { timeout: 15_000, interval: 20 };
+const polling = { timeout: pollMsMax, interval: 20 };
 
 /** A thousand times faster than the clock of the node, apart from the time of day. */
 const fast: Clock = {

@@ -1,11 +1,12 @@
 import { afterAll, expect, it, vi } from 'vitest';
 import type { LockDetails, LockPage, Overview, SessionPage } from '../../src/dashboard/answers.ts';
 import { uiHandler } from '../../src/dashboard/index.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { ask, closeAll, serve, startCluster } from './site.ts';
 
 afterAll(closeAll);
 
-const polling = { timeout: 15_000, interval: 50 };
+const polling = { timeout: pollMsMax, interval: 50 };
 
 it('a cluster without a quorum is shown in its last known state, with the time if known, until it recovers', async () => {
   const cluster = await startCluster();

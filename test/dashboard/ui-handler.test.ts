@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LockDetails, LockPage, Overview, SessionPage } from '../../src/dashboard/answers.ts';
 import { uiHandler } from '../../src/dashboard/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { ask, closeAll, closeAtEnd, send, serve, startCluster } from './site.ts';
 
 afterAll(closeAll);
@@ -23,7 +24,7 @@ const names = [
   'trailing ',
 ];
 
-const polling = { timeout: 15_000, interval: 50 };
+const polling = { timeout: pollMsMax, interval: 50 };
 
 let cluster: TestCluster;
 let base: string;
@@ -119,7 +120,10 @@ it('locks come in pages of 100', async () => {
   await Promise.all(Array.from({ length: 130 }, (_, at) => node.acquireLock(`page/${String(at).padStart(3, '0')}`)));
 
   // Node a answers from its own table, which may be a moment older.
-  await vi.waitFor(async () => expect((await ask<LockDetails>(base, 'lock', { name: 'page/129' })).holding).toBe(1));
+  await vi.waitFor(
+    async () => expect((await ask<LockDetails>(base, 'lock', { name: 'page/129' })).holding).toBe(1),
+    pollMsMax,
+  );
   const first = await ask<LockPage>(base, 'locks', { prefix: 'page/' });
   const second = await ask<LockPage>(base, 'locks', { prefix: 'page/', after: first.locks.at(-1)?.name ?? '' });
 

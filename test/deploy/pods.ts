@@ -93,10 +93,8 @@ export class Pod {
 }
 
 export const untilReady = (pods: readonly Pod[]): Promise<boolean> =>
-  until(
-    `ready pods: ${pods.map(({ name }) => name).join(', ')}`,
-    async () => (await Promise.all(pods.map((pod) => pod.isReady()))).every(Boolean),
-    60_000,
+  until(`ready pods: ${pods.map(({ name }) => name).join(', ')}`, async () =>
+    (await Promise.all(pods.map((pod) => pod.isReady()))).every(Boolean),
   );
 
 /**

@@ -42,14 +42,11 @@ class Machines {
 
 /** A new node may not have asked to join yet. The commands repeat their request in the same way. */
 const repeated = (change: () => Promise<unknown>): Promise<unknown> =>
-  until(
-    'the change of members',
-    () =>
-      change().then(
-        () => true,
-        () => false,
-      ),
-    30_000,
+  until('the change of members', () =>
+    change().then(
+      () => true,
+      () => false,
+    ),
   );
 
 async function writeBalance(provider: LockProvider): Promise<void> {

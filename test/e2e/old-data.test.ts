@@ -22,7 +22,7 @@ async function open(
   if (ids.length === 1) return [await Holdfast.open({ nodeId: 'a', dataDir: copy.of('a'), limits })];
   const ports = Object.values(addresses).map((address) => Number(address.split(':')[1]));
   // The addresses are stored in the data: another run of this test on the same machine may be using them.
-  await until('free ports', async () => (await Promise.all(ports.map(isFree))).every((free) => free), 60_000);
+  await until('free ports', async () => (await Promise.all(ports.map(isFree))).every((free) => free));
   const founders = given?.founders;
   return await Promise.all(
     Object.entries(addresses).map(([nodeId, listen]) => {

@@ -102,7 +102,7 @@ async function startPostgres(programs: string, folder: string): Promise<Subproce
   const args = ['-D', join(folder, 'data'), '-h', '', '-k', folder, '-c', 'fsync=off'];
   const server = new Subprocess(args, { ...who, program: join(programs, 'postgres'), cwd: folder });
   try {
-    await until('postgres', () => server.stderr.includes('ready to accept connections') || !server.isRunning, 60_000);
+    await until('postgres', () => server.stderr.includes('ready to accept connections') || !server.isRunning);
   } catch (error) {
     // At SIGQUIT it ends its children at once, and waits for them.
     await server.kill('SIGQUIT');

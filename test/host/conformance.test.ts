@@ -227,11 +227,11 @@ describe.each(cases)('$mode, thread: $thread', ({ mode, thread, name }) => {
 
     it('is alive and ready, and after drain is not ready but still serves', async () => {
       const { subject, provider } = current();
-      await expect.poll(() => subject.failing('/readyz'), { timeout: 20_000 }).toEqual([]);
+      await expect.poll(() => subject.failing('/readyz')).toEqual([]);
 
       withNode(provider).drain();
 
-      await expect.poll(() => subject.failing('/readyz'), { timeout: 20_000 }).toEqual(['running']);
+      await expect.poll(() => subject.failing('/readyz')).toEqual(['running']);
       expect(await subject.failing('/livez')).toEqual([]);
       expect(await provider.createLock(name).use(() => 'served')).toBe('served');
     });

@@ -11,6 +11,7 @@ import { quick } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { pollMsMax } from '../support/waiting.ts';
 import { closeAll, start } from './clusters.ts';
 import { parseText, totalOf } from './parse-text.ts';
 
@@ -183,7 +184,7 @@ it('the health port shows the metrics of a node that is still looking for its cl
   });
   const refused = expect(opening).rejects.toMatchObject({ code: 'NOT_READY' });
 
-  const page = await vi.waitFor(() => scrape(port, 'text/plain'), 3_000);
+  const page = await vi.waitFor(() => scrape(port, 'text/plain'), pollMsMax);
   await refused;
 
   const families = parseText(page.text);

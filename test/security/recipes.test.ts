@@ -3,8 +3,6 @@ import { Holdfast } from '../../src/index.ts';
 import { Crew } from '../api/partitions/crew.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
-const patiently = { timeout: 30_000 };
-
 it('partitions and single flight need acquire and inspect for their prefix, and nothing else', async () => {
   using directory = temporaryDirectory();
   const auth = { rules: [{ who: '*', acquire: ['app/*', 'blind/*'], inspect: ['app/*', 'seen/*'] }] };
@@ -21,6 +19,6 @@ it('partitions and single flight need acquire and inspect for their prefix, and 
   expect(await client.singleFlight('app/x', () => 1)).toEqual({ ran: true, value: 1 });
   const crew = new Crew('app/p', 2);
   void crew.join('w', client);
-  await expect.poll(() => crew.isBalanced('w'), patiently).toBe(true);
+  await expect.poll(() => crew.isBalanced('w')).toBe(true);
   await crew.leave('w');
 });

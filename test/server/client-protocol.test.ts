@@ -36,7 +36,7 @@ afterAll(async () => {
   directory.remove();
 });
 
-const eventually = <T>(check: () => T) => expect.poll(check, { timeout: 5_000, interval: 10 });
+const eventually = <T>(check: () => T) => expect.poll(check, { interval: 10 });
 
 /** A client that can send any message. */
 class RawClient {

@@ -12,6 +12,6 @@ it('a leader that is cut off is replaced, and a lock that it granted stays held'
   const next = await cluster.leader(others);
   cluster.links.heal();
 
-  await expect.poll(async () => (await cluster.status(former))?.leader, { timeout: 20_000 }).toBe(next);
+  await expect.poll(async () => (await cluster.status(former))?.leader).toBe(next);
   expect(await client.verify(handle)).toBe(true);
 });

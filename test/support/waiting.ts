@@ -3,13 +3,19 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /**
+ * How long a test polls for a condition. It only ends a wait that is in vain, so it is far above what a busy machine
+ * needs, but below the limit of a test, whose error would not name the condition.
+ */
+export const pollMsMax = 60_000;
+
+/**
  * Waits until `check` answers something, and returns it. Fails after `withinMs` with `what` was awaited. For what
  * announces itself to nobody, such as the end of a process that is not our child.
  */
 export async function until<T>(
   what: string,
   check: () => T | undefined | false | Promise<T | undefined | false>,
-  withinMs = 20_000,
+  withinMs = pollMsMax,
 ): Promise<T> {
   const giveUpAt = performance.now() + withinMs;
   for (;;) {

@@ -57,7 +57,7 @@ async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
           from.transport.send(to.member, [probe]);
           return to.received.length > 0;
         };
-        await expect.poll(hasArrived, { timeout: 10_000 }).toBe(true);
+        await expect.poll(hasArrived).toBe(true);
       }
     },
     silence: () => {

@@ -14,7 +14,7 @@ const listenTo = (handle: Pick<LockHandle, 'on' | 'off'>) => {
       return count;
     },
     stop: () => handle.off('contended', listener),
-    reaches: async (n: number) => expect.poll(() => count, { timeout: 5_000 }).toBe(n),
+    reaches: async (n: number) => expect.poll(() => count).toBe(n),
   };
 };
 

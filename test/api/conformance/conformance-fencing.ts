@@ -87,7 +87,7 @@ export const verifying = (pair: () => Pair): void => {
     expect([await held.verify(local), await subject.verify(guard, local)]).toEqual([true, true]);
     expect(await subject.verify({ ...guard, token: guard.token + 1 }, local)).toBe(false);
     await held.release();
-    await expect.poll(() => subject.verify(guard, local), { timeout: 10_000 }).toBe(false);
+    await expect.poll(() => subject.verify(guard, local)).toBe(false);
   });
 
   it('refuses an argument that identifies no hold', async () => {

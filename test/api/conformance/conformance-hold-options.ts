@@ -186,14 +186,12 @@ export const bounding = (pair: () => Pair): void => {
     const quick = await subject.acquireLock(freshName(), { maxHold: 2_000 });
     await quick.release();
 
-    await expect
-      .poll(() => together.parts.map((part) => part.signal.aborted), { timeout: 10_000 })
-      .toEqual([true, true]);
+    await expect.poll(() => together.parts.map((part) => part.signal.aborted)).toEqual([true, true]);
 
     expect(quick.signal.aborted).toBe(false);
     // After a lock delay has ended early, the leader counts the maximum hold time, too.
     for (const name of [shared, counted]) {
-      await expect.poll(async () => (await subject.inspect(name)).holders, { timeout: 10_000 }).toEqual([]);
+      await expect.poll(async () => (await subject.inspect(name)).holders).toEqual([]);
     }
   });
 };

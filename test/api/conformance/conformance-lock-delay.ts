@@ -41,9 +41,7 @@ export const delaying = (pair: () => Pair): void => {
     const [name, second] = [freshName(), freshName()];
     const handle = await subject.acquireLock(name, { maxHold: 2_000, lockDelay: 600_000 });
     const together = other.acquireAll([{ lock: second }, { lock: name }]);
-    await expect
-      .poll(async () => (await other.inspect(name)).lockDelay, { timeout: 20_000, interval: 20 })
-      .toBe(600_000);
+    await expect.poll(async () => (await other.inspect(name)).lockDelay, { interval: 20 }).toBe(600_000);
     const delayed = await other.inspect(name);
 
     const ended = await subject.forceRelease(name, by);

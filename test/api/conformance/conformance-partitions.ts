@@ -2,8 +2,6 @@ import { expect, it } from 'vitest';
 import { freshName, fullyTyped, outcomeOf, type Pair } from '../pair.ts';
 import { Crew } from '../partitions/crew.ts';
 
-const patiently = { timeout: 30_000 };
-
 const bothOf = ({ subject, other }: Pair) => [fullyTyped(subject), fullyTyped(other)] as const;
 
 /** Work that is spread over all workers. */
@@ -13,14 +11,14 @@ export const partitioning = (pair: () => Pair): void => {
     const name = freshName();
     const crew = new Crew(name, 7);
     void crew.join('other', other);
-    await expect.poll(() => crew.sharesOf('other'), patiently).toEqual([7]);
+    await expect.poll(() => crew.sharesOf('other')).toEqual([7]);
 
     void crew.join('subject', subject);
-    await expect.poll(() => crew.isBalanced('other', 'subject'), patiently).toBe(true);
+    await expect.poll(() => crew.isBalanced('other', 'subject')).toBe(true);
     const tokens = (await subject.createPartitions(name, 7).assignment()).map(({ fencingToken }) => fencingToken);
     expect(tokens).toEqual(tokens.map((_, index) => crew.latest.get(index)?.partition.fencingToken));
     await crew.leave('other');
-    await expect.poll(() => crew.sharesOf('subject'), patiently).toEqual([7]);
+    await expect.poll(() => crew.sharesOf('subject')).toEqual([7]);
     await crew.leave('subject');
 
     expect([crew.moves.length, crew.violations]).toEqual([7, []]);
@@ -33,7 +31,7 @@ export const partitioning = (pair: () => Pair): void => {
     const name = freshName();
     const crew = new Crew(name, 2);
     void crew.join('other', other);
-    await expect.poll(() => crew.sharesOf('other'), patiently).toEqual([2]);
+    await expect.poll(() => crew.sharesOf('other')).toEqual([2]);
 
     const partitions = subject.createPartitions(name, 3);
     const refusal = {

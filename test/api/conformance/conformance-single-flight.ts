@@ -1,8 +1,6 @@
 import { expect, it } from 'vitest';
 import { freshName, fullyTyped, type Pair } from '../pair.ts';
 
-const patiently = { timeout: 30_000 };
-
 const bothOf = ({ subject, other }: Pair) => [fullyTyped(subject), fullyTyped(other)] as const;
 
 /** One caller computes a value for all. */
@@ -17,9 +15,9 @@ export const sharingResults = (pair: () => Pair): void => {
       });
       return { rate: 1.08 };
     });
-    await expect.poll(() => finish, patiently).toBeDefined();
+    await expect.poll(() => finish).toBeDefined();
     const others = [other, subject, other].map((caller) => caller.singleFlight(key, () => ({ rate: 0 })));
-    await expect.poll(async () => (await other.inspect(key)).waiting, patiently).toBe(1);
+    await expect.poll(async () => (await other.inspect(key)).waiting).toBe(1);
     finish?.();
 
     expect(await first).toEqual({ ran: true, value: { rate: 1.08 } });

@@ -8,6 +8,7 @@ import { GrpcTransport } from '../../../src/transport/index.ts';
 import { LevelDbStore } from '../../../storage/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
+import { pollMsMax } from '../../support/waiting.ts';
 import { quick } from '../real-cluster.ts';
 
 const modes = ['embedded', 'shared', 'join', 'auto'] as const;
@@ -65,7 +66,7 @@ describe('with waitForLeader: false', () => {
 
     expect([await statusAt('/livez'), await statusAt('/readyz')]).toEqual([200, 503]);
     const timedOut = () => provider.acquireLock('y', { timeout: 50 }).catch(String);
-    await expect.poll(timedOut, { timeout: 30_000 }).toMatch(/not acquired in time.*(knows no leader|no cluster)/);
+    await expect.poll(timedOut).toMatch(/not acquired in time.*(knows no leader|no cluster)/);
 
     await provider.close();
     expect(await waiting).toMatchObject({ code: 'SHUTTING_DOWN' });
@@ -107,15 +108,13 @@ describe('with waitForLeader: false', () => {
     using listens = vi.spyOn(GrpcTransport.prototype, 'listen').mockImplementationOnce(async function (
       this: GrpcTransport,
     ) {
-      await vi.waitUntil(() => errors.includes('the disk has failed'), { timeout: 30_000 });
+      await vi.waitUntil(() => errors.includes('the disk has failed'), pollMsMax);
       return await listen.call(this);
     });
 
     await open('auto', 'a', { ...silentLogger, error: (_, text) => void errors.push(text) });
 
-    await expect
-      .poll(() => errors, { timeout: 15_000 })
-      .toContain('this process hosts no node at the moment, and uses others');
-    await expect.poll(() => listens.mock.calls.length, { timeout: 30_000 }).toBe(2);
+    await expect.poll(() => errors).toContain('this process hosts no node at the moment, and uses others');
+    await expect.poll(() => listens.mock.calls.length).toBe(2);
   });
 });

@@ -55,10 +55,10 @@ describe('a remote client', () => {
     const staying = cluster.nodes.find((node) => node !== server);
     if (server === undefined || staying === undefined) throw new Error('nobody serves the client');
     const waiting = staying.acquireLock('wanted');
-    await expect.poll(() => eventCount, { timeout: 5_000 }).toBe(1);
+    await expect.poll(() => eventCount).toBe(1);
 
     await cluster.close(server);
-    await expect.poll(() => eventCount, { timeout: 10_000 }).toBeGreaterThanOrEqual(2);
+    await expect.poll(() => eventCount).toBeGreaterThanOrEqual(2);
 
     expect(held.isHeld).toBe(true);
     await held.release();
@@ -161,7 +161,7 @@ describe('without a quorum', () => {
     const before = performance.now();
     const error = await last.acquireLock('y', { timeout: 300 }).catch((reason: unknown) => reason);
     const waitedMs = performance.now() - before;
-    await expect.poll(() => signal.aborted, { timeout: 10_000 }).toBe(true);
+    await expect.poll(() => signal.aborted).toBe(true);
 
     expect(error).toMatchObject({ code: 'TIMEOUT', outcome: 'unknown' });
     expect(waitedMs).toBeGreaterThanOrEqual(300);

@@ -32,7 +32,7 @@ describe.skipIf(missing !== undefined)('a disk image', () => {
     const hasJournal = (run: string): boolean => readdirSync(join(folder, run)).includes('n3.journal.jsonl');
     const runs = (): readonly string[] => readdirSync(folder).filter((name) => name.startsWith('holdfast-chaos-'));
     try {
-      await until('a running node', () => runs().some(hasJournal), 50_000);
+      await until('a running node', () => runs().some(hasJournal));
       expect(mounts()).toHaveLength(3);
     } finally {
       await child.kill(signal);

@@ -11,7 +11,6 @@ const program = fileURLToPath(new URL('../child/shared-work.mjs', import.meta.ur
 const isFull = process.env['HOLDFAST_TEST_SIZE'] === 'full';
 const [workers, count, processes] = isFull ? [8, 256, 5] : [4, 32, 3];
 const ttlMs = 2_000;
-const timeoutMs = 60_000;
 
 interface Note {
   readonly from: Subprocess;
@@ -43,7 +42,7 @@ async function start(size: number, environment: Readonly<Record<string, string>>
     await cluster.stop();
   });
   const all = (kind: string, key?: string): Note[] => notes.filter((note) => note.kind === kind && note.key === key);
-  await until('all processes', () => all('ready').length === size, timeoutMs);
+  await until('all processes', () => all('ready').length === size);
   return { cluster, children, all };
 }
 
@@ -64,7 +63,7 @@ it.skipIf(postgresql.missing !== undefined)(
         const shares = rest.map((child) => working.filter(({ from }) => from === child).length);
         return working.length === count && Math.max(...shares) - Math.min(...shares) <= 1;
       };
-      await until('the balance', isBalanced, timeoutMs);
+      await until('the balance', isBalanced);
       return Math.max(...owners().map(({ time }) => time));
     };
     const rest = [...live];
@@ -84,7 +83,7 @@ it.skipIf(postgresql.missing !== undefined)(
     for (const [at, owner] of [next, former].entries()) {
       owner?.from.signal('SIGCONT');
       owner?.from.send({ kind: 'write', index: owner.index, token: owner.token });
-      await until('a write', () => all('wrote').length > at, timeoutMs);
+      await until('a write', () => all('wrote').length > at);
     }
 
     if (isFull) console.log({ ttlMs, stopMs, killMs, pauseMs });
@@ -105,11 +104,11 @@ it('the work of concurrent callers in several processes completes once, also if 
     ['killed', 1],
   ] as const) {
     for (const child of children) child.send({ kind: 'call', key, callers });
-    await until('all waiters', async () => (await cluster.leader.inspect(key)).waiting === processes - 1, timeoutMs);
-    if (kills > 0) (await until('a runner', () => all('working', key)[0], timeoutMs)).from.signal('SIGKILL');
-    const runner = (await until('the last runner', () => all('working', key)[kills], timeoutMs)).from;
+    await until('all waiters', async () => (await cluster.leader.inspect(key)).waiting === processes - 1);
+    if (kills > 0) (await until('a runner', () => all('working', key)[0])).from.signal('SIGKILL');
+    const runner = (await until('the last runner', () => all('working', key)[kills])).from;
     runner.signal('SIGUSR2');
-    await until('all results', () => all('results', key).length === processes - kills, timeoutMs);
+    await until('all results', () => all('results', key).length === processes - kills);
 
     const results = all('results', key).flatMap((note) => note.results ?? []);
     expect([all('working', key).length, all('completed', key).length]).toEqual([1 + kills, 1]);

@@ -4,22 +4,18 @@ import { until } from '../../support/waiting.ts';
 
 /** Asks a pod for a report until it makes one in one of these roles, and returns the token of its lock. */
 const tokenOf = (pod: Pod, roles: readonly string[]): Promise<number> =>
-  until(
-    `a report of ${pod.name} as ${roles.join(' or ')}`,
-    async () => {
-      const answer = await (await pod.get('http', '/')).text();
-      const [, role = '', token] = /, a (\w+), made the report with token (\d+)/.exec(answer) ?? [];
-      return roles.includes(role) && Number(token);
-    },
-    60_000,
-  );
+  until(`a report of ${pod.name} as ${roles.join(' or ')}`, async () => {
+    const answer = await (await pod.get('http', '/')).text();
+    const [, role = '', token] = /, a (\w+), made the report with token (\d+)/.exec(answer) ?? [];
+    return roles.includes(role) && Number(token);
+  });
 
 it('autoscaled pods become standbys and leave again, and the fleet survives the loss of a machine', async () => {
   const manifest = new Manifest('deploy/kubernetes/autoscaled/app.yaml');
   const [founders, shop] = [manifest.object('StatefulSet', 'holdfast'), manifest.object('Deployment', 'shop')];
   await using namespace = await Namespace.of(manifest);
   const [one, two] = [namespace.start(shop, 'shop-7d9c5b-k2x8q'), namespace.start(shop, 'shop-7d9c5b-w4n6z')];
-  await until('the application without a cluster', async () => (await one.probe('readinessProbe')) === 200, 60_000);
+  await until('the application without a cluster', async () => (await one.probe('readinessProbe')) === 200);
   expect(await one.isReady()).toBe(false);
   const [founder] = await namespace.rollOut(founders);
   await untilReady([one, two]);

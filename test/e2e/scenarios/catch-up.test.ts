@@ -34,11 +34,7 @@ it(`a follower that was stopped for ${entries} entries catches up by snapshot`, 
   const back = serving.start(follower);
 
   const goal = (await serving.status(leader))?.commitIndex ?? Number.NaN;
-  await until(
-    'the follower to catch up',
-    async () => ((await serving.status(follower))?.appliedIndex ?? 0) >= goal,
-    60_000,
-  );
+  await until('the follower to catch up', async () => ((await serving.status(follower))?.appliedIndex ?? 0) >= goal);
   // Its log line comes through a pipe.
   await until('it to say how', () => /a snapshot was installed/.test(back.out.join('\n')));
   const endpoints = ['--endpoints', serving.addressOf(follower)];

@@ -40,7 +40,7 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS wi
 
     cluster.start('far');
     const isAdded = () => admin.addMember('far', { observer: true }).then(() => true);
-    await until('the observer to be added', () => isAdded().catch(() => false), 60_000);
+    await until('the observer to be added', () => isAdded().catch(() => false));
     await cluster.untilReady(['far']);
     console.log(`the observer is ready ${msSince(startedAt)} ms after its start`);
     await using client = await clientAt(cluster, 'far');

@@ -8,6 +8,7 @@ import { Issuer, ofAuthority } from '../../security/issuer.ts';
 import { run } from '../../support/cli.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Subprocess } from '../../support/subprocess.ts';
+import { pollMsMax } from '../../support/waiting.ts';
 import { needsLinux } from '../../systems.ts';
 import { MixedCluster } from '../mixed-cluster.ts';
 import { builtRelease, commitOf } from '../released-build.ts';
@@ -17,7 +18,7 @@ afterAll(() => issuer.remove());
 const authority = issuer.issue('authority', { extensions: ofAuthority });
 const ca = issuer.write('ca.crt', authority.cert);
 const three = ['a', 'b', 'c'];
-const polling = { timeout: 60_000, interval: 500 };
+const polling = { timeout: pollMsMax, interval: 500 };
 
 let directories = 0;
 const newDataDir = (): string => join(issuer.directory, `data-${++directories}`);

@@ -26,12 +26,12 @@ async function hold(
   const child = new Subprocess([program, ...args], { env: { ...process.env, ...env } });
   const { out, errors } = child;
   const warnings = (): readonly string[] => errors.filter((line) => line.includes('HoldfastWarning: lost'));
-  await until(`${name} to be held`, () => out.length > 0 || !child.isRunning, 60_000);
+  await until(`${name} to be held`, () => out.length > 0 || !child.isRunning);
   return {
     child,
     /** The error and the only warning both name this cause and no other. */
     async expectCause(cause: Cause): Promise<void> {
-      await until(`the loss of ${name}`, () => out.length > 1 && warnings().length > 0, 60_000);
+      await until(`the loss of ${name}`, () => out.length > 1 && warnings().length > 0);
       const texts = [out[1] ?? '', ...warnings()];
       const named = texts.map((text) => causesIn(text).map((each) => each.cause));
       expect(named, texts.join('\n')).toEqual([[cause], [cause]]);

@@ -54,9 +54,9 @@ it('a cluster whose members all move, one after the other, keeps its locks and c
 
   for (const id of [...ids, ...ids.slice(0, 1)]) {
     await cluster.move(id);
-    await until(`${id} is known at its new address`, () => isKnownToAll(cluster), busyMs);
+    await until(`${id} is known at its new address`, () => isKnownToAll(cluster));
     const grants = tokens.length;
-    await until(`grants after the move of ${id}`, () => tokens.length > grants + 5, busyMs);
+    await until(`grants after the move of ${id}`, () => tokens.length > grants + 5);
     expect(kept.map(({ isHeld }) => isHeld)).toEqual(ids.map(() => true));
   }
   isOver = true;

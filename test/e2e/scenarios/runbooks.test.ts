@@ -17,8 +17,6 @@ const typesAll = wanted === 'all';
 
 const documentedPorts = [3001, 3002, 3003, 7401, 7402, 7403, 8401, 8402, 8403];
 
-const stepMsMax = 60_000;
-
 const rehearsalPage = 'docs/recovery/rehearsal.md';
 
 type Mode = 'embedded' | 'fleet';
@@ -72,7 +70,7 @@ class Rehearsal implements AsyncDisposable {
         const response = await this.request(port, 'POST', '/orders/7/ship');
         return response?.ok === true ? response : undefined;
       };
-      const response = await until(`a lock at port ${port}`, ship, stepMsMax);
+      const response = await until(`a lock at port ${port}`, ship);
       tokens.push(((await response.json()) as { token: number }).token);
     }
     return tokens;

@@ -24,11 +24,7 @@ class Blocking extends Subprocess {
   }
 
   async heard(kind: ProgramReport['kind']): Promise<ProgramReport> {
-    return await until(
-      `"${kind}" from the process`,
-      () => this.#reports.find((report) => report.kind === kind),
-      60_000,
-    );
+    return await until(`"${kind}" from the process`, () => this.#reports.find((report) => report.kind === kind));
   }
 
   block(): void {

@@ -118,7 +118,7 @@ it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it
   expect((await running.client.status()).level).toBe(3);
   await running.client.raiseLevel();
   // Its node may apply the raise a moment later.
-  await expect.poll(async () => (await running.formerClient.status()).level, { timeout: 10_000 }).toBe(knownLevels.max);
+  await expect.poll(async () => (await running.formerClient.status()).level).toBe(knownLevels.max);
   await expectEqualTables(running);
 });
 
@@ -148,7 +148,7 @@ it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an
 
   expect((await client.status()).level).toBe(5);
   await client.raiseLevel();
-  await expect.poll(async () => (await formerClient.status()).level, { timeout: 10_000 }).toBe(knownLevels.max);
+  await expect.poll(async () => (await formerClient.status()).level).toBe(knownLevels.max);
   await useFeatures(formerClient);
   await expectEqualTables(running);
   await expect(cluster.move('c', 'released')).rejects.toThrow(`feature level ${knownLevels.max}`);
@@ -198,7 +198,7 @@ it('a fleet of 0.3.0 has five voters under a leader of 0.3.0, and three under on
       .sort()
       .join(' ');
   };
-  const polling = { timeout: 60_000, interval: 200 };
+  const polling = { interval: 200 };
   const lead = (id: string): Promise<void> => expect.poll(() => client.transferLeader(id), polling).toBe(id);
   await expect.poll(voters, polling).toBe('a b c d e');
   const held = [await client.acquireLock('held/present'), await formerClient.acquireLock('held/released')];

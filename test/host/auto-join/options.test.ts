@@ -144,7 +144,7 @@ it('/readyz of such a founder says the same', async () => {
   const readiness = async (): Promise<string> => (await fetch(`http://${healthListen}/readyz`)).text();
 
   try {
-    await expect.poll(readiness, { timeout: 20_000 }).toContain('the option founded (--founded) forbids a new one');
+    await expect.poll(readiness).toContain('the option founded (--founded) forbids a new one');
   } finally {
     waiting.abort();
     await opening.catch(() => undefined);

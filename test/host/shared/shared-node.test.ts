@@ -11,6 +11,7 @@ import { checkNodeOptions } from '../../../src/settings.ts';
 import { LevelDbStore, lockDataDir } from '../../../storage/index.ts';
 import { quick } from '../../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
+import { pollMsMax } from '../../support/waiting.ts';
 import { needsPosix } from '../../systems.ts';
 
 let directory: TemporaryDirectory;
@@ -193,7 +194,7 @@ async function blockedClient(options: Partial<SharedNodeOptions> = {}) {
   const held = await client.acquireLock('x');
   await mkdir(join(dataDir, '.host.new'));
   await host.close();
-  await vi.waitUntil(() => warn.mock.calls.some(([, text]) => String(text).includes('could not take over')));
+  await vi.waitUntil(() => warn.mock.calls.some(([, text]) => String(text).includes('could not take over')), pollMsMax);
   return { dataDir, client, held, unblock: () => rmdir(join(dataDir, '.host.new')) };
 }
 
@@ -207,7 +208,7 @@ it('transient disk errors delay a takeover, and lose no lock', async () => {
   // The first node starts, and fails before it serves.
   ready.mockImplementationOnce((done) => done({ code: 'BACKEND', text: 'the disk is full' }));
   await unblock();
-  await expect.poll(() => roles, { timeout: 30_000 }).toEqual(['host', 'client', 'host']);
+  await expect.poll(() => roles).toEqual(['host', 'client', 'host']);
   ready.mockRestore();
 
   expect(whileBlocked).toBe('client');

@@ -6,6 +6,7 @@ import { Holdfast, type HoldfastNode, type HoldfastOptions, type Logger } from '
 import { quick } from '../../api/real-cluster.ts';
 import { parseText } from '../../metrics/parse-text.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { pollMsMax } from '../../support/waiting.ts';
 import { preloadInThreads } from './preload.ts';
 
 /** A directory that is removed after the test. */
@@ -54,9 +55,9 @@ export async function withFaults<P>(open: () => Promise<P>, limits?: ResourceLim
 
 const neverChanged = new Int32Array(new SharedArrayBuffer(4));
 
-/** Blocks the event loop until the condition holds. Throws after a minute, because no timeout of the test can fire. */
+/** Blocks the event loop until the condition holds. Throws after `pollMsMax`, because no timeout of the test can fire. */
 export function blockUntil(condition: () => boolean): void {
-  const giveUpAt = performance.now() + 60_000;
+  const giveUpAt = performance.now() + pollMsMax;
   while (!condition()) {
     if (performance.now() > giveUpAt) throw new Error(`this never became true: ${condition}`);
     Atomics.wait(neverChanged, 0, 0, 25);

@@ -171,7 +171,7 @@ describe('the migration of the log to segments', () => {
     release?.();
 
     expect(beside).toContain('is in use');
-    await expect.poll(open, { timeout: 5_000 }).toBe('member');
+    await expect.poll(open).toBe('member');
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 

@@ -189,7 +189,7 @@ test('an open that hangs times out, and releases the directory if it finishes la
   for (const fire of timers) fire();
 
   await expect(opening).rejects.toMatchObject({ code: 'OPEN_TIMEOUT' });
-  await expect.poll(() => machine.open().then(({ found }) => found.kind, String), { timeout: 5_000 }).toBe('blank');
+  await expect.poll(() => machine.open().then(({ found }) => found.kind, String)).toBe('blank');
 });
 
 test('a full disk stops the store: no later write is tried, and no acknowledged data is lost (S102)', async () => {
@@ -321,5 +321,5 @@ test('the free disk space is reported', async () => {
   const machine = await make();
   const { store } = await machine.open();
 
-  await expect.poll(() => store.bytesFree(), { timeout: 10_000 }).toBeGreaterThan(0);
+  await expect.poll(() => store.bytesFree()).toBeGreaterThan(0);
 });

@@ -30,7 +30,7 @@ describe('free space', () => {
     needsLinux('two sizes of blocks');
     const space = new DiskSpace('/anywhere', answers(largeTransfers));
 
-    await expect.poll(() => space.free(), { timeout: 10_000 }).toBe(100 * 1024 * 1024);
+    await expect.poll(() => space.free()).toBe(100 * 1024 * 1024);
   });
 
   test('of a hanging file system is queried once, and blocks no caller', async () => {
@@ -46,7 +46,7 @@ describe('free space', () => {
     const until = performance.now() + 1_100;
 
     // Longer than an answer counts as fresh.
-    await expect.poll(() => [space.free(), performance.now() > until], { timeout: 5_000 }).toEqual([undefined, true]);
+    await expect.poll(() => [space.free(), performance.now() > until]).toEqual([undefined, true]);
 
     expect(questions).toBe(1);
   });

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { preflight } from '../../../storage/leveldb/preflight.ts';
 import { readLog } from '../../../storage/leveldb/write-ahead-log.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { pollMsMax } from '../../support/waiting.ts';
 
 const root = temporaryDirectory({ removedBy: afterAll }).path;
 /** The database as LevelDB had it when it had written an edit and done nothing about it yet, and right after that. */
@@ -34,7 +35,7 @@ beforeAll(async () => {
     // A second name: what LevelDB removes stays there, whole.
     for (const name of await logs()) await link(join(live, name), join(undecided, name)).catch(() => undefined);
   }
-  await vi.waitFor(async () => expect(await logs()).toHaveLength(1), 10_000);
+  await vi.waitFor(async () => expect(await logs()).toHaveLength(1), pollMsMax);
   await cp(live, decided, { recursive: true, filter: (path) => !path.endsWith('LOCK') });
   await level.close();
   await cp(decided, undecided, { recursive: true });

@@ -133,7 +133,7 @@ it('everything that a bulk connection has accepted arrives, also if either side 
         if (one.hasEnded || other.hasEnded) return true;
         return one.received === other.accepted && other.received === one.accepted;
       };
-      await expect.poll(isDone, { timeout: 5_000, interval: 2 }).toBe(true);
+      await expect.poll(isDone, { interval: 2 }).toBe(true);
       if (!one.hasEnded && !other.hasEnded) completed += 1;
     } finally {
       for (const end of ends) end.close();

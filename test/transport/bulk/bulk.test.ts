@@ -379,7 +379,7 @@ describe('a bulk connection', () => {
       .toBeGreaterThan(0);
     for (const connection of others) connection.heal();
     await b.until(() => b.messages('append').length === 6);
-    await expect.poll(() => proxy.connections.length, { timeout: 10_000 }).toBe(2);
+    await expect.poll(() => proxy.connections.length).toBe(2);
     for (let request = 7; request <= 10; request += 1) await exchange(request);
 
     expect(bulk?.isOpen).toBe(true);
@@ -400,7 +400,7 @@ describe('a bulk connection', () => {
     await b.until(() => b.received.length > 0);
     isBlocked = false;
     const kinds = (): unknown => proxy.connections.map(({ kind }) => kind).toSorted();
-    await expect.poll(kinds, { timeout: 10_000 }).toEqual(['bulk', 'http2']);
+    await expect.poll(kinds).toEqual(['bulk', 'http2']);
     a.transport.send(b.member, [append(a, b, 2, 10)]);
     await b.until(() => b.received.length > 1);
 
@@ -452,7 +452,7 @@ describe('a bulk connection', () => {
     await former.until(() => former.hasEnded || former.frames.some(({ kind }) => kind === 'alive'));
     b.transport.send(c.member, [replyOf(b, c)]);
 
-    await expect.poll(() => present.answers.length, { timeout: 5_000 }).toBe(2);
+    await expect.poll(() => present.answers.length).toBe(2);
   });
 
   it('whose other side has vanished is closed, together with the link', async () => {

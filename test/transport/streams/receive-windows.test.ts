@@ -51,7 +51,7 @@ it('a node gives outbound connections a receive window above the 64 KiB of HTTP/
   const opened = (): readonly ServerHttp2Session[] => sessions.filter(({ destroyed }) => !destroyed);
   const allowed = (): number => Math.max(0, ...opened().map(({ state }) => state.remoteWindowSize ?? 0));
 
-  await expect.poll(allowed, { timeout: 10_000 }).toBeGreaterThanOrEqual(1_000 * kibibyte);
+  await expect.poll(allowed).toBeGreaterThanOrEqual(1_000 * kibibyte);
   expect(opened()[0]?.remoteSettings.initialWindowSize).toBeGreaterThanOrEqual(1_000 * kibibyte);
 });
 

@@ -5,6 +5,7 @@ import { systemClock } from '../../../../src/platform/index.ts';
 import { Authority } from '../../../security/authority.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../../support/directory.ts';
 import { freePorts } from '../../../support/ports.ts';
+import { pollMsMax } from '../../../support/waiting.ts';
 
 const names = ['a', 'b', 'c'];
 const day = 86_400_000;
@@ -52,7 +53,7 @@ describe("a process with join: 'auto' has the checks and calls of a node", () =>
         }),
       ),
     );
-    for (const nodeId of names) await vi.waitFor(async () => expect(await failing(nodeId)).toEqual([]), 10_000);
+    for (const nodeId of names) await vi.waitFor(async () => expect(await failing(nodeId)).toEqual([]), pollMsMax);
   });
 
   afterEach(() => void vi.restoreAllMocks());
