@@ -247,17 +247,21 @@ export class Runtime implements Gateway {
     });
     const { accessRules } = this.#options;
     const sickness = fitness?.sickness;
-    const known = { ...status, isDiskLow: this.isDiskLow, ...sicknessField(sickness && describeUnfitness(sickness)) };
-    const full = accessRules === undefined ? known : { ...known, accessRules: accessRules() };
+    // A node with clients computes its status at each heartbeat, so the object is extended instead of copied.
+    const known = Object.assign(
+      status,
+      { isDiskLow: this.isDiskLow },
+      sicknessField(sickness && describeUnfitness(sickness)),
+    );
+    const full = accessRules === undefined ? known : Object.assign(known, { accessRules: accessRules() });
     if (table === undefined) return full;
     const founders = table.founders ?? this.#lifecycle.logged?.founders;
-    return {
-      ...full,
+    return Object.assign(full, {
       isSealed: this.isSealed,
       succeeds: table.seal.succeeds,
       founders: founders?.nodeIds ?? this.#options.founders?.nodeIds,
       firstToken: founders?.above,
-    };
+    });
   }
 
   /** Whether no session was ever opened in the cluster of this node, so that its data are worth nothing. */

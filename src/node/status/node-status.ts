@@ -34,18 +34,8 @@ interface StatusParts {
 }
 
 /** The status of this node, for people. */
-export function statusOf({
-  nodeId,
-  clusterId,
-  core,
-  applied,
-  stoppedAs,
-  reason,
-  level,
-  levels,
-  settings,
-  ...of
-}: StatusParts): NodeStatus {
+export function statusOf(parts: StatusParts): NodeStatus {
+  const { nodeId, clusterId, core, applied, stoppedAs, reason, level, levels, settings } = parts;
   return {
     nodeId,
     clusterId,
@@ -54,7 +44,7 @@ export function statusOf({
     leader: core?.leader === undefined || stoppedAs !== undefined ? undefined : nodeIdOf(core.leader),
     commitIndex: core?.commitIndex ?? 0,
     appliedIndex: core?.appliedIndex ?? 0,
-    members: core === undefined ? [] : membersIn(core, { ...of, applied, observers: settings?.observers ?? [] }),
+    members: core === undefined ? [] : membersIn(core, parts),
     reason,
     level,
     memberPolicy: settings && policyOf(settings),
@@ -93,19 +83,9 @@ export function hasPlace({ self, configuration }: CoreStatus, applied: Configura
   });
 }
 
-function membersIn(
-  core: CoreStatus,
-  {
-    addressOf,
-    levelsOf,
-    sicknessOf,
-    faultOf,
-    now,
-    applied,
-    observers,
-  }: Pick<StatusParts, 'addressOf' | 'levelsOf' | 'sicknessOf' | 'faultOf' | 'now' | 'applied'> &
-    Pick<MemberSettings, 'observers'>,
-): NodeStatus['members'] {
+function membersIn(core: CoreStatus, parts: StatusParts): NodeStatus['members'] {
+  const { addressOf, levelsOf, sicknessOf, faultOf, now, applied, settings } = parts;
+  const observers = settings?.observers ?? [];
   const matches = new Map(core.progress.map((peer) => [peer.id, peer.match]));
   if (core.role === 'leader') matches.set(core.self, core.durableIndex);
   const silences = new Map(core.progress.map((peer) => [peer.id, Math.max(0, Math.round(now - peer.contactAt))]));
