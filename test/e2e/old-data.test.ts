@@ -26,7 +26,8 @@ async function open(
   const founders = given?.founders;
   return await Promise.all(
     Object.entries(addresses).map(([nodeId, listen]) => {
-      const shared = { nodeId, dataDir: copy.of(nodeId), listen, limits };
+      // All nodes close together, so the last ones would wait in vain for a majority.
+      const shared = { nodeId, dataDir: copy.of(nodeId), listen, limits, closeTimeout: 0 };
       return founders === undefined
         ? Holdfast.open({ ...shared, members: addresses })
         : Holdfast.open({ ...shared, join: 'auto', founders });
