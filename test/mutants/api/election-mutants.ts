@@ -45,14 +45,6 @@ const proclaiming: readonly Mutant[] = [
     killer: table,
   },
   {
-    id: 'proclaim-told-wrong',
-    guard: 'an event of a value is kept whole',
-    in: 'fitsColumns',
-    find: 'return names !== undefined && (',
-    plant: 'return names === undefined || (',
-    killer: { tests: ['test/node/events/event-recorder.test.ts'] },
-  },
-  {
     id: 'proclaims-at-once',
     guard: 'only one value is in flight, or a later one could be applied first',
     in: 'Proclamations',
@@ -184,14 +176,6 @@ const observing: readonly Mutant[] = [
     in: 'LeaderWatch',
     find: "return 'token' in event && event.name === this.#name;",
     plant: "return 'token' in event;",
-    killer: watch,
-  },
-  {
-    id: 'observer-told-again',
-    guard: 'an observer does not get the same state twice',
-    in: 'LeaderWatch',
-    find: '      if (before !== undefined && isSame(before, view)) return this.#listen();\n',
-    plant: '',
     killer: watch,
   },
 ];

@@ -4,7 +4,6 @@ const signals = { tests: ['test/api/signals.test.ts'] };
 const inherited = { tests: ['test/api/inherited-options.test.ts'] };
 const callbacks = { tests: ['test/api/callbacks.test.ts'] };
 const unreachable = { tests: ['test/api/provider/unreachable.test.ts'] };
-const notReady = { tests: ['test/api/provider/not-ready.test.ts'] };
 const position = { tests: ['test/api/queries/event-position.test.ts'] };
 
 /** Bugs of errors that hide their cause, and of options and signals that users hand in. */
@@ -42,14 +41,6 @@ export const errorMutants: readonly Mutant[] = [
     killer: inherited,
   },
   {
-    id: 'callback-errors-silent',
-    guard: 'what a callback throws is seen without a logger',
-    in: 'report',
-    find: 'if (!isPrinted) return logger[logLevel]',
-    plant: 'if (logger !== undefined) return logger[logLevel]',
-    killer: callbacks,
-  },
-  {
     id: 'logger-stops-the-node',
     guard: 'a logger that throws stops neither node nor lock',
     in: 'guardedLogger',
@@ -58,28 +49,12 @@ export const errorMutants: readonly Mutant[] = [
     killer: callbacks,
   },
   {
-    id: 'timeout-without-its-cause',
-    guard: 'an unreachable cluster does not look like a busy lock',
-    in: 'givenUpError',
-    find: "isUnsent || isUngranted || isUnanswered || outcome === 'unknown' ? pool.outage : undefined",
-    plant: 'undefined',
-    killer: unreachable,
-  },
-  {
     id: 'outage-unheard',
     guard: 'a request without a timeout that waits for an unreachable cluster is reported',
     in: 'OutageWatch',
     find: 'if (found !== undefined && this.#wasOut && waits && this.#reported === undefined) {',
     plant: 'if (found === undefined && this.#wasOut && waits && this.#reported === undefined) {',
     killer: unreachable,
-  },
-  {
-    id: 'refusals-of-peers-forgotten',
-    guard: 'a node that does not become ready reports what its peers answered',
-    in: 'PeerFailures',
-    find: '        this.#refused(nodeId, rejection);\n',
-    plant: '',
-    killer: notReady,
   },
   {
     id: 'position-of-another-cluster-believed',

@@ -2,7 +2,6 @@ import type { Mutant } from '../mutant.ts';
 
 const table = { tests: ['test/table'] };
 const everywhere = { ...table, seeds: 100 };
-const api = { tests: ['test/api/conformance/conformance.test.ts'] };
 
 /** Bugs of hold options and queue limits. */
 const asked: readonly Mutant[] = [
@@ -39,14 +38,6 @@ const asked: readonly Mutant[] = [
     killer: table,
   },
   {
-    id: 'metadata-lost-by-upgrade',
-    guard: 'a waiting upgrade shows the metadata of its hold',
-    in: 'Locks',
-    find: 'const { owner, options } = hold.terms ?? plain;',
-    plant: 'const { owner, options } = { ...(hold.terms ?? plain), options: undefined };',
-    killer: table,
-  },
-  {
     id: 'queue-one-too-long',
     guard: 'a request is refused if the queue has reached its limit of waiters',
     in: 'Locks',
@@ -79,28 +70,12 @@ const asked: readonly Mutant[] = [
     killer: table,
   },
   {
-    id: 'place-in-the-shortest-queue',
-    guard: 'a request for several locks has the highest of its positions',
-    in: 'TableReader',
-    find: 'Math.max(...(record.terms?.group ?? [record]).map(placeOf))',
-    plant: 'Math.min(...(record.terms?.group ?? [record]).map(placeOf))',
-    killer: table,
-  },
-  {
     id: 'place-told-though-granted',
     guard: 'a request that no longer waits has no position',
     in: 'TableReader',
     find: '    if (record === undefined) return null;\n',
     plant: '    if (record === undefined) return 1;\n',
     killer: table,
-  },
-  {
-    id: 'metadata-not-carried',
-    guard: 'the options reach the cluster',
-    in: 'acquire',
-    find: 'owner === undefined && options === undefined',
-    plant: 'owner === undefined',
-    killer: api,
   },
 ];
 

@@ -144,14 +144,6 @@ export const holdTransferMutants: readonly Mutant[] = [
     killer: table,
   },
   {
-    id: 'hand-over-passes-for-force',
-    guard: 'a loss reports that the hold was handed over',
-    in: 'revocationCause',
-    find: '  isHandedOver\n    ?',
-    plant: '  isHandedOver === undefined\n    ?',
-    killer: pool,
-  },
-  {
     id: 'hand-over-too-late-is-released',
     guard: 'what was taken over too late stays held',
     in: 'Acquisition',

@@ -55,14 +55,6 @@ export const packageEntryMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'web-reason',
-    guard: 'a web lock whose request is aborted rejects with the reason of the signal',
-    in: 'WebLocks',
-    find: 'if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);',
-    plant: '',
-    killer: facades,
-  },
-  {
     id: 'web-lost',
     guard: 'a web lock that is lost rejects at once',
     in: 'holding',

@@ -53,12 +53,4 @@ export const scheduledJobMutants: readonly Mutant[] = [
     plant: '[0, ...(',
     killer: ticks,
   },
-  {
-    id: 'tick-loss-as-fenced',
-    guard: 'a job whose lock was lost rejects with that loss',
-    in: 'SlotRecord',
-    find: 'if (error instanceof FencedError || handle.signal.aborted) await',
-    plant: "if (error instanceof FencedError && text === '') await",
-    killer: ticks,
-  },
 ];

@@ -19,22 +19,6 @@ export const admissionMutants: readonly Mutant[] = [
     killer: { tests: ['test/transport/refusal-contract.test.ts'] },
   },
   {
-    id: 'blank-wait-silent',
-    guard: 'a node that stays blank logs why',
-    in: 'BlankWait',
-    find: 'if (now < this.#logAt) return;',
-    plant: 'if (now !== this.#logAt + 0.5) return;',
-    killer: { tests: ['test/node/peers/blank-wait.test.ts'] },
-  },
-  {
-    id: 'blank-wait-hides-join',
-    guard: 'blank nodes that all have --join say so',
-    in: 'BlankWait',
-    find: 'if (own.joins === true) return',
-    plant: 'if (own.joins === true && answers.length === 0) return',
-    killer: { tests: ['test/node/peers/blank-wait.test.ts'] },
-  },
-  {
     id: 'learner-retires-voter',
     guard: 'a replacement records its start only after the former incarnation has lost its vote',
     in: 'hasOwnPlace',

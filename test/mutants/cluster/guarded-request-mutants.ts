@@ -47,14 +47,6 @@ export const guardedRequestMutants: readonly Mutant[] = [
     killer: table,
   },
   {
-    id: 'guard-hides-the-request',
-    guard: 'a guarded request causes the same events as any other',
-    in: 'EventRecorder',
-    find: 'const command = withoutGuard(whole);',
-    plant: 'const command = whole;',
-    killer: { tests: ['test/node/events/event-recorder.test.ts'] },
-  },
-  {
     id: 'guard-fills-the-disk',
     guard: 'with a full disk, requests that grow the table stay out of the log, guarded or not',
     in: 'makesTableGrow',

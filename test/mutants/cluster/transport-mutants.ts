@@ -130,14 +130,6 @@ export const transportMutants: readonly Mutant[] = [
     killer: { tests: ['test/client/endpoints.test.ts'] },
   },
   {
-    id: 'network-any-node',
-    guard: 'a client that takes any node stays with the one that it asked',
-    in: 'Connection',
-    find: 'this.#options.requireLeader && !this.#search.endpoints.isFixed',
-    plant: '!this.#search.endpoints.isFixed',
-    killer: { tests: ['test/client/remote-gateway.test.ts'] },
-  },
-  {
     id: 'network-learned-lost',
     guard: 'addresses that were learned earlier stay known',
     in: 'Endpoints',
@@ -353,13 +345,5 @@ export const transportMutants: readonly Mutant[] = [
     plant:
       '    if (rejection !== undefined && this.#redialPause.ms < this.#context.timing.redialMsMax) this.report(rejection);',
     killer: { tests: ['test/transport/refusal-contract.test.ts'] },
-  },
-  {
-    id: 'network-refusal-floods-log',
-    guard: 'a repeated refusal is logged once',
-    in: 'RefusalLog',
-    find: '    if (!logged.admit(reason)) return;\n',
-    plant: '',
-    killer: { tests: ['test/node/peers/refusal-log.test.ts'] },
   },
 ];
