@@ -9,11 +9,14 @@ import {
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { freeAddresses } from '../support/ports.ts';
 
-/** Short times for tests, but long enough for a busy machine. */
+/**
+ * Short times for tests, but long enough for a busy machine. The session TTL is long, so that no stall loses a lock. A
+ * test that waits for an expiry, or must outlast one, sets its own.
+ */
 export const quick = {
   heartbeatInterval: 60,
   electionTimeout: 600,
-  sessionTtl: 4_000,
+  sessionTtl: 60_000,
   closeTimeout: 1_500,
   readyTimeout: 15_000,
 } as const;

@@ -181,9 +181,9 @@ export const bounding = (pair: () => Pair): void => {
     const [shared, counted] = [freshName(), freshName()];
     const semaphore = subject.createSemaphore(counted, 2);
     const together = await subject.acquireAll([{ lock: shared, mode: 'upgradeable' }, { semaphore }], {
-      maxHold: 2_000,
+      maxHold: 2_600,
     });
-    const quick = await subject.acquireLock(freshName(), { maxHold: 2_000 });
+    const quick = await subject.acquireLock(freshName(), { maxHold: 2_600 });
     await quick.release();
 
     await expect.poll(() => together.parts.map((part) => part.signal.aborted)).toEqual([true, true]);

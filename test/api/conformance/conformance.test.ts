@@ -3,18 +3,21 @@ import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { quick, RealCluster } from '../real-cluster.ts';
-import { conformance, gatewayConformance } from './conformance.ts';
+import { conformance, gatewayConformance, sessionTtl } from './conformance.ts';
 
 describe('in a cluster of three', () => {
   let cluster: RealCluster;
   beforeAll(async () => {
-    cluster = await RealCluster.start();
+    cluster = await RealCluster.start({ sessionTtl });
   });
   afterAll(() => cluster.stop());
 
   gatewayConformance('the leader', async () => ({ subject: cluster.leader, other: cluster.follower }));
   conformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
-  conformance('a remote client', async () => ({ subject: await cluster.connect(), other: cluster.follower }));
+  conformance('a remote client', async () => ({
+    subject: await cluster.connect(cluster.endpoints, { sessionTtl }),
+    other: cluster.follower,
+  }));
 });
 
 describe('in a cluster of one', () => {
@@ -23,7 +26,7 @@ describe('in a cluster of one', () => {
   let client: HoldfastClient;
   beforeAll(async () => {
     directory = temporaryDirectory();
-    node = await Holdfast.open({ ...quick, dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
+    node = await Holdfast.open({ ...quick, sessionTtl, dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
     client = await Holdfast.connect({ endpoints: node.status().members.map((member) => member.address) });
   });
   afterAll(async () => {
@@ -41,7 +44,7 @@ describe('with a shared node', () => {
   let client: FleetProvider;
   beforeAll(async () => {
     directory = temporaryDirectory();
-    const options = { ...quick, dataDir: join(directory.path, 'data'), shared: true } as const;
+    const options = { ...quick, sessionTtl, dataDir: join(directory.path, 'data'), shared: true } as const;
     host = await Holdfast.open(options);
     client = await Holdfast.open(options);
   });

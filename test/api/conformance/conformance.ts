@@ -102,3 +102,6 @@ const describeWith = (name: string, start: () => Promise<Pair>, suites: Suite): 
     suites(() => ({ subject, other }));
   });
 };
+
+/** For the providers under test: the longest TTL that allows the suite's shortest `maxHold` of two seconds. */
+export const sessionTtl = 10_000;

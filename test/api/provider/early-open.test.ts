@@ -35,6 +35,8 @@ afterEach(async () => {
 async function open(mode: Mode, nodeId: string, logger = silentLogger) {
   const options = {
     ...quick,
+    // The longest that join: 'auto' allows.
+    sessionTtl: 10_000,
     nodeId,
     dataDir: join(directory.path, nodeId),
     listen: members[nodeId] ?? '',

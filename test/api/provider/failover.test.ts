@@ -152,6 +152,8 @@ describe('a node that closes', () => {
 
 describe('without a quorum', () => {
   it('acquire ends at its deadline with an unknown outcome, the hold is lost by the clock, and close still ends', async () => {
+    const ids = await Promise.all(cluster.nodes.map((node) => cluster.close(node)));
+    await Promise.all(ids.map((id) => cluster.open(id, { sessionTtl: 4_000 })));
     const last = cluster.leader;
     const held = await last.acquireLock('x');
     const { signal } = held;

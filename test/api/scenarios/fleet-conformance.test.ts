@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
-import { conformance, gatewayConformance } from '../conformance/conformance.ts';
+import { conformance, gatewayConformance, sessionTtl } from '../conformance/conformance.ts';
 import { quick } from '../real-cluster.ts';
 
 /** Runs all tests for the first of these providers, and those of the connection for the second, which has a thread. */
@@ -33,7 +33,7 @@ function describeFleet(title: string, open: (folder: string) => Promise<readonly
 }
 
 describeFleet('a client of a shared node', async (folder) => {
-  const options = { ...quick, dataDir: join(folder, 'data'), shared: true } as const;
+  const options = { ...quick, sessionTtl, dataDir: join(folder, 'data'), shared: true } as const;
   const host = await Holdfast.open(options);
   return [await Holdfast.open(options), await Holdfast.open({ ...options, thread: true }), host];
 });
@@ -42,7 +42,7 @@ describeFleet('a process that has joined by itself', async (folder) => {
   const founders = Object.fromEntries((await freePorts(3)).map((port, at) => [`p${at}`, `127.0.0.1:${port}`]));
   const opening = Object.entries(founders).map(([nodeId, listen], at) => {
     const own = { nodeId, listen, dataDir: join(folder, nodeId), thread: at === 1 };
-    return Holdfast.open({ ...quick, join: 'auto', founders, ...own });
+    return Holdfast.open({ ...quick, sessionTtl, join: 'auto', founders, ...own });
   });
   return Promise.all(opening);
 });

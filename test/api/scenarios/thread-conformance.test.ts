@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
-import { conformance, gatewayConformance } from '../conformance/conformance.ts';
+import { conformance, gatewayConformance, sessionTtl } from '../conformance/conformance.ts';
 import { quick, RealCluster } from '../real-cluster.ts';
 
 const thread = true;
@@ -12,15 +12,19 @@ describe('in a cluster of three, with a thread', () => {
   let other: HoldfastNode;
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
-    const opening = cluster.open('c', { thread, avoidLeadership: true });
-    [follower, other] = await Promise.all([opening, cluster.open('a'), cluster.open('b')]);
+    const opening = cluster.open('c', { thread, sessionTtl, avoidLeadership: true });
+    [follower, other] = await Promise.all([
+      opening,
+      cluster.open('a', { sessionTtl }),
+      cluster.open('b', { sessionTtl }),
+    ]);
   });
   afterAll(() => cluster.stop());
 
   conformance('a follower', async () => ({ subject: follower, other }));
   // With this option each call leaves at once, and not at the end of its turn.
   gatewayConformance('a remote client with maxEventLoopBlock', async () => ({
-    subject: await cluster.connect(cluster.endpoints, { thread, maxEventLoopBlock: 10_000 }),
+    subject: await cluster.connect(cluster.endpoints, { thread, sessionTtl, maxEventLoopBlock: 10_000 }),
     other,
   }));
 });
@@ -31,7 +35,7 @@ describe('with a shared node in a thread', () => {
   let client: FleetProvider;
   beforeAll(async () => {
     directory = temporaryDirectory();
-    const options = { ...quick, dataDir: directory.path, shared: true } as const;
+    const options = { ...quick, sessionTtl, dataDir: directory.path, shared: true } as const;
     host = await Holdfast.open({ ...options, thread });
     client = await Holdfast.open(options);
   });
