@@ -38,10 +38,11 @@ class JobSimulation {
     }
   }
 
-  fault(): void {
+  /** The first fault kills a host, which is the first process of its machine. Chance alone would spare all hosts in some runs. */
+  fault(isFirst: boolean): void {
     const machine = this.#stream.pick(this.machines);
-    const process = this.#stream.pick([...machine.processes]);
-    if (this.#stream.chance(0.6)) {
+    const process = this.#stream.pick([...machine.processes].slice(0, isFirst ? 1 : undefined));
+    if (isFirst || this.#stream.chance(0.6)) {
       machine.kill(process);
       machine.start();
     } else if (this.#stream.chance(0.5)) {
@@ -77,7 +78,7 @@ it.each(seeds)('jobs on shared nodes violate no rule under faults, and go on aft
   for (let tick = 0; tick < faultyTicks; tick += 1) {
     run.tick(midnight + tick * everyMs);
     await run.pace.advance(everyMs / 4);
-    run.fault();
+    run.fault(tick === 0);
     await run.pace.advance((3 * everyMs) / 4);
   }
   await run.pace.advance(10_000);
