@@ -34,6 +34,14 @@ export const cliMutants: readonly Mutant[] = [
     plant: 'createSemaphore(name, kind.semaphore), permits: 1 }',
   },
   {
+    id: 'cli-legacy-code-page',
+    guard: 'a configuration file in a legacy code page is refused, not misread',
+    in: 'textFileAt',
+    find: 'if (isUtf8(content)) return',
+    plant: 'if (content.length > 0) return',
+    killer: { tests: ['test/e2e/cli/config-file.test.ts'] },
+  },
+  {
     id: 'cli-jobs-left',
     guard: 'the jobs of a shell under a lock end before the lock passes on',
     in: 'ForeignGroup',
@@ -56,6 +64,14 @@ export const cliMutants: readonly Mutant[] = [
     find: 'if (!(error instanceof TimeoutError) || mayStayHeld(error)) throw afterEffect(error);',
     plant: 'if (!(error instanceof TimeoutError)) return result;',
     killer: scopes,
+  },
+  {
+    id: 'use-all-without-options',
+    guard: 'several locks for one callback are requested with the given options',
+    in: 'Provider',
+    find: 'return this.acquireAll(requests, options).then(',
+    plant: 'return this.acquireAll(requests).then(',
+    killer: { tests: ['test/api/locks/composite.test.ts'] },
   },
   {
     id: 'use-all-unreleased',

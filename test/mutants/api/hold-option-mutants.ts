@@ -2,6 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const table = { tests: ['test/table'] };
 const everywhere = { ...table, seeds: 100 };
+const api = { tests: ['test/api/conformance/conformance.test.ts'] };
 
 /** Bugs of hold options and queue limits. */
 const asked: readonly Mutant[] = [
@@ -76,6 +77,14 @@ const asked: readonly Mutant[] = [
     find: '    if (record === undefined) return null;\n',
     plant: '    if (record === undefined) return 1;\n',
     killer: table,
+  },
+  {
+    id: 'metadata-not-carried',
+    guard: 'the options reach the cluster',
+    in: 'acquire',
+    find: 'owner === undefined && options === undefined',
+    plant: 'owner === undefined',
+    killer: api,
   },
 ];
 
