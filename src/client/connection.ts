@@ -5,7 +5,7 @@ import type { ClientMessage, ServerMessage } from '../protocol/index.ts';
 import { choose, type Occasion } from './choice/choose.ts';
 import type { Decision, MoveReason } from './choice/decision.ts';
 import { mayAllHaveStalled } from './choice/failover.ts';
-import type { NodeView } from './choice/node-view.ts';
+import { isElecting, type NodeView } from './choice/node-view.ts';
 import { crowdWaitMsFor, failover } from './choice/thresholds.ts';
 import { ClusterReplacement } from './cluster-replacement.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
@@ -36,9 +36,6 @@ type State =
   | { readonly kind: 'moving'; readonly link: Link; readonly move: Move };
 
 const isStopping = ({ view }: Link): boolean => view?.role === 'stopped';
-
-/** Whether this candidate could serve, but was first asked to confirm a read. See `mayAllHaveStalled`. */
-const wasPutOff = (candidate: Link): boolean => candidate.isUnconfirmed && !isStopping(candidate);
 
 const stopping: LinkFailure = { text: 'it is stopping', code: undefined };
 const lowDisk: LinkFailure = { text: 'it has too little disk space', code: 'NOT_READY' };
@@ -236,7 +233,7 @@ export class Connection {
     this.#search.close();
     this.#results.reset();
     this.#spare.close();
-    for (const link of links) link?.close();
+    for (const link of links) link?.closeForGood();
   }
 
   get #link(): Link | undefined {
@@ -328,8 +325,8 @@ export class Connection {
     if (this.#canServe(link) && !this.#needsNode) return this.#keepAsSpare(link);
     search.endpoints.learn(view, link.endpoint);
     if (!this.#canServe(link)) {
-      // The leader has really failed. Heartbeats that wait at a node reach the next one soonest.
-      if (this.#needsNode && wasPutOff(link)) return this.#takeCandidate(link);
+      // It was asked to confirm a read, but its leader has failed. Heartbeats that wait at a node reach the next one soonest.
+      if (this.#needsNode && link.isUnconfirmed && isElecting(view)) return this.#takeCandidate(link);
       // A balancer has chosen the node that this client is waiting for already.
       const isSameNode = view.nodeId === this.view?.nodeId && !this.#isIn('redirected');
       return isSameNode ? search.giveUp(link, noLeader) : search.setDeadline(link, failover.leaderWaitMs);

@@ -237,6 +237,12 @@ export class Link {
     this.#channel.close();
   }
 
+  /** No other link will repeat the requests that still wait. The closes behind them are sent, so that their locks are freed. */
+  closeForGood(): void {
+    for (const message of this.#waiting.splice(0)) if (message.kind === 'end') this.#batcher.send(clientTuple(message));
+    this.close();
+  }
+
   #receive(frame: Value): void {
     this.#misses = 0;
     this.#quiet = 0;

@@ -187,6 +187,7 @@ const table: Record<string, [situation: string, occasion: Occasion, changes: Cha
     ['only the node in use was out', found(), {}, 'move sick'],
     ['there was an election', found(), { serving: { leader: undefined } }, 'move outage'],
     ['the spare node was slow too', found(), { spare: slow }, 'move outage'],
+    ['the found node has lost its leader too', found({ leader: undefined }), { spare: slow }, 'move outage'],
     ['the found node was slow too', found(slow), alone, 'move outage'],
     ['the others have elected a new leader', found({ leader: 'b' }), { spare: slow }, 'move sick'],
   ],

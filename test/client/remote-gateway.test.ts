@@ -265,15 +265,29 @@ it('a client does not repeat a postponed request while its cancel is unanswered'
   ]);
 });
 
-it('the close of a session does not overtake requests that wait for a slow connection', () => {
+/** A client that has closed its session after 300 requests, of which its slow connection has taken one frame. */
+function closingBehindRequests() {
   const { gateway, sent, setReading } = withSession();
   setReading(false);
   sent.length = 0;
   for (let sequence = 1; sequence <= 300; sequence += 1) {
     gateway.submit({ kind: 'release', session: 7, sequence, mark: 0, name: 'x', token: sequence });
   }
-
   gateway.end(7, false);
+  return { gateway, sent, setReading };
+}
+
+it('the close of a session is still sent if the client stops waiting for a slow connection', () => {
+  const { gateway, sent } = closingBehindRequests();
+
+  gateway.close();
+
+  expect(sent.map(({ kind }) => kind)).toEqual([...Array(256).fill('submit'), 'end']);
+});
+
+it('the close of a session does not overtake requests that wait for a slow connection', () => {
+  const { sent, setReading } = closingBehindRequests();
+
   setReading(true);
 
   expect(sent.map(({ kind }) => kind)).toEqual([...Array(300).fill('submit'), 'end']);

@@ -46,7 +46,7 @@ export function mayAllHaveStalled({ serving, spare }: Measurements, third: NodeV
 /** The client moves in any case. But after an election or a stall of all nodes, the target has only recovered first. */
 export function onNodeFound({ serving, spare }: Served, found: NodeFound): Decision {
   const { leader } = serving.view;
-  const wasStallShared = (spare ?? found).isSlow && leader === found.leader;
+  const wasStallShared = (spare ?? found).isSlow && leader === (found.leader ?? leader);
   if (leader === undefined || wasStallShared) return move({ kind: 'outage' }, 'all nodes may have been out');
   const measured = { waitedMs: Math.round(found.waitedMs) };
   return move({ kind: 'sick', isReady: serving.canServe, measured }, 'only this node was out');

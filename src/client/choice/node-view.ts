@@ -15,3 +15,7 @@ export function decodeView(view: ClusterView): NodeView {
   const hasCrowd = isCrowded(view) || role === 'stopped';
   return { ...view, spreadMs: spreadMs ?? 0, isCrowded: hasCrowd, isLegacy: spreadMs === undefined };
 }
+
+/** Whether the node works, and only lacks a leader. */
+export const isElecting = ({ role, leader }: NodeView): boolean =>
+  leader === undefined && role !== 'failed' && role !== 'quarantined' && role !== 'stopped';
