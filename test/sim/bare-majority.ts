@@ -53,7 +53,8 @@ export class BareMajority {
     this.#healMajorities(order);
     this.#count();
     for (const process of processes.values()) if (!this.#healed.has(process)) this.#harm(process);
-    const end = Math.max(...order.map(({ disk }) => disk.log.last.index));
+    // A leader with a slow disk also replicates entries that it has only in memory, and the next write waits behind them.
+    const end = Math.max(...order.map(({ disk, status }) => Math.max(disk.log.last.index, status?.lastIndex ?? 0)));
     const slowest = conditions.electionTimeout / 0.8;
     let best = { progress: -1, at: time.now };
     let truncations = 0;

@@ -127,9 +127,15 @@ export class CoreObserver {
       checker.count('truncations');
       const leads = this.#status.role === 'leader' && status.role === 'leader' && this.#status.term === status.term;
       checker.assert(!leads, 'I2', () => `${this.#who} truncates its log at ${write.truncateFrom} while it leads`);
+      checker.assert(
+        write.truncateFrom > this.#status.commitIndex,
+        'I7',
+        () => `${this.#who} truncates its own commits`,
+      );
+      const term = Math.max(this.#status.term, write.entries[0]?.term ?? status.term);
       for (let index = this.#log.last.index; index >= write.truncateFrom && index > this.#log.base.index; index -= 1) {
         const entry = this.#log.entries[index - this.#log.base.index - 1];
-        if (entry !== undefined) checker.truncated(this.#who, entry);
+        if (entry !== undefined) checker.truncated(this.#who, entry, term);
         if (entry?.kind === 'configuration') checker.count('truncated configurations');
       }
     }

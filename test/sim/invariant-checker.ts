@@ -211,9 +211,17 @@ export class InvariantChecker {
     else this.assert(known === entry.chain, 'I3', () => `${member}: two entries ${entry.index}/${entry.term}`);
   }
 
-  /** I7: a member removed an entry from its log by truncation. */
-  truncated(member: MemberId, entry: Entry): void {
-    const isCommitted = this.committedChain(entry.index) === entry.chain;
+  /**
+   * I7: a member removed an entry from its log by truncation. `term`: the later of its term before that turn, and that of the entry
+   * which it took instead. A copy that was no part of the commit may go (paper, figure 8):
+   *
+   *   1. A member has an uncommitted entry of term 3, and pauses. The leader of term 4 sends it another one.
+   *   2. The leader of term 5 commits the entry of term 3 with other members.
+   *   3. The member resumes, and reads the message of term 4 first.
+   */
+  truncated(member: MemberId, entry: Entry, term: Term): void {
+    const committed = this.#committed[entry.index - 1];
+    const isCommitted = committed?.chain === entry.chain && committed.inTerm <= term;
     this.assert(!isCommitted, 'I7', () => `${member} truncates ${entry.index}/${entry.term}, which is committed`);
   }
 

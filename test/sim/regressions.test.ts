@@ -1,19 +1,42 @@
 import { expect, it } from 'vitest';
 import { VirtualTime } from '../../src/testing/index.ts';
 import { BareMajority } from './bare-majority.ts';
+import { InvariantChecker } from './invariant-checker.ts';
 import { LogWriter } from './log-writer.ts';
 import { VoterChanges } from './voter-changes.ts';
 
-it('L7 sees progress while a member replaces a long uncommitted log', () => {
+it('I7 lets a member drop a committed entry only before the term of the commit', () => {
+  const checker = new InvariantChecker();
+  const entries = [
+    { index: 1, term: 3, chain: 7 },
+    { index: 2, term: 5, chain: 8 },
+  ];
+  const log = { at: (index: number) => entries[index - 1], chainAt: (index: number) => entries[index - 1]?.chain };
+  const configuration = { voters: [], outgoing: [], learners: [] };
+  checker.committed(
+    { self: 'a', role: 'leader', term: 5, commitIndex: 2, configuration } as never,
+    log as never,
+    configuration,
+  );
+
+  expect(() => checker.truncated('b', entries[0] as never, 4)).not.toThrow();
+  expect(() => checker.truncated('b', entries[0] as never, 5)).toThrow('I7');
+});
+
+it.each([
+  ['replaces a long uncommitted log', 400, 0],
+  ['stores a long log that was only in memory', 0, 400],
+])('L7 sees progress while a member %s', (_, onDisk, lastIndex) => {
   const length = 400;
-  const last = { term: 1, index: length };
+  const last = { term: 1, index: onDisk };
+  const status = { lastIndex, configuration: { voters: [], outgoing: [], learners: [] } };
   const time = { now: 0 };
   const up: unknown[] = [];
   const simulation = {
     time,
     up,
     conditions: { seed: 1, electionTimeout: 1_000 },
-    processes: new Map([['a', { id: 'a', member: { id: 'a' }, disk: { log: { last } } }]]),
+    processes: new Map([['a', { id: 'a', member: { id: 'a' }, status, disk: { log: { last } } }]]),
     onApplied: [],
     checker: { count: () => undefined },
     // The member drops its log, and gets one entry in each step. That takes longer than L7 allows without progress.
