@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
-import { LeaseOracle } from '../linearizability/lease-oracle.ts';
+import { LeaseOracle } from '../sim/workloads/lease-oracle.ts';
 import type { Host } from './host.ts';
 import type { LeaseQuestion } from './messages.ts';
 import type { Problems } from './problems.ts';

@@ -1,4 +1,4 @@
-import type { LeaseResult } from '../linearizability/lease-oracle.ts';
+import type { LeaseResult } from '../sim/workloads/lease-oracle.ts';
 import { slackMs } from './call.ts';
 import { makeCall } from './call-rules.ts';
 import type { Hold } from './hold.ts';

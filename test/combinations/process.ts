@@ -1,6 +1,6 @@
 import type { HoldfastClient, HoldfastNode } from '../../src/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
-import type { HostThread, Threads } from './threads.ts';
+import type { HostThread, Threads } from '../sim/world/threads.ts';
 
 /** `block` and `pause thread` stop one side of a process with a thread. */
 export type Stop = 'pause' | 'suspend' | 'block' | 'pause thread';

@@ -3,11 +3,12 @@ import type { HoldTicket } from '../../src/index.ts';
 import type { SimulatedCluster, VirtualTime } from '../../src/testing/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
-import { LeaseOracle } from '../linearizability/lease-oracle.ts';
 import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
 import { AbsenceChecker } from '../sim/disconnects/absence-checker.ts';
-import { ResettingProxy } from '../sim/disconnects/resetting-proxy.ts';
+import { LeaseOracle } from '../sim/workloads/lease-oracle.ts';
+import { ResettingProxy } from '../sim/world/resetting-proxy.ts';
+import { Threads } from '../sim/world/threads.ts';
 import { BacklogWatch } from './backlog-watch.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
@@ -18,7 +19,6 @@ import { Journal } from './journal.ts';
 import { PartitionWorkers } from './partitions.ts';
 import { Process } from './process.ts';
 import type { Host, Place, Scenario } from './steps.ts';
-import { Threads } from './threads.ts';
 
 /** The ticket of a transferable request, which is known before the request is sent. */
 export interface Ticket extends HoldTicket {

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { type LeaseCall, LeaseOracle, type LeaseResult } from '../sim/workloads/lease-oracle.ts';
 import { leaseScenarios } from './commands.ts';
 import { checkHistory, describeVerdict } from './index.ts';
-import { type LeaseCall, LeaseOracle, type LeaseResult } from './lease-oracle.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
 import { assertUntil, runs } from './runs.ts';

@@ -1,18 +1,19 @@
 import { type CoreFault, type CoreOverrides, coreFaults } from './core-conditions.ts';
 import type { Coverage } from './coverage.ts';
 import { expectedEvents as expectedCoreEvents, rareEvents as rareCoreEvents } from './expected-events.ts';
-import { expectedFleetEvents, fleetFaults, simulateFleet } from './fleet/simulate.ts';
-import { limitFaults } from './limits/conditions.ts';
-import { limitCoverage, replayLimits, simulateLimits } from './limits/simulate.ts';
-import { lossCoverage, lossFaults, replayLoss, simulateLoss } from './losses/simulate.ts';
+import { expectedFleetEvents } from './fleet/counts.ts';
+import { fleetFaults } from './fleet/fleet-conditions.ts';
+import { simulateFleet } from './fleet/simulate.ts';
+import { commandFor, type SeedResult } from './layer.ts';
+import { limitsLayer } from './limits/simulate.ts';
+import { lossesLayer } from './losses/simulate.ts';
 import { expectedEvents as expectedNodeEvents, rareEvents as rareNodeEvents } from './nodes/expected-events.ts';
 import { type NodeFault, type NodeOverrides, nodeFaults } from './nodes/node-conditions.ts';
 import { replayNodes, reportNodes, shrinkNodes } from './nodes/report.ts';
 import { simulateNodes } from './nodes/simulate.ts';
-import { overloadFaults } from './overload/conditions.ts';
-import { overloadCoverage, replayOverload, simulateOverload } from './overload/simulate.ts';
+import { overloadLayer } from './overload/simulate.ts';
 import { replayCores, reportCores, shrinkCores } from './report.ts';
-import type { SeedResult } from './seed-result.ts';
+import { shrink } from './shrink.ts';
 import { type SickOverrides, sickFaults } from './sick/sick-conditions.ts';
 import { expectedSickEvents, replaySickness, simulateSickness } from './sick/simulate.ts';
 import { simulateCores } from './simulate.ts';
@@ -99,40 +100,11 @@ const sick: Layer = {
   },
 };
 
-const losses: Layer = {
-  faults: lossFaults,
-  coverage: lossCoverage,
-  run: simulateLoss,
-  shrink: (seed, _, options) => replayLoss(seed, options),
-};
-
-const limits: Layer = {
-  faults: limitFaults,
-  coverage: limitCoverage,
-  run: simulateLimits,
-  shrink: async (seed, rule, options) => {
-    let { without } = options;
-    for (const fault of limitFaults) {
-      const fewer = [...new Set([...without, fault])];
-      if ((await simulateLimits(seed, { without: fewer })).failure?.rule === rule) without = fewer;
-    }
-    return replayLimits(seed, { without });
-  },
-};
-
-const overload: Layer = {
-  faults: overloadFaults,
-  coverage: overloadCoverage,
-  run: simulateOverload,
-  shrink: async (seed, rule, options) => {
-    let { without } = options;
-    for (const fault of overloadFaults) {
-      const fewer = [...new Set([...without, fault])];
-      if ((await simulateOverload(seed, { without: fewer })).failure?.rule === rule) without = fewer;
-    }
-    return replayOverload(seed, { without });
-  },
-};
+const shrinking = (layer: typeof limitsLayer): Layer => ({
+  ...layer,
+  shrink: async (seed, rule, options) => commandFor(layer.name, seed, await shrink(layer, seed, rule, options)),
+});
+const [losses, limits, overload] = [shrinking(lossesLayer), shrinking(limitsLayer), shrinking(overloadLayer)];
 
 export const layers = { core, nodes, fleet, sick, losses, limits, overload } as const;
 

@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { type CoverageVerdict, judgeCounts, tableOfCounts } from './coverage.ts';
+import type { SeedResult } from './layer.ts';
 import { isLayer, type LayerName, layers, type SeedOptions } from './layers.ts';
 import { plantedBugs } from './mutants.ts';
-import type { SeedResult } from './seed-result.ts';
 import { type SearchSummary, searchSeeds } from './seed-search.ts';
 import { sickRoles } from './sick/sick-conditions.ts';
 import { sicknessKinds } from './sickness.ts';

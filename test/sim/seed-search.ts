@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import type { EventCount } from './coverage.ts';
+import type { SeedResult } from './layer.ts';
 import { type LayerName, layers, type SeedOptions } from './layers.ts';
-import type { SeedResult } from './seed-result.ts';
 
 /** The seeds to run, and the time limit. */
 export interface SearchOptions {

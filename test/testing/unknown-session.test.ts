@@ -2,8 +2,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { ClusterProbe } from '../combinations/cluster-probe.ts';
-import { Threads } from '../combinations/threads.ts';
-import { ResettingProxy } from '../sim/disconnects/resetting-proxy.ts';
+import { ResettingProxy } from '../sim/world/resetting-proxy.ts';
+import { Threads } from '../sim/world/threads.ts';
 import { codeOf } from './start.ts';
 
 const sessionTtl = 60_000;

@@ -2,7 +2,7 @@ import type { CoreStatus, Entry } from '../../../raft/index.ts';
 import type { Presence, SessionId, TableEvent } from '../../../src/commands/index.ts';
 import type { Table } from '../../../src/table/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
-import { HeartbeatObserver } from '../nodes/heartbeat-observer.ts';
+import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
 
 export const absenceEvents = [
   'waiters that were disconnected',

@@ -1,7 +1,7 @@
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { acquireParams } from '../../acquire-params.ts';
-import type { ResettingProxy } from '../disconnects/resetting-proxy.ts';
 import { assertRule } from '../violation.ts';
+import type { ResettingProxy } from '../world/resetting-proxy.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
 import { RemoteClient } from './remote-clients.ts';
 

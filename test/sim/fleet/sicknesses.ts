@@ -1,6 +1,6 @@
 import { RandomStream } from '../../../src/testing/index.ts';
-import { SickMachines } from '../sick-machines.ts';
 import { drawSickness, sicknessKinds } from '../sickness.ts';
+import { SickMachines } from '../world/sick-machines.ts';
 import type { FaultSchedule } from './fault-schedule.ts';
 
 /** Makes machines sick, often that of the leader. All are healthy again after `faultsMs`. */

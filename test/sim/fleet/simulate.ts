@@ -1,11 +1,11 @@
 import { RandomStream } from '../../../src/testing/index.ts';
 import { crowdedSpreadMsPerClient } from '../crowd.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
-import { ResettingProxy } from '../disconnects/resetting-proxy.ts';
+import type { SeedResult } from '../layer.ts';
 import type { SeedOptions } from '../layers.ts';
 import { followLevelPlan } from '../level-plan.ts';
-import type { SeedResult } from '../seed-result.ts';
 import { assertRule, Violation } from '../violation.ts';
+import { ResettingProxy } from '../world/resetting-proxy.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { disconnectFirstWaiter } from './disconnected-waiter.ts';

@@ -11,8 +11,8 @@ import type { LockHandle } from '../../../src/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import type { Table } from '../../../src/table/index.ts';
 import { LimitOracle, type Sample } from './limit-oracle.ts';
+import type { LimitWorld } from './limit-world.ts';
 import { SessionOracle } from './session-oracle.ts';
-import type { World } from './world.ts';
 
 const sampleMs = 50;
 
@@ -32,7 +32,7 @@ export class ClusterWatch {
   /** By name: the `maxHold` of all holds of that lock. */
   readonly maxHolds: Map<string, number> = new Map();
   readonly handles: LockHandle[] = [];
-  readonly #world: World;
+  readonly #world: LimitWorld;
   readonly #sessions: SessionOracle;
   /** By token. */
   readonly #holds = new Map<number, BoundedHold>();
@@ -50,7 +50,7 @@ export class ClusterWatch {
   /** Whether a limit has run since the last checkpoint. */
   #hadLimit = false;
 
-  constructor(world: World) {
+  constructor(world: LimitWorld) {
     this.#world = world;
     this.limits = new LimitOracle(world);
     this.#sessions = new SessionOracle(world);
@@ -91,12 +91,12 @@ export class ClusterWatch {
   }
 
   #sample(): Sample {
-    const { cluster, nodeIds, stalledUntil, time } = this.#world;
+    const { cluster, nodeIds, faults } = this.#world;
     const isAway = (id: string): boolean =>
       !cluster.isAlive(id) ||
       cluster.clock(id).isStopped ||
       !cluster.runtime(id).isReady ||
-      (stalledUntil.get(id) ?? 0) > time.now ||
+      faults.stallMsOf(id) > 0 ||
       (this.#applied.get(id) ?? 0) < this.#indexAtLastSample;
     const [leader, away] = [this.#leader, nodeIds.filter(isAway)];
     const commits = leader !== undefined && !away.includes(leader.nodeId) && 2 * away.length < nodeIds.length;
@@ -136,7 +136,7 @@ export class ClusterWatch {
   #beginOrphans(): void {
     for (const { id, ms, isOrphaned } of this.#holds.values()) {
       if (!isOrphaned || this.limits.running.includes(id)) continue;
-      this.#world.record(id, 'holds that begin as orphans');
+      this.#world.count('holds that begin as orphans', id);
       this.limits.begin(id, 'maxHold', ms);
     }
   }

@@ -1,8 +1,9 @@
 import type { AcquireOptions, HoldfastClient, HoldfastProvider, LockHandle } from '../../../src/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import { stopped } from '../../api/partitions/crew.ts';
+import type { Client } from '../world/world.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
-import type { World } from './world.ts';
+import type { LimitWorld } from './limit-world.ts';
 
 export const holdKinds = ['plain', 'sticky', 'attached', 'upgraded', 'acquireAll', 'permits'] as const;
 
@@ -18,7 +19,7 @@ export const rivalHost = 'rival';
  * before any of its messages. A rival may have the lock before it, and asks for it afterwards without a timeout.
  */
 export class Episode {
-  readonly #world: World;
+  readonly #world: LimitWorld;
   readonly #watch: ClusterWatch;
   readonly #stream: RandomStream;
   readonly #number: number;
@@ -27,7 +28,7 @@ export class Episode {
   readonly #maxHold: number;
   #isCalling = true;
 
-  constructor(world: World, watch: ClusterWatch, number: number) {
+  constructor(world: LimitWorld, watch: ClusterWatch, number: number) {
     this.#world = world;
     this.#watch = watch;
     this.#number = number;
@@ -51,7 +52,7 @@ export class Episode {
     else if (stream.chance(0.4)) world.spawn(() => this.#contend(rival, stream.between(100, 1_500)));
     const host = stream.chance(0.2) ? stream.pick(world.nodeIds) : `p${this.#number}`;
     const client = world.nodeIds.includes(host) ? undefined : await this.#startClient(host);
-    const provider = client ?? world.hosts.node(host);
+    const provider = client?.provider ?? world.hosts.node(host);
     world.journal.note(host, `asks for ${name}`, options);
     world.spawn(async () => {
       const attach = async (): Promise<LockHandle[]> => [await provider.attachLock({ name, secret: options.secret })];
@@ -62,25 +63,25 @@ export class Episode {
       await Promise.all((handles ?? []).map(({ signal }) => stopped(signal)));
       // A holder that closed at once would end its hold even if nothing else did.
       await world.sleep(3_000);
-      if (client !== undefined && !world.ended.has(host)) await world.closeClient(host, client);
+      if (client !== undefined && !world.hasEnded(host)) await world.closeClient(client);
     });
     await world.sleep(stream.between(500, 3_000));
     world.spawn(() => this.#contend(rival, 0));
   }
 
-  async #startClient(host: string): Promise<HoldfastClient> {
+  async #startClient(host: string): Promise<Client> {
     const [world, stream] = [this.#world, this.#stream];
-    const client = world.hosts.client(host);
-    await world.call(host, 'status', client.status());
+    const client = world.startClient(host);
+    await world.call(host, 'status', client.provider.status());
     const fate = stream.chance(0.5) ? 'killed' : stream.pick(fates);
     let messagesLeft = stream.int(1, stream.pick([8, 16, 80]));
     if (stream.chance(0.2) || !world.has('deaths')) return client;
     world.onMessage.set(host, () => {
       messagesLeft -= 1;
       if (messagesLeft !== 0) return;
-      world.record(host, `${fate} ${this.#isCalling ? 'during' : 'after'} a call`);
-      if (fate === 'killed') world.killClient(host);
-      else world.spawn(() => world.closeClient(host, client, fate === 'closed' ? 0 : 1_500));
+      world.count(`${fate} ${this.#isCalling ? 'during' : 'after'} a call`, host);
+      if (fate === 'killed') world.killClient(client);
+      else world.spawn(() => world.closeClient(client, fate === 'closed' ? 0 : 1_500));
     });
     return client;
   }
@@ -90,7 +91,7 @@ export class Episode {
     const [world, stream] = [this.#world, this.#world.stream(`extensions of ${handle.name}`)];
     while (stream.chance(0.6)) {
       await world.sleep(Math.max(0, handle.remaining() - stream.logUniform(5, 10_000)));
-      if (!world.hasFaults || world.ended.has(host) || !handle.isHeld) return;
+      if (world.faults.isOver || world.hasEnded(host) || !handle.isHeld) return;
       await world.call(host, `the extension of ${handle.name}`, handle.extend(this.#drawLimitMs()));
     }
   }
@@ -145,11 +146,11 @@ export class Episode {
 }
 
 /** A distant client starts more flights than it can read within their `maxHold`. */
-export async function runBurst(world: World): Promise<void> {
+export async function runBurst(world: LimitWorld): Promise<void> {
   const host = 'far';
   await world.sleep(world.stream('burst').between(0, world.conditions.faultsMs));
   world.distant.add(host);
-  world.record(host, 'bursts of flights');
+  world.count('bursts of flights', host);
   const client = world.hosts.client(host);
   const maxHold = Math.max(1_400, world.conditions.ttlMs / 5);
   for (let key = 0; key < 250; key += 1) {

@@ -1,18 +1,18 @@
 import { leaseLimitMs } from '../../../src/commands/index.ts';
 import type { HoldfastClient } from '../../../src/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
-import { type LeaseCall, LeaseOracle, type LeaseResult } from '../../linearizability/lease-oracle.ts';
-import type { World } from './world.ts';
+import { type LeaseCall, LeaseOracle, type LeaseResult } from '../workloads/lease-oracle.ts';
+import type { LimitWorld } from './limit-world.ts';
 
 /** Two processes take, extend and release the same leases in turns, and compete with them as ordinary holders. */
 export class Leases {
   readonly oracle: LeaseOracle = new LeaseOracle();
-  readonly #world: World;
+  readonly #world: LimitWorld;
   readonly #stream: RandomStream;
   readonly #clients: readonly (readonly [string, HoldfastClient])[];
 
   /** Some runs have none, so that the log is quiet while other limits run. */
-  constructor(world: World) {
+  constructor(world: LimitWorld) {
     this.#world = world;
     this.#stream = world.stream('leases');
     this.#clients = this.#stream.chance(0.7)
@@ -27,7 +27,7 @@ export class Leases {
   async #race(name: string): Promise<void> {
     const world = this.#world;
     let isHeld = false;
-    while (world.hasFaults) {
+    while (!world.faults.isOver) {
       const ttl = this.#stream.int(100, 600);
       isHeld = await this.#call(isHeld ? 'extend' : 'tryAcquire', name, 'racer', ttl);
       await world.sleep(leaseLimitMs(ttl) + this.#stream.between(-2 * world.commitMs, 60));
@@ -36,7 +36,7 @@ export class Leases {
 
   async #use(name: string): Promise<void> {
     const [world, stream] = [this.#world, this.#stream];
-    while (world.hasFaults) {
+    while (!world.faults.isOver) {
       const kind = stream.pick([
         'tryAcquire',
         'tryAcquire',

@@ -1,4 +1,4 @@
-import type { Journal } from '../sick/journal.ts';
+import type { Journal } from '../world/journal.ts';
 import type { LimitConditions } from './conditions.ts';
 
 export type LimitKind = 'maxHold' | 'lockDelay' | 'keepFor' | 'lease';

@@ -1,7 +1,7 @@
 import type { SessionId } from '../../../src/commands/index.ts';
-import { HeartbeatObserver } from '../nodes/heartbeat-observer.ts';
+import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
 import { endingMs, type Sample } from './limit-oracle.ts';
-import type { World } from './world.ts';
+import type { LimitWorld } from './limit-world.ts';
 
 interface Session {
   readonly label: string;
@@ -16,12 +16,12 @@ interface Session {
 
 /** T3 and T4: a session lasts for its TTL after a heartbeat, and ends when one leader has served for a TTL without its process. */
 export class SessionOracle {
-  readonly #world: World;
+  readonly #world: LimitWorld;
   readonly #rates: readonly number[];
   readonly #sessions = new Map<SessionId, Session>();
   #term = 0;
 
-  constructor(world: World) {
+  constructor(world: LimitWorld) {
     const { cluster, time, conditions } = world;
     this.#world = world;
     this.#rates = Object.values(conditions.rates);
@@ -55,14 +55,14 @@ export class SessionOracle {
     if (session === undefined || !hasExpired) return;
     const earlyMs = session.confirmedAt + conditions.ttlMs / Math.max(...this.#rates) - time.now;
     if (earlyMs > 0.001) journal.violate('T3', `the session of ${session.label} expires ${earlyMs} ms early`);
-    this.#world.record(session.label, 'session ends');
+    this.#world.count('session ends', session.label);
     if (session.wasInterrupted) this.#world.count('session ends after a pause or stall');
   }
 
   pass({ ms, leader }: Sample): void {
-    const { ended, conditions, journal } = this.#world;
+    const { conditions, journal } = this.#world;
     for (const session of this.#sessions.values()) {
-      if (!ended.has(session.label)) continue;
+      if (!this.#world.hasEnded(session.label)) continue;
       if (leader === undefined) session.wasInterrupted = true;
       else if (leader.term === this.#term) session.deadMs += ms;
       else [session.deadMs, session.wasInterrupted] = [0, false];

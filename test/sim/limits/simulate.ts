@@ -1,27 +1,29 @@
-import { createHash } from 'node:crypto';
 import type { Coverage } from '../coverage.ts';
-import { tableOf } from '../nodes/node-table.ts';
-import type { SeedResult } from '../seed-result.ts';
+import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
+import { catalogue } from '../world/catalogue.ts';
+import {
+  between,
+  type FaultPlan,
+  followPlan,
+  inject,
+  logUniform,
+  mostlyLeader,
+  type Recurrence,
+} from '../world/fault-plan.ts';
+import { runWorld } from '../world/run-world.ts';
 import { ClusterWatch } from './cluster-watch.ts';
-import { drawLimitConditions } from './conditions.ts';
+import { drawLimitConditions, limitFaults } from './conditions.ts';
 import { Episode, fates, holdKinds, rivalHost, runBurst } from './episodes.ts';
-import { runFaults, upgrade } from './faults.ts';
 import { Leases } from './leases.ts';
+import { LimitWorld } from './limit-world.ts';
 import { Workers } from './workers.ts';
-import { World } from './world.ts';
-
-interface LimitOptions {
-  readonly without?: readonly string[];
-  /** Prints the whole journal. */
-  readonly logs?: boolean;
-}
 
 const episodeCount = 16;
 
 /** A worker keeps away from a partition on which it has failed for up to five minutes. */
 const recoveryMs = 360_000;
 
-export const limitCoverage: Coverage = {
+const coverage: Coverage = {
   seedsMin: 100,
   frequent: [
     ...['maxHold', 'lockDelay', 'keepFor', 'lease'].flatMap((kind) =>
@@ -42,66 +44,87 @@ export const limitCoverage: Coverage = {
   rare: ['nodes: 1', 'nodes: 3', 'nodes: 5', 'bursts of flights', 'killed workers', 'raises of the level'],
 };
 
-export const replayLimits = (seed: number, { without = [] }: LimitOptions): string =>
-  `npm run sim -- --layer limits --seed ${seed}${without.length > 0 ? ` --without ${without.join()}` : ''}`;
+export const limitsLayer: Layer = { name: 'limits', faults: limitFaults, coverage, run: simulateLimits };
 
 /** Time limits run under faults that keep recurring. Each must end in time, and afterwards nothing may stand still. */
-export async function simulateLimits(seed: number, options: LimitOptions = {}): Promise<SeedResult> {
-  const world = new World(drawLimitConditions(seed, options.without ?? []));
-  const { journal, control } = world;
-  let isOver = false;
-  world.spawn(async () => {
-    await run(world);
-    isOver = true;
-  });
-  const hasEnded = await control.until(() => isOver || journal.violations.size > 0, 5 * recoveryMs);
-  if (!hasEnded) journal.violate('T6', 'a node has not stopped or started');
-  const result = resultOf(world, options);
-  await world.close();
-  return result;
+export function simulateLimits(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
+  const conditions = drawLimitConditions(seed, options.without ?? []);
+  const world = new LimitWorld(conditions);
+  return runWorld(world, { layer: 'limits', options, conditions }, () => run(world));
 }
 
-function resultOf(world: World, options: LimitOptions): SeedResult {
-  const { journal, time, cluster, conditions } = world;
-  const { seed } = conditions;
-  const log = journal.lines.join('\n');
-  if (options.logs === true) console.log(log);
-  const hash = createHash('sha256').update(log).digest('hex').slice(0, 16);
-  const result = { seed, steps: time.steps, virtualMs: time.now, counts: [...world.counts], hash };
-  const [violation] = journal.violations;
-  if (violation === undefined) return { ...result, failure: undefined };
-  const [rule, text] = violation;
-  const message = `${text} [${world.nodeIds.length} nodes, TTL ${conditions.ttlMs}, ${conditions.faults.join(' ')}]`;
-  const verdict = [`seed ${seed} violates ${rule}: ${message}`, `repeat: ${replayLimits(seed, options)}`];
-  const report = [...(options.logs === true ? [] : journal.excerpt), '', ...tableOf(cluster), '', ...verdict].join(
-    '\n',
-  );
-  return { ...result, failure: { rule, message, report } };
-}
-
-async function run(world: World): Promise<void> {
-  const { hosts, nodeIds, cluster, conditions } = world;
+async function run(world: LimitWorld): Promise<void> {
+  const { hosts, nodeIds, faults, conditions } = world;
   const watch = new ClusterWatch(world);
   world.count(`nodes: ${nodeIds.length}`);
-  for (const nodeId of nodeIds) hosts.start(nodeId);
-  while (!nodeIds.every((nodeId) => cluster.runtime(nodeId).isReady)) await world.sleep(100);
-  await hosts.node('a').raiseLevel();
+  faults.endAt = conditions.faultsMs;
+  await world.found();
   const [rival, workers] = [hosts.client(rivalHost), new Workers(world)];
   for (let number = 1; number <= episodeCount; number += 1)
     world.spawn(() => new Episode(world, watch, number).run(rival));
   const leases = new Leases(world);
-  await Promise.all([runFaults(world), world.has('bursts') && runBurst(world)]);
+  if (world.has('bursts')) world.spawn(() => runBurst(world));
+  followPlan(world, planOf(world));
+  await world.advance(faults.endAt - world.now);
+  await awaitRest(world);
   if (world.has('old-level')) await upgrade(world);
-  world.hasFaults = false;
-  world.journal.note('all', 'ARE HEALTHY');
-  await awaitNone(world, 'T7', recoveryMs, () => workers.defects);
+  faults.heal();
+  await world.expectNone('T7', recoveryMs, () => workers.defects);
   workers.stop();
   // A call can wait for a dead session, a hold and its delay, and then leave a result.
-  await awaitNone(world, 'T6', 4 * conditions.limitMsMax, () => [...new Set(world.openCalls), ...watch.open]);
+  await world.expectNone('T6', 4 * conditions.limitMsMax, () => [...new Set(world.openCalls), ...watch.open]);
   for (const text of leases.oracle.violations()) world.journal.violate('T8', text);
 }
 
-async function awaitNone(world: World, rule: string, withinMs: number, left: () => readonly string[]): Promise<void> {
-  for (let ms = 0; ms < withinMs && left().length > 0; ms += 500) await world.sleep(500);
-  if (left().length > 0) world.journal.violate(rule, `after ${withinMs} ms without faults: ${left().join('; ')}`);
+/** Each fault keeps a rhythm, and is over before it comes again. */
+function planOf(world: LimitWorld): FaultPlan {
+  const { nodeIds, ttlMs, faults } = world;
+  const rhythm = (minMs: number, maxMs: number): Recurrence['every'] => {
+    let meanMs: number | undefined;
+    return (stream, lastedMs = 0) => {
+      meanMs ??= stream.logUniform(minMs, maxMs);
+      return lastedMs + meanMs * stream.between(0.7, 1.3);
+    };
+  };
+  let restarts = 0;
+  const inTurn = (): string | undefined =>
+    world.areReady() && faults.stopping.size === 0 ? nodeIds[restarts++ % nodeIds.length] : undefined;
+  return {
+    // Mostly too short for an election.
+    pauses: {
+      fault: catalogue.pause,
+      every: rhythm(2_000, 8_000),
+      lasts: between(400, 900),
+      victim: mostlyLeader(world, 0.9),
+      clientShare: 0,
+    },
+    transfers: { fault: catalogue.transfer, every: rhythm(3_000, 20_000) },
+    restarts: {
+      fault: catalogue.crashOrStop,
+      every: rhythm(3_000, 12_000),
+      lasts: logUniform(50, 4_000),
+      victim: inTurn,
+    },
+    stalls: { fault: catalogue.stallFollowers, every: rhythm(5_000, 30_000), lasts: between(ttlMs / 10, 2 * ttlMs) },
+    'broken-streams': { fault: catalogue.breakStreams, every: rhythm(2_000, 15_000) },
+    clocks: { fault: catalogue.stepClock, every: rhythm(10_000, 30_000) },
+  };
 }
+
+/** Restarts each node with the current version, and raises the feature level. */
+async function upgrade(world: LimitWorld): Promise<void> {
+  const stream = world.stream('upgrade');
+  world.cluster.levelsOf.clear();
+  for (const nodeId of world.nodeIds) {
+    inject(world, stream, { fault: catalogue.crashOrStop, lasts: logUniform(50, 4_000), victim: () => nodeId });
+    await awaitRest(world);
+  }
+  await world.advance(3_000);
+  await world.settle(world.hosts.node('a').raiseLevel());
+  world.count('raises of the level', 'all');
+}
+
+const awaitRest = (world: LimitWorld): Promise<void> =>
+  world.expectNone('T6', recoveryMs, () =>
+    world.faults.areIdle && world.areReady() ? [] : ['a node has not stopped or started'],
+  );

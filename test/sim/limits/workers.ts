@@ -1,13 +1,14 @@
 import type { Leadership } from '../../../src/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import { Crew, stopped } from '../../api/partitions/crew.ts';
-import type { World } from './world.ts';
+import type { Client } from '../world/world.ts';
+import type { LimitWorld } from './limit-world.ts';
 
 const partitionCount = 4;
 
 /** Processes that share partitions, campaign in an election and observe it. Their work keeps failing during the faults. */
 export class Workers {
-  readonly #world: World;
+  readonly #world: LimitWorld;
   readonly #stream: RandomStream;
   readonly #crew = new Crew('partitions', partitionCount);
   /** By living process: the token of the leader that it has last observed. */
@@ -16,15 +17,17 @@ export class Workers {
   #leadership: Leadership | undefined;
 
   /** Some runs have none, so that the log is quiet while limits run. */
-  constructor(world: World) {
+  constructor(world: LimitWorld) {
     this.#world = world;
     this.#stream = world.stream('workers');
     const hosts = ['w1', 'w2', 'w3'].slice(0, this.#stream.int(0, 3));
-    for (const host of hosts) this.#start(host);
-    if (!hosts.includes('w3') || !world.has('deaths')) return;
+    const clients = hosts.map((host) => world.startClient(host));
+    for (const client of clients) this.#start(client);
+    const [, , doomed] = clients;
+    if (doomed === undefined || !world.has('deaths')) return;
     world.time.at(this.#stream.logUniform(5, world.conditions.faultsMs / 2), () => {
-      world.record('w3', 'killed workers');
-      world.killClient('w3');
+      world.count('killed workers', 'w3');
+      world.killClient(doomed);
       this.#observed.delete('w3');
     });
   }
@@ -53,10 +56,9 @@ export class Workers {
     }
   }
 
-  #start(host: string): void {
+  #start({ name: host, provider: client }: Client): void {
     const world = this.#world;
     const { signal } = this.#stop;
-    const client = world.hosts.client(host);
     const election = client.createElection('election');
     const lead = (leadership: Leadership, stop: AbortSignal): Promise<void> => {
       this.#leadership = leadership;
@@ -77,14 +79,17 @@ export class Workers {
     return new Promise((resolve, reject) => {
       const failAfter = (meanMs: number): void => {
         world.hosts.clock(host).after(stream.exponential(meanMs), () => {
-          if (world.hasFaults) reject(new Error('the database does not answer'));
+          if (!world.faults.isOver) reject(new Error('the database does not answer'));
         });
       };
-      const onStall = (): void => failAfter(500);
+      const onStall = (): void => {
+        world.faults.onStall.delete(onStall);
+        failAfter(500);
+      };
       failAfter(30_000);
-      if (stream.chance(0.9)) world.onStall.add(onStall);
+      if (stream.chance(0.9)) world.faults.onStall.add(onStall);
       void stopped(stop).then(() => {
-        world.onStall.delete(onStall);
+        world.faults.onStall.delete(onStall);
         resolve();
       });
     });

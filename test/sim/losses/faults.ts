@@ -1,11 +1,12 @@
 import { decodeSessions } from '../../../src/api/queries/views.ts';
 import { type OperatorRequestBody, operatorRequestOf, SessionPool } from '../../../src/session/index.ts';
-import type { NodeClock, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
+import type { RandomStream } from '../../../src/testing/index.ts';
+import type { World } from '../world/world.ts';
 import type { HoldingProcess } from './holding-process.ts';
 import type { Cause } from './named-causes.ts';
 
 export interface Scene {
-  readonly cluster: SimulatedCluster;
+  readonly world: World;
   readonly holder: HoldingProcess;
   readonly stream: RandomStream;
 }
@@ -23,54 +24,49 @@ export interface Injected {
 export const faults = {
   block: (scene) => {
     const ms = fatalMs(scene) + (scene.holder.options.blockMsMax ?? 0);
-    pause(scene, [scene.holder.application], ms);
+    scene.world.faults.block([scene.holder.application], ms);
     return { cause: hasThread(scene) ? 'blocked' : 'blocked or stopped', msMax: ms };
   },
 
   stop: (scene) => {
     const ms = fatalMs(scene);
-    pause(scene, [scene.holder.application, scene.holder.background], ms);
+    scene.world.faults.block([scene.holder.application, scene.holder.background], ms);
     return { cause: hasThread(scene) ? 'stopped' : 'blocked or stopped', msMax: ms };
   },
 
   'thread-stop': (scene) => {
     const ms = fatalMs(scene);
-    pause(scene, [scene.holder.background], ms);
+    scene.world.faults.block([scene.holder.background], ms);
     return { cause: hasThread(scene) ? 'thread stopped' : 'blocked or stopped', msMax: ms };
   },
 
   suspend: (scene) => {
     const ms = fatalMs(scene) + scene.holder.options.ttlMs;
-    scene.holder.background.suspend();
-    scene.cluster.time.at(ms, () => scene.holder.background.resume());
+    scene.world.faults.halt('suspend', [scene.holder.background], ms);
     return { cause: 'suspended', msMax: ms };
   },
 
   /** The holder's machine loses its network, or all other nodes end or freeze. */
-  unreachable: (scene) => {
-    const { cluster, holder, stream } = scene;
+  unreachable: ({ world, holder, stream }) => {
     const how = stream.pick(['cut', 'kill', 'pause'] as const);
-    for (const other of othersOf(scene)) {
-      if (how === 'cut') cluster.cut(holder.host, other);
-      else cluster[how](other);
-    }
+    for (const host of how === 'cut' ? [holder.host] : world.nodeIds.filter((nodeId) => nodeId !== holder.host))
+      takeOut(world, host, how);
     return { cause: 'unreachable', also: how === 'cut' ? [] : ['leaderless'] };
   },
 
   /** A majority ends, freezes or is cut off from all nodes. The holder still reaches a node that it does not run itself. */
-  leaderless: (scene) => {
-    const { cluster, holder, stream } = scene;
-    const how = stream.pick(['isolate', 'kill', 'pause'] as const);
-    const nodeIds = Object.keys(cluster.members);
+  leaderless: ({ world, holder, stream }) => {
+    const how = stream.pick(['cut', 'kill', 'pause'] as const);
+    const { nodeIds } = world;
     const others = nodeIds.filter((nodeId) => nodeId !== holder.options.nodeId);
     const first = stream.int(0, others.length - 1);
     const rotated = [...others.slice(first), ...others.slice(0, first)];
-    for (const nodeId of rotated.slice(0, (nodeIds.length + 1) / 2)) cluster[how](nodeId);
+    for (const nodeId of rotated.slice(0, (nodeIds.length + 1) / 2)) takeOut(world, nodeId, how);
     return { cause: 'leaderless' };
   },
 
   /** The delay of the holder's network grows, as when a queue fills. */
-  late: ({ cluster, holder, stream }) => {
+  late: ({ world: { cluster }, holder, stream }) => {
     const [start, usual, growth] = [cluster.time.now, cluster.linkMs, stream.between(0.02, 0.12)];
     cluster.linkMs = (from, to, packet) =>
       usual(from, to, packet) + ([from, to].includes(holder.host) ? growth * (cluster.time.now - start) : 0);
@@ -79,8 +75,8 @@ export const faults = {
 
   'max-hold': () => ({ cause: 'maxHold' }),
 
-  operator: ({ cluster, stream }) => {
-    const { gateway, clock } = cluster.connect('operator');
+  operator: ({ world: { cluster }, stream }) => {
+    const { gateway, clock } = cluster.connect('operator', 1, { pingIntervalMs: 200 });
     const pool = new SessionPool({ gateway, clock, random: cluster.random, ttlMs: 10_000, label: 'o', isHome: false });
     const by = { actor: 'ann', reason: 'it hangs' };
     const order = (body: OperatorRequestBody): void => void pool.run(operatorRequestOf(body), () => undefined);
@@ -101,12 +97,8 @@ const hasThread = ({ holder }: Scene): boolean => holder.options.blockMsMax !== 
 
 const fatalMs = ({ holder, stream }: Scene): number => holder.options.ttlMs * stream.logUniform(0.91, 4);
 
-const othersOf = ({ cluster, holder }: Scene): readonly string[] =>
-  Object.keys(cluster.members).filter((nodeId) => nodeId !== holder.host);
-
-function pause({ cluster }: Scene, clocks: readonly NodeClock[], ms: number): void {
-  for (const clock of clocks) clock.pause();
-  cluster.time.at(ms, () => {
-    for (const clock of clocks) clock.unpause();
-  });
+function takeOut(world: World, host: string, how: 'cut' | 'kill' | 'pause'): void {
+  if (how === 'cut') world.faults.isolate(host);
+  else if (how === 'kill') world.faults.crash(host);
+  else world.faults.halt('pause', world.clocksOf(host));
 }

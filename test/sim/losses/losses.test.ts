@@ -4,20 +4,20 @@ import { harmlessEvents } from './harmless.ts';
 import { simulateHarmless, simulateLoss } from './simulate.ts';
 
 // `npm run sim -- --layer losses` runs more seeds, and checks the share of each fault that is named.
-it.each(Object.keys(faults))('a holder names the cause of its loss after the fault %s', (fault) => {
+it.each(Object.keys(faults))('a holder names the cause of its loss after the fault %s', async (fault) => {
   const without = ['mixed', 'harmless', ...Object.keys(faults).filter((other) => other !== fault)];
   for (const seed of [1, 2, 3]) {
-    const { failure, counts, hash: message } = simulateLoss(seed, { without });
+    const { failure, counts, loss: message } = await simulateLoss(seed, { without });
 
     expect(failure?.report).toBeUndefined();
-    expect(counts[0]?.[0], message).toBe(`${fault}: named`);
+    expect(counts, message).toContainEqual([`${fault}: named`, 1]);
   }
 });
 
 it.each([874000454, 874001354])(
   'a client does not call nodes unreachable that it has not tried, in seed %i',
-  (seed) => {
-    const { failure, hash: message } = simulateLoss(seed);
+  async (seed) => {
+    const { failure, loss: message } = await simulateLoss(seed);
 
     expect(failure?.report).toBeUndefined();
     expect(message).toContain('no leader was known');

@@ -1,24 +1,22 @@
-import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
+import { RandomStream } from '../../../src/testing/index.ts';
 import type { Coverage } from '../coverage.ts';
+import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { followLevelPlan, levelPlanOf } from '../level-plan.ts';
-import type { SeedResult } from '../seed-result.ts';
+import { runWorld } from '../world/run-world.ts';
+import { World } from '../world/world.ts';
 import { type Fault, faults, type Injected, type Scene } from './faults.ts';
 import { type HarmlessEvent, harmless, harmlessEvents } from './harmless.ts';
 import { HoldingProcess, modes } from './holding-process.ts';
 import { causesIn, type NamedCause } from './named-causes.ts';
-
-interface LossOptions {
-  readonly without?: readonly string[];
-}
 
 const isFault = (name: string): name is Fault => Object.hasOwn(faults, name);
 
 const singleFaults: readonly Fault[] = Object.keys(faults).filter(isFault);
 
 /** With `mixed`, some runs have a second fault. With `harmless`, some have a second cluster for rule D3. */
-export const lossFaults: readonly string[] = [...singleFaults, 'mixed', 'harmless'];
+const lossFaults: readonly string[] = [...singleFaults, 'mixed', 'harmless'];
 
-export const lossCoverage: Coverage = {
+const coverage: Coverage = {
   seedsMin: 1_000,
   frequent: [...singleFaults.map((fault) => `${fault}: named`), 'mixed: named'],
   rare: [
@@ -33,31 +31,29 @@ export const lossCoverage: Coverage = {
   })),
 };
 
-export const replayLoss = (seed: number, { without = [] }: LossOptions): string =>
-  `npm run sim -- --layer losses --seed ${seed}${without.length > 0 ? ` --without ${without.join()}` : ''}`;
-
-export function simulateLoss(seed: number, options: LossOptions = {}): SeedResult {
-  const result = simulateFault(seed, options);
-  const stream = new RandomStream(seed, 'choice of a harmless event');
-  if (result.failure !== undefined || options.without?.includes('harmless') || !stream.chance(0.15)) return result;
-  const event = stream.pick(harmlessEvents);
-  const message = simulateHarmless(seed, event);
-  const report = `${message}\nrepeat: ${replayLoss(seed, options)}`;
-  const failure = message === undefined ? undefined : { rule: 'D3', message, report };
-  return { ...result, counts: [...result.counts, [`harmless: ${event}`, 1]], failure };
-}
+export const lossesLayer: Layer = {
+  name: 'losses',
+  faults: lossFaults,
+  coverage,
+  run: simulateLoss,
+  // Without one of the others, a seed has another fault.
+  partsOf: () => ['mixed', 'harmless'],
+};
 
 /** Returns how the event has violated D3, if it has. */
 export function simulateHarmless(seed: number, event: HarmlessEvent): string | undefined {
   const scene = prepare(seed, new RandomStream(seed, 'harmless event'), ['harmless']);
-  const { cluster, holder, stream } = scene;
-  cluster.time.advance(holder.options.ttlMs * stream.between(0, 0.8));
+  const { world, holder, stream } = scene;
+  world.time.advance(holder.options.ttlMs * stream.between(0, 0.8));
   const wrong = harmless[event](scene);
-  return wrong && `D3: ${event} [${JSON.stringify(holder.options)}]: ${wrong}`;
+  return wrong && `${event} [${JSON.stringify(holder.options)}]: ${wrong}`;
 }
 
 /** A holder in a healthy cluster loses its lock by a fault, and must not name a cause that did not occur. */
-function simulateFault(seed: number, options: LossOptions): SeedResult {
+export async function simulateLoss(
+  seed: number,
+  options: SeedOptions = {},
+): Promise<SeedResult & { readonly loss: string | undefined }> {
   const { without = [] } = options;
   const stream = new RandomStream(seed, 'loss');
   const allowed = singleFaults.filter((fault) => !without.includes(fault));
@@ -65,8 +61,26 @@ function simulateFault(seed: number, options: LossOptions): SeedResult {
   const isMixed = stream.chance(0.2) && !without.includes('mixed');
   const chosen = isMixed ? [first, stream.pick(allowed.filter((fault) => fault !== first))] : [first];
   const scene = prepare(seed, stream, chosen);
-  const { cluster, holder } = scene;
-  const { time } = cluster;
+  const { world, holder } = scene;
+  const result = await runWorld(
+    world,
+    { layer: 'losses', options, conditions: { ...holder.options, faults: chosen } },
+    () => {
+      loseLock(scene, chosen);
+      const choice = world.stream('choice of a harmless event');
+      if (without.includes('harmless') || !choice.chance(0.15)) return;
+      const event = choice.pick(harmlessEvents);
+      world.count(`harmless: ${event}`);
+      const wrong = simulateHarmless(seed, event);
+      if (wrong !== undefined) world.journal.violate('D3', wrong);
+    },
+  );
+  return { ...result, loss: holder.loss?.message };
+}
+
+function loseLock(scene: Scene, chosen: readonly Fault[]): void {
+  const { world, holder, stream } = scene;
+  const { time, journal } = world;
   const { ttlMs, mode, blockMsMax } = holder.options;
   const injected: Injected[] = [];
   for (const fault of chosen) time.at(ttlMs * stream.between(0, 0.8), () => injected.push(faults[fault](scene)));
@@ -76,19 +90,12 @@ function simulateFault(seed: number, options: LossOptions): SeedResult {
   const named = causesIn(message);
   const isNamed = named.some(({ cause }) => injected.some((each) => each.cause === cause));
   const outcome = holder.loss === undefined ? 'no loss' : isNamed ? 'named' : 'not named';
-  const events = [
-    `${isMixed ? 'mixed' : first}: ${outcome}`,
-    `mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`,
-    ...(isMixed ? [] : [`any single fault: ${outcome}`]),
-  ];
-  const counts = events.map((event) => [event, 1] as const);
-  const result = { seed, steps: time.steps, virtualMs: time.now, counts, hash: message };
-  const isFalse = named.some((each) => !hasOccurred(each, injected));
-  const rule = isFalse ? 'D1' : isWarned(holder) ? undefined : 'D2';
-  if (rule === undefined) return { ...result, failure: undefined };
-  const text = `${rule}: after ${chosen.join(' and ')} [${JSON.stringify(holder.options)}]: ${message}`;
-  const report = [text, ...holder.warnings, `repeat: ${replayLoss(seed, options)}`].join('\n');
-  return { ...result, failure: { rule, message: text, report } };
+  journal.count(`${chosen.length > 1 ? 'mixed' : chosen[0]}: ${outcome}`, message);
+  journal.count(`mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`);
+  if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
+  if (named.some((each) => !hasOccurred(each, injected)))
+    journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
+  if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
 }
 
 function prepare(seed: number, stream: RandomStream, chosen: readonly (Fault | 'harmless')[]): Scene {
@@ -101,7 +108,8 @@ function prepare(seed: number, stream: RandomStream, chosen: readonly (Fault | '
   // Among three nodes, one without a majority is also alone.
   const needsFive = chosen.includes('leaderless') && (mode === 'embedded' || mode === 'host');
   const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, needsFive || isHarmless || stream.chance(0.2) ? 5 : 3);
-  const cluster = new SimulatedCluster(nodeIds, { seed, timings, redialMs: electionTimeoutMs / 2 });
+  const world = new World(nodeIds, { seed, ttlMs, timings, redialMs: electionTimeoutMs / 2 });
+  const { cluster } = world;
   const delayMs = electionTimeoutMs * stream.logUniform(0.001, 0.04);
   cluster.linkMs = () => delayMs * stream.between(0.8, 1.2);
   cluster.hasTimedTokens = levelPlanOf(seed) === 'at the start';
@@ -113,7 +121,7 @@ function prepare(seed: number, stream: RandomStream, chosen: readonly (Fault | '
   const blockMsMax = stream.chance(0.4) ? undefined : stream.pick([0, Math.round(ttlMs * stream.logUniform(0.1, 4))]);
   const holder = new HoldingProcess(cluster, { mode, nodeId, ttlMs, blockMsMax });
   holder.acquire('x', chosen.includes('max-hold') ? Math.round(ttlMs * stream.between(1.2, 3)) : undefined);
-  return { cluster, holder, stream };
+  return { world, holder, stream };
 }
 
 /** D1. Two faults can make a statement true that neither does alone. */

@@ -1,6 +1,6 @@
 import { RandomStream } from '../../../src/testing/index.ts';
-import { SickMachines } from '../sick-machines.ts';
 import { drawSickness, sicknessKinds } from '../sickness.ts';
+import { SickMachines } from '../world/sick-machines.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
 export function sickMachinesOf(simulation: NodeSimulation, restart: (nodeId: string) => void): SickMachines {

@@ -1,5 +1,6 @@
 import type { CountedEvent } from '../invariant-checker.ts';
 import { Violation } from '../violation.ts';
+import { tableOf } from '../world/node-table.ts';
 import { Administrator } from './administrator.ts';
 import { BareMajority } from './bare-majority.ts';
 import { Disasters } from './disasters.ts';
@@ -7,7 +8,6 @@ import { MemberFaults } from './member-faults.ts';
 import { NodeNemesis } from './nemesis.ts';
 import { drawNodeConditions, type NodeConditions, type NodeOverrides } from './node-conditions.ts';
 import { NodeSimulation } from './node-simulation.ts';
-import { tableOf } from './node-table.ts';
 import { Recovery } from './recovery.ts';
 
 export interface NodeFailure {

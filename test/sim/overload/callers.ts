@@ -1,8 +1,8 @@
 import { type HoldfastProvider, LockError, type LockHandle } from '../../../src/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import type { Call, Claim } from './oracle.ts';
+import type { CallingProcess, OverloadWorld } from './overload-world.ts';
 import { popularLock } from './table-watch.ts';
-import type { Application, World } from './world.ts';
 
 /** For each kind of caller: its part of the arrivals, and how many commands and queries it needs if all goes well. */
 export const callerKinds = {
@@ -33,13 +33,13 @@ const sharedNames = 4;
 
 /** One attempt of a caller: a few calls, of which each has a time limit. Its `id` is unique in the run. */
 export class Attempt {
-  readonly #world: World;
-  readonly #application: Application;
+  readonly #world: OverloadWorld;
+  readonly #application: CallingProcess;
   readonly #provider: HoldfastProvider;
   readonly #stream: RandomStream;
   readonly #id: string;
 
-  constructor(world: World, application: Application, stream: RandomStream, id: string) {
+  constructor(world: OverloadWorld, application: CallingProcess, stream: RandomStream, id: string) {
     this.#world = world;
     this.#application = application;
     this.#provider = application.provider;
@@ -164,8 +164,8 @@ export class Attempt {
   }
 
   async #follow<T>(call: Call, promise: Promise<T>): Promise<T> {
-    const { oracle, applications } = this.#world;
-    if (applications.includes(this.#application)) oracle.began(call);
+    const { oracle, callers } = this.#world;
+    if (callers.includes(this.#application)) oracle.began(call);
     try {
       return await promise;
     } catch (error) {

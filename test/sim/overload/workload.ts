@@ -1,7 +1,7 @@
 import { LockError, type LockHandle } from '../../../src/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import { Attempt, type CallerKind, callerKinds } from './callers.ts';
-import type { Application, World } from './world.ts';
+import type { CallingProcess, OverloadWorld } from './overload-world.ts';
 
 export const retriesMax = 2;
 
@@ -19,18 +19,18 @@ const workPerCaller = lots.reduce((sum, kind) => sum + callerKinds[kind].work, 0
 export class Workload {
   /** The part of the capacity that arrives. */
   load: number;
-  readonly #world: World;
+  readonly #world: OverloadWorld;
   readonly #stream: RandomStream;
   /** The mean time between two arrivals at which the busiest node is never idle. */
   readonly #gapMsAtCapacity: number;
   readonly #popularMs: number;
-  readonly #kept = new Map<Application, LockHandle>();
+  readonly #kept = new Map<CallingProcess, LockHandle>();
   readonly #mayBeLost = new Set<LockHandle>();
   #attempts = 0;
   #isStopped = false;
   #second = { arrived: 0, succeeded: 0, failed: 0 };
 
-  constructor(world: World) {
+  constructor(world: OverloadWorld) {
     const { load, workMs, popularity } = world.conditions;
     this.load = load;
     this.#world = world;
@@ -46,7 +46,7 @@ export class Workload {
 
   /** Lets each process that keeps no lock take one. */
   async keepLocks(): Promise<void> {
-    const without = this.#world.applications.filter((application) => !this.#kept.has(application));
+    const without = this.#world.callers.filter((application) => !this.#kept.has(application));
     await Promise.all(without.map((application) => this.#keepLock(application)));
   }
 
@@ -60,12 +60,12 @@ export class Workload {
   stop(): void {
     this.#isStopped = true;
     for (const [application, handle] of this.#kept) {
-      if (this.#world.applications.includes(application))
+      if (this.#world.callers.includes(application))
         handle.release().catch((error: unknown) => this.#onLost(application, handle, error));
     }
   }
 
-  async #keepLock(application: Application): Promise<void> {
+  async #keepLock(application: CallingProcess): Promise<void> {
     const { host, provider } = application;
     try {
       const handle = await provider.acquireLock(`kept/${host}`);
@@ -77,27 +77,27 @@ export class Workload {
     }
   }
 
-  #onLost(application: Application, handle: LockHandle, error: unknown = handle.signal.reason): void {
-    const { applications, journal } = this.#world;
+  #onLost(application: CallingProcess, handle: LockHandle, error: unknown = handle.signal.reason): void {
+    const { callers, journal } = this.#world;
     this.#kept.delete(application);
     if (this.#mayBeLost.has(handle)) this.#world.count('locks lost in a long outage');
-    else if (applications.includes(application)) journal.violate('R3', `${application.host}: ${error}`);
+    else if (callers.includes(application)) journal.violate('R3', `${application.host}: ${error}`);
   }
 
   #arriveSoon(): void {
     const [world, stream] = [this.#world, this.#stream];
     world.time.at(stream.exponential(this.#gapMsAtCapacity / this.load), () => {
-      if (this.#isStopped || world.applications.length === 0) return;
+      if (this.#isStopped || world.callers.length === 0) return;
       const kind = stream.pick(lots);
       const retries = kind !== 'popular lock' && stream.chance(world.conditions.retryShare) ? retriesMax : 0;
-      const application = stream.pick(world.applications);
+      const application = stream.pick(world.callers);
       this.#second.arrived += 1;
       application.clock.deliver(() => world.spawn(() => this.#attempt(application, kind, retries)));
       this.#arriveSoon();
     });
   }
 
-  async #attempt(application: Application, kind: CallerKind, retries: number): Promise<void> {
+  async #attempt(application: CallingProcess, kind: CallerKind, retries: number): Promise<void> {
     const world = this.#world;
     this.#attempts += 1;
     // The popular lock cannot serve all its callers, so it has a rule of its own.

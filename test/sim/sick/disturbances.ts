@@ -1,6 +1,6 @@
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { NodeSimulation } from '../nodes/node-simulation.ts';
-import type { Journal } from './journal.ts';
+import type { Journal } from '../world/journal.ts';
 import type { DisturbanceKind } from './sick-conditions.ts';
 
 /** The default of `closeTimeout`. */

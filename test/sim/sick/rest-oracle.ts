@@ -1,6 +1,6 @@
 import type { NodeSimulation } from '../nodes/node-simulation.ts';
 import type { Sickness } from '../sickness.ts';
-import type { Journal } from './journal.ts';
+import type { Journal } from '../world/journal.ts';
 import { settleMs } from './sick-conditions.ts';
 
 const watchMs = 100;

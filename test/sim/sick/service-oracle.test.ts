@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { VirtualTime } from '../../../src/testing/index.ts';
-import { Journal } from './journal.ts';
+import { Journal } from '../world/journal.ts';
 import { ServiceOracle } from './service-oracle.ts';
 
 const healthy = { name: 'c1', isHealthy: true };

@@ -1,5 +1,5 @@
 import type { VirtualTime } from '../../../src/testing/index.ts';
-import type { Journal } from './journal.ts';
+import type { Journal } from '../world/journal.ts';
 import { settleMs } from './sick-conditions.ts';
 
 export type ServiceRule = 'H1' | 'H2' | 'H3';

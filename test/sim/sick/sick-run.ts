@@ -4,9 +4,10 @@ import { NodeSimulation } from '../nodes/node-simulation.ts';
 import { Recovery } from '../nodes/recovery.ts';
 import { sickMachinesOf } from '../nodes/sicknesses.ts';
 import type { Worker } from '../nodes/worker.ts';
-import type { SickMachines } from '../sick-machines.ts';
+import { Violation } from '../violation.ts';
+import { Journal } from '../world/journal.ts';
+import type { SickMachines } from '../world/sick-machines.ts';
 import { Disturbances } from './disturbances.ts';
-import { Journal } from './journal.ts';
 import { Probe } from './probe.ts';
 import { checkRest } from './rest-oracle.ts';
 import { ServiceOracle, type ServiceRule } from './service-oracle.ts';
@@ -57,7 +58,7 @@ export class SickRun {
     });
     cluster.logged = (who, text, context) => {
       logged(who, text, context);
-      journal.note(who, text, context);
+      journal.logged(who, text, context);
     };
     simulation.onDial = (client, endpoint) => journal.note(client, `dials ${endpoint}`);
   }
@@ -72,7 +73,7 @@ export class SickRun {
     if (role === 'all') this.#infectAll();
     else this.#infectOne();
     this.#watchFor(sickMs);
-    journal.throwIfViolated();
+    for (const [rule, text] of journal.violations) throw new Violation(rule, text);
     journal.note('all', 'ARE HEALTHY');
     this.#connecting.clear();
     for (const probe of this.#probes.values()) probe.stop();

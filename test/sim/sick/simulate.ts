@@ -1,5 +1,5 @@
+import type { SeedResult } from '../layer.ts';
 import { failureOf } from '../nodes/simulate.ts';
-import type { SeedResult } from '../seed-result.ts';
 import { sicknessKinds } from '../sickness.ts';
 import type { ServiceRule } from './service-oracle.ts';
 import { defaultTtlMs, drawSickConditions, type SickConditions, type SickOverrides } from './sick-conditions.ts';
@@ -43,7 +43,7 @@ export function simulateSickness(seed: number, options: SickOverrides & { readon
   const setting = [`${role} of ${cluster.nodes}`, JSON.stringify(sickness), `TTL ${cluster.ttl}`, ...extras];
   const message = `${found.error.message} [${setting.join(', ')}]`;
   const report = [
-    ...(options.logs === true ? [] : journal.excerpt),
+    ...(options.logs === true ? [] : journal.storyOf(found.rule)),
     ...(journal.violations.has(found.rule) ? [] : [...found.tail, found.error.stack]),
     '',
     ...found.table,

@@ -1,8 +1,8 @@
 import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { NodeSimulation } from '../nodes/node-simulation.ts';
-import type { SickMachines } from '../sick-machines.ts';
-import type { Journal } from './journal.ts';
+import type { Journal } from '../world/journal.ts';
+import type { SickMachines } from '../world/sick-machines.ts';
 
 interface VoterOracleDeps {
   readonly simulation: NodeSimulation;

@@ -28,8 +28,12 @@ export class ResettingProxy {
 
   /** Ends the connections of the client on this host, and refuses new ones until `heal`. */
   reset(host: string): void {
-    this.#refused.add(host);
+    this.refuse(host);
     for (const channel of this.#channels.get(host)?.splice(0) ?? []) channel.close();
+  }
+
+  refuse(host: string): void {
+    this.#refused.add(host);
   }
 
   heal(): void {

@@ -1,9 +1,8 @@
-import type { Failure } from '../../src/gateway/index.ts';
-import type { Host, HostListener } from '../../src/host/contract/index.ts';
-import { type NodeClock, RandomStream } from '../../src/testing/index.ts';
-import type { HostStart, HostWrappers } from '../../src/testing/test-cluster-options.ts';
-import { SimulatedThread, type SimulatedThreadOptions } from '../thread/simulated-thread.ts';
-import type { Scenario } from './steps.ts';
+import type { Failure } from '../../../src/gateway/index.ts';
+import type { Host, HostListener } from '../../../src/host/contract/index.ts';
+import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
+import type { HostStart, HostWrappers } from '../../../src/testing/test-cluster-options.ts';
+import { SimulatedThread, type SimulatedThreadOptions } from '../../thread/simulated-thread.ts';
 
 const ended: Failure = { code: 'BACKEND', text: 'the thread has ended' };
 const closed: Failure = { code: 'SHUTTING_DOWN', text: 'this node or client is closed' };
@@ -61,18 +60,23 @@ export class HostThread extends SimulatedThread {
   }
 }
 
-type ThreadTerms = Pick<Scenario, 'seed' | 'sessionTtl' | 'maxEventLoopBlock'>;
+interface ThreadTerms {
+  readonly seed: number;
+  readonly sessionTtl: number;
+  /** If it is set, most processes have a thread, and most of those this option. 0: none has the option. */
+  readonly maxEventLoopBlock?: number | undefined;
+}
 
-/** Puts the nodes and connections of some hosts into threads, as the scenario says. */
+/** Puts the nodes and connections of some hosts into threads. */
 export class Threads implements HostWrappers {
   /** The thread of the newest process, by host. */
   readonly byHost: Map<string, HostThread> = new Map();
-  readonly #scenario: ThreadTerms;
+  readonly #terms: ThreadTerms;
   readonly #stream: RandomStream;
 
-  constructor(scenario: ThreadTerms) {
-    this.#scenario = scenario;
-    this.#stream = new RandomStream(scenario.seed, 'hosts with threads');
+  constructor(terms: ThreadTerms) {
+    this.#terms = terms;
+    this.#stream = new RandomStream(terms.seed, 'hosts with threads');
   }
 
   node(start: HostStart): Host {
@@ -103,7 +107,7 @@ export class Threads implements HostWrappers {
     clock: NodeClock,
     kill: () => void,
   ): HostThread | undefined {
-    const { maxEventLoopBlock, sessionTtl: ttlMs } = this.#scenario;
+    const { maxEventLoopBlock, sessionTtl: ttlMs } = this.#terms;
     this.byHost.delete(name);
     if (maxEventLoopBlock === undefined || this.#stream.chance(0.15)) return undefined;
     const blockMsMax = this.#stream.chance(0.9) ? maxEventLoopBlock : 0;

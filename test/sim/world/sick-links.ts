@@ -1,7 +1,7 @@
-import type { RandomStream, SimulatedCluster } from '../../src/testing/index.ts';
-import { classify } from '../../src/testing/peer-network.ts';
-import type { Packet } from '../../src/transport/index.ts';
-import type { Sickness } from './sickness.ts';
+import type { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
+import { classify } from '../../../src/testing/peer-network.ts';
+import type { Packet } from '../../../src/transport/index.ts';
+import type { Sickness } from '../sickness.ts';
 
 type LinkSickness = Extract<Sickness, { kind: 'loss' | 'delay' }>;
 

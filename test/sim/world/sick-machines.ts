@@ -1,6 +1,6 @@
-import type { NodeClock, RandomStream, SimulatedCluster } from '../../src/testing/index.ts';
+import type { NodeClock, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
+import type { Sickness } from '../sickness.ts';
 import { SickLinks } from './sick-links.ts';
-import type { Sickness } from './sickness.ts';
 
 /** How a simulation runs the processes of its machines. */
 export interface MachineControl {

@@ -1,5 +1,3 @@
-import { grouped } from './grouped.ts';
-
 /** A call about a lock that is also leased. All times are milliseconds of one clock. */
 export interface LeaseCall {
   /** `lock` is an ordinary acquire, and `force` a forced release or a steal. */
@@ -49,9 +47,10 @@ export class LeaseOracle {
   }
 
   violations(): readonly string[] {
-    return [...grouped(this.#calls, ({ name }) => name).values()].flatMap((calls) =>
-      calls.flatMap((call) => (call.token === 0 || call.kind === 'lock' ? [] : violationsOf(call, calls))),
-    );
+    return [...new Set(this.#calls.map(({ name }) => name))].flatMap((name) => {
+      const calls = this.#calls.filter((call) => call.name === name);
+      return calls.flatMap((call) => (call.token === 0 || call.kind === 'lock' ? [] : violationsOf(call, calls)));
+    });
   }
 }
 
