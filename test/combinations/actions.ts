@@ -8,14 +8,14 @@ import { keep, withdrawUpgrades } from './holder.ts';
 import { callLease, extend } from './leases.ts';
 import type { Process } from './process.ts';
 import { namesOf, request } from './requests.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 import type { Action } from './steps.ts';
 import { attach } from './tickets.ts';
-import type { World } from './world.ts';
 
 const operator = { actor: 'test', reason: '' };
 
 /** Lets the process of a role take a step. */
-export function act(world: World, step: Action): void {
+export function act(world: ScenarioWorld, step: Action): void {
   const process = world.processAt(step.role);
   if (!process.canAct) return;
   const holds = world.holds.filter(({ isEnding, call }) => !isEnding && !call.terms.hangs);
@@ -69,8 +69,8 @@ export function act(world: World, step: Action): void {
   }
 }
 
-export function forceRelease(world: World, process: Process, name: string, token?: number): void {
-  world.leases.begin({ kind: 'force', name, id: undefined, from: world.cluster.now });
+export function forceRelease(world: ScenarioWorld, process: Process, name: string, token?: number): void {
+  world.leases.begin({ kind: 'force', name, id: undefined, from: world.now });
   makeCall(world, process, {
     kind: 'force release',
     names: [name],
@@ -78,7 +78,7 @@ export function forceRelease(world: World, process: Process, name: string, token
     limitMs: world.ttlMs,
     start: () => process.provider.forceRelease(name, { ...operator, token }),
     resolved: ({ tokens }) => {
-      for (const hold of world.holds) if (tokens.includes(hold.token)) hold.forcedAtMs ??= world.cluster.now;
+      for (const hold of world.holds) if (tokens.includes(hold.token)) hold.forcedAtMs ??= world.now;
     },
   });
 }
@@ -95,7 +95,12 @@ function ownOrAny<T extends { readonly process: Process }>(list: readonly T[], p
 
 const picked = <T>(list: readonly T[], pick: number): T | undefined => list.at(-1 - (pick % list.length));
 
-function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'downgrade', timeout?: number): void {
+function convert(
+  world: ScenarioWorld,
+  hold: Hold,
+  kind: 'upgrade' | 'try upgrade' | 'downgrade',
+  timeout?: number,
+): void {
   const { handle, process } = hold;
   if (!(handle instanceof ReaderWriterHandle)) return;
   const { mode } = hold;
@@ -124,10 +129,10 @@ function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'do
   if (hold.signal.aborted) call.dueIn(slackMs, 'late-loss');
 }
 
-function steal(world: World, process: Process, name: string): void {
+function steal(world: ScenarioWorld, process: Process, name: string): void {
   const { provider } = process;
   if (name === 's') return;
-  world.leases.begin({ kind: 'force', name, id: undefined, from: world.cluster.now });
+  world.leases.begin({ kind: 'force', name, id: undefined, from: world.now });
   makeCall(world, process, {
     kind: 'steal',
     names: [name],
@@ -138,7 +143,7 @@ function steal(world: World, process: Process, name: string): void {
   });
 }
 
-function requestRevoke(world: World, process: Process, name: string): void {
+function requestRevoke(world: ScenarioWorld, process: Process, name: string): void {
   makeCall(world, process, {
     kind: 'request revoke',
     names: [],
@@ -148,7 +153,7 @@ function requestRevoke(world: World, process: Process, name: string): void {
   });
 }
 
-function closeSession(world: World, process: Process, victim: Process): void {
+function closeSession(world: ScenarioWorld, process: Process, victim: Process): void {
   const { provider } = process;
   world.hadFaults = true;
   makeCall(world, process, {
@@ -171,7 +176,7 @@ function closeSession(world: World, process: Process, victim: Process): void {
   });
 }
 
-function raiseLevel(world: World, process: Process): void {
+function raiseLevel(world: ScenarioWorld, process: Process): void {
   // A client makes one request of an administrator at a time.
   if (
     ![1, 5].includes(world.scenario.level) ||

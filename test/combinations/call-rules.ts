@@ -2,7 +2,7 @@ import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts
 import { mayShareErrorOf } from './flights.ts';
 import { checkSettled } from './leftovers.ts';
 import type { Process } from './process.ts';
-import type { World } from './world.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 
 /** How to make a call, and what to do with its result. */
 export interface CallScript<T> extends CallPlan {
@@ -16,13 +16,13 @@ export interface CallScript<T> extends CallPlan {
 }
 
 /** Makes a call, and checks that it settles in time, and fails only for a reason. */
-export function makeCall<T>(world: World, process: Process, script: CallScript<T>): Call {
-  const { journal, cluster } = world;
+export function makeCall<T>(world: ScenarioWorld, process: Process, script: CallScript<T>): Call {
+  const { journal } = world;
   const call = new Call(journal, process, `call ${world.calls.length + 1}`, script);
   const { limitMs } = script;
-  const dueAt = cluster.now + (script.terms?.timeout ?? limitMs ?? Number.POSITIVE_INFINITY);
+  const dueAt = world.now + (script.terms?.timeout ?? limitMs ?? Number.POSITIVE_INFINITY);
   world.calls.push(call);
-  journal.step(`${call.name}: ${process.name} ${script.text}`);
+  journal.note(`${call.name}: ${process.name} ${script.text}`);
   if (limitMs !== undefined) call.dueIn(limitMs + graceOf(world, call), 'late-timeout');
   if (process.closingSince !== undefined) expectRefusal(world, call);
   const end = (failure: Failure | undefined): void => {
@@ -32,7 +32,7 @@ export function makeCall<T>(world: World, process: Process, script: CallScript<T
     journal.count('answer');
     if (failure === undefined) return journal.observe(`${call.name} resolves`);
     journal.observe(`${call.name} rejects with ${failure.code} (${failure.outcome}): ${failure.message}`);
-    checkFailure(world, call, failure, cluster.now >= dueAt - 1e-3);
+    checkFailure(world, call, failure, world.now >= dueAt - 1e-3);
     script.rejected?.(failure, call);
   };
   world
@@ -52,15 +52,15 @@ export function makeCall<T>(world: World, process: Process, script: CallScript<T
   return call;
 }
 
-export function abortCall(world: World, call: Call): void {
+export function abortCall(world: ScenarioWorld, call: Call): void {
   if (!call.isPending || call.signal.aborted) return;
-  world.journal.step(`${call.name} is aborted`);
+  world.journal.note(`${call.name} is aborted`);
   if (!call.hasWorked || call.kind === 'lead') call.dueIn(graceOf(world, call), 'late-abort');
   call.abort();
 }
 
 /** The process of this call is closing. It still serves the owners that hold locks. */
-export function expectRefusal(world: World, call: Call): void {
+export function expectRefusal(world: ScenarioWorld, call: Call): void {
   call.continuesWork ||= mayOwnerHold(world, call);
   if (!call.isRequest || call.hasWorked || call.continuesWork) return;
   // A flight reads first, which a client gives up after 10 s.
@@ -69,7 +69,7 @@ export function expectRefusal(world: World, call: Call): void {
   call.dueIn(call.kind === 'tick' ? 2 * world.ttlMs : graceOf(world, call), 'late-close');
 }
 
-function mayOwnerHold({ holds, calls, probe }: World, call: Call): boolean {
+function mayOwnerHold({ holds, calls, probe }: ScenarioWorld, call: Call): boolean {
   const { process, terms } = call;
   if (terms.owner === undefined) return false;
   // A ticket brings its owner along.
@@ -85,7 +85,7 @@ function mayOwnerHold({ holds, calls, probe }: World, call: Call): boolean {
 }
 
 /** Whether the owner of the call has held a lock since before the call, and still does. */
-function isOwnerAtWork({ holds }: World, { process, terms: { owner }, began }: Call): boolean {
+function isOwnerAtWork({ holds }: ScenarioWorld, { process, terms: { owner }, began }: Call): boolean {
   const own = holds.filter((hold) => hold.process === process && hold.call.terms.owner === owner);
   return owner !== undefined && own.some((hold) => hold.isInUse && hold.granted < began);
 }
@@ -95,14 +95,14 @@ function isOwnerAtWork({ holds }: World, { process, terms: { owner }, began }: C
  * or to write its register before the work. A worker releases its partitions and then its membership, and in an outage each
  * release waits for one TTL.
  */
-function graceOf({ ttlMs }: World, { kind, names, terms }: Call): number {
+function graceOf({ ttlMs }: ScenarioWorld, { kind, names, terms }: Call): number {
   if (kind === 'lead') return ttlMs + slackMs;
   if (kind === 'partitions') return 2 * ttlMs + slackMs;
   return kind === 'tick' && (names.includes('y') || terms.timeout === 0) ? 2 * ttlMs + slackMs : slackMs;
 }
 
 /** Checks an error of the call, or one that it has passed to a callback. */
-export function checkFailure(world: World, call: Call, failure: Failure, isTimeUp: boolean): void {
+export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure, isTimeUp: boolean): void {
   const { journal } = world;
   const { code, outcome, cause } = failure;
   if (call.process.end === 'killed') return;
@@ -132,7 +132,7 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
   }
 }
 
-function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): boolean {
+function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boolean): boolean {
   // leases.ts compares these with the state of the hold.
   if (call.kind === 'extend' && ['INVALID_ARGUMENT', 'NOT_HELD', 'LOCK_LOST'].includes(code)) return true;
   if (call.kind === 'extend' && code === 'TIMEOUT') return world.wasDisturbed;
@@ -171,7 +171,7 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
 }
 
 /** Whether the cluster can rightly count another hold or request for the owner of this call. A lost hold is none. */
-function mayWaitForItself({ calls, holds }: World, call: Call): boolean {
+function mayWaitForItself({ calls, holds }: ScenarioWorld, call: Call): boolean {
   const { owner } = call.terms;
   const isOpen = (other: Call): boolean => {
     // The owner goes with a ticket to another process, and the shared owner is in all of them.

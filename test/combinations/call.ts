@@ -1,4 +1,4 @@
-import type { Journal, Rule } from './journal.ts';
+import type { Journal } from '../sim/world/journal.ts';
 import type { Process } from './process.ts';
 import type { Action, Extras, Way } from './steps.ts';
 
@@ -61,7 +61,7 @@ export class Call {
   converted: { readonly isEnding: boolean } | undefined;
   readonly #journal: Journal;
   readonly #abort = new AbortController();
-  #due: { readonly atMs: number; readonly rule: Rule } | undefined;
+  #due: { readonly atMs: number; readonly rule: string } | undefined;
 
   constructor(journal: Journal, process: Process, name: string, { kind, names, terms = {} }: CallPlan) {
     this.#journal = journal;
@@ -97,7 +97,7 @@ export class Call {
   }
 
   /** The call must settle within `ms` milliseconds in which its process runs. The earliest such limit counts. */
-  dueIn(ms: number, rule: Rule, { evenAtWork = false } = {}): void {
+  dueIn(ms: number, rule: string, { evenAtWork = false } = {}): void {
     if (this.isWorking && !evenAtWork) return;
     const atMs = this.process.runMs + ms;
     if (atMs < (this.#due?.atMs ?? Number.POSITIVE_INFINITY)) this.#due = { atMs, rule };

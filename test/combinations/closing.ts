@@ -1,12 +1,12 @@
 import { slackMs } from './call.ts';
 import { expectRefusal, makeCall } from './call-rules.ts';
 import type { Process } from './process.ts';
-import type { World } from './world.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 
 /** The `closeTimeout` of a test cluster. */
 const closeMs = 1_000;
 
-export function close(world: World, process: Process, gracePeriod: number): void {
+export function close(world: ScenarioWorld, process: Process, gracePeriod: number): void {
   if (process.closingSince !== undefined && gracePeriod > 0) return;
   const own = () => world.calls.filter((call) => call.process === process && call.kind !== 'close');
   // The cluster may lose its leader or its majority.
@@ -28,7 +28,7 @@ export function close(world: World, process: Process, gracePeriod: number): void
 }
 
 /** A grace period ends when nothing is held any more. After a fault, the process may have to wait for answers. */
-export function expectEndOfGrace(world: World): void {
+export function expectEndOfGrace(world: ScenarioWorld): void {
   if (world.wasDisturbed) return;
   for (const { process } of world.calls.filter(({ kind, isPending }) => kind === 'close' && isPending)) {
     const open = world.calls.filter((call) => call.process === process && call.isPending);

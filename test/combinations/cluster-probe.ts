@@ -12,8 +12,6 @@ import type { HostStart, HostWrappers } from '../../src/testing/test-cluster-opt
  */
 export class ClusterProbe implements HostWrappers {
   onQuery: (host: string, query: Query) => void = () => undefined;
-  /** The clock of each client's connection. */
-  readonly clientClocks: Map<string, NodeClock> = new Map();
   /** The tokens of the holds whose process was told that somebody has ended them, their session or their cluster. */
   readonly toldRevoked: Set<number> = new Set();
   /** By token: how the session of a hold has ended, once the cluster has told its process. */
@@ -46,7 +44,6 @@ export class ClusterProbe implements HostWrappers {
   }
 
   client(start: HostStart, clock: NodeClock): Host {
-    this.clientClocks.set(start.name, clock);
     return this.#probed(start.name, this.#inner.client(start, clock));
   }
 

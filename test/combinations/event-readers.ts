@@ -1,9 +1,9 @@
 import { abortCall, makeCall } from './call-rules.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 import type { ReadEvents } from './steps.ts';
-import type { World } from './world.ts';
 
 /** One loop over `events`, as a call that settles when the loop ends. `leftovers.ts` checks that its polling ends too. */
-export function readEvents(world: World, { role, prefix, endsBy }: ReadEvents): void {
+export function readEvents(world: ScenarioWorld, { role, prefix, endsBy }: ReadEvents): void {
   const { journal } = world;
   const process = world.processAt(role);
   if (!process.canAct) return;
@@ -26,7 +26,7 @@ export function readEvents(world: World, { role, prefix, endsBy }: ReadEvents): 
 }
 
 /** Ends the newest reader. */
-export function endReader(world: World): void {
+export function endReader(world: ScenarioWorld): void {
   const reader = world.calls.findLast(({ kind, isPending }) => kind === 'read events' && isPending);
   if (reader?.process.canAct === true) abortCall(world, reader);
 }

@@ -1,6 +1,7 @@
+import { linksOf } from '../sim/world/faults.ts';
 import type { Process, Stop } from './process.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 import type { Delivery, Fault, Host } from './steps.ts';
-import type { World } from './world.ts';
 
 /**
  * A suspend lasts at least so long, which is more than the session margin. Several shorter ones could add up unnoticed,
@@ -11,8 +12,8 @@ const suspendMsMin = 450;
 const needThreads: readonly Fault['kind'][] = ['block', 'block at grant', 'pause thread', 'end thread'];
 
 /** Causes or ends a fault. Returns a promise only if time passes, so that the next step follows in the same turn. */
-export function disturb(world: World, step: Fault): Promise<void> | undefined {
-  const { cluster, journal } = world;
+export function disturb(world: ScenarioWorld, step: Fault): Promise<void> | undefined {
+  const { journal } = world;
   switch (step.kind) {
     case 'deliver':
       deliver(world, step.what);
@@ -26,11 +27,11 @@ export function disturb(world: World, step: Fault): Promise<void> | undefined {
     case 'restart':
       return recover(world);
     case 'split nodes':
-      journal.step('the nodes are cut off from each other');
+      journal.note('the nodes are cut off from each other');
       journal.count('fault: split nodes');
       world.hadFaults = true;
       heal(world);
-      cluster.partition(...cluster.nodeIds.map((id) => [id]));
+      for (const nodeId of world.nodeIds) world.faults.isolate(nodeId);
       world.isPartitioned = true;
       return undefined;
     default:
@@ -39,23 +40,23 @@ export function disturb(world: World, step: Fault): Promise<void> | undefined {
 }
 
 /** Ends all faults, and replaces the processes that have ended. */
-export async function recover(world: World): Promise<void> {
+export async function recover(world: ScenarioWorld): Promise<void> {
   heal(world);
   resume(world);
   deliver(world, 'all');
   // A node can start again only when its application has noticed the end of the thread.
-  if (world.processes.some(({ thread, end }) => thread?.hasEnded && end === undefined)) await world.cluster.advance(0);
+  if (world.processes.some(({ thread, end }) => thread?.hasEnded && end === undefined)) await world.advance(0);
   await world.replaceEnded();
 }
 
-function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>): Promise<void> | undefined {
-  const { cluster, journal } = world;
+function disturbHost(world: ScenarioWorld, step: Extract<Fault, { readonly host: Host }>): Promise<void> | undefined {
+  const { journal } = world;
   const process = world.processAt(step.host);
   const { host, name } = process;
   if (process.end !== undefined || (step.kind === 'kill' && !process.isNode)) return undefined;
   if (needThreads.includes(step.kind) && process.thread?.hasEnded !== false) return undefined;
   const detail = 'direction' in step ? ` messages ${step.direction}` : 'ms' in step ? ` by ${step.ms} ms at` : '';
-  journal.step(`${step.kind}${detail} ${name}`);
+  journal.note(`${step.kind}${detail} ${name}`);
   journal.count(`fault: ${step.kind}`);
   if (step.kind === 'block' || step.kind === 'block at grant') world.hadBlocks = true;
   else world.hadFaults = true;
@@ -69,37 +70,38 @@ function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>
     case 'jump clock':
       if (world.holds.some((hold) => hold.process === process && hold.isInUse))
         journal.count('clock jumps under a hold');
-      return void cluster.jumpClock(host, step.ms);
+      return void world.hosts.clock(host).stepWall(step.ms);
     case 'disconnect':
       world.isPartitioned = true;
-      return void world.proxy?.reset(host);
+      return void world.proxy.reset(host);
     case 'isolate':
       world.isPartitioned = true;
-      return void cluster.isolate(host);
+      world.isolated.add(host);
+      return void world.faults.cut(linksOf(host, world.hosts.names));
     case 'kill':
       process.resume();
       process.end = 'killed';
       process.thread?.application.kill();
-      return void cluster.kill(host);
+      return void world.faults.crash(host);
     default:
       if (step.kind === 'suspend' && process.isBlocked) journal.count('suspend in a block');
       process.stop(step.kind);
-      return step.kind === 'suspend' ? cluster.advance(suspendMsMin) : undefined;
+      return step.kind === 'suspend' ? world.advance(suspendMsMin) : undefined;
   }
 }
 
-function blockAtGrant({ journal }: World, process: Process): void {
+function blockAtGrant({ journal }: ScenarioWorld, process: Process): void {
   const { thread } = process;
   if (thread === undefined) return;
   thread.onSubmitted = ({ kind }) => {
     if (kind !== 'begun') return;
     thread.onSubmitted = () => undefined;
-    journal.step(`block ${process.name}`);
+    journal.note(`block ${process.name}`);
     process.stop('block');
   };
 }
 
-function endThread({ journal, holds }: World, process: Process): void {
+function endThread({ journal, holds }: ScenarioWorld, process: Process): void {
   if (process.isBlocked) journal.count('thread ends in a block');
   const noticed = (): void => {
     process.end ??= 'killed';
@@ -111,25 +113,26 @@ function endThread({ journal, holds }: World, process: Process): void {
   });
 }
 
-function deliver({ journal, messages }: World, what: Delivery): void {
+function deliver({ journal, messages }: ScenarioWorld, what: Delivery): void {
   if (!messages.isHolding) return;
-  journal.step(what === 'lose' ? 'messages between nodes are lost, others are delivered' : `deliver ${what}`);
+  journal.note(what === 'lose' ? 'messages between nodes are lost, others are delivered' : `deliver ${what}`);
   const count = messages.deliver(what);
   if (what === 'one' && count > 0) journal.count('single message delivered');
   if (what === 'all' && count > 2) journal.count('three messages in one turn');
 }
 
-function heal(world: World): void {
+function heal(world: ScenarioWorld): void {
   if (!world.isPartitioned) return;
-  world.journal.step('heal');
+  world.journal.note('heal');
   world.isPartitioned = false;
+  world.isolated.clear();
   world.cluster.heal();
-  world.proxy?.heal();
+  world.proxy.heal();
 }
 
-function resume({ journal, processes }: World, stops?: readonly Stop[]): void {
+function resume({ journal, processes }: ScenarioWorld, stops?: readonly Stop[]): void {
   for (const process of processes) {
     if (stops === undefined && process.thread !== undefined) process.thread.onSubmitted = () => undefined;
-    if (process.resume(stops)) journal.step(`resume ${process.name}${stops ? ` after ${stops.join(' or ')}` : ''}`);
+    if (process.resume(stops)) journal.note(`resume ${process.name}${stops ? ` after ${stops.join(' or ')}` : ''}`);
   }
 }

@@ -1,11 +1,11 @@
 import type { LockHandle } from '../../src/index.ts';
+import type { Journal } from '../sim/world/journal.ts';
 import { type Call, failureOf, slackMs, WorkError } from './call.ts';
-import type { Journal } from './journal.ts';
 
 /** What the rules need of the world. */
-interface World {
+interface ScenarioWorld {
   readonly journal: Journal;
-  readonly cluster: { readonly now: number };
+  readonly now: number;
   readonly calls: readonly Call[];
 }
 
@@ -26,12 +26,12 @@ interface Run {
 
 /** The single flights of a run, with their rules. */
 export class Flights {
-  readonly #world: World;
+  readonly #world: ScenarioWorld;
   readonly #runs: Run[] = [];
   /** Callers with `shareErrors` that were waiting when the work of their process failed. */
   readonly #failed = new Set<Call>();
 
-  constructor(world: World) {
+  constructor(world: ScenarioWorld) {
     this.#world = world;
   }
 
@@ -60,10 +60,10 @@ export class Flights {
   }
 
   async #run(call: Call, handle: LockHandle, work: (handle: LockHandle) => Promise<void>): Promise<number> {
-    const { journal, cluster } = this.#world;
+    const { journal } = this.#world;
     const run: Run = { call, token: handle.fencingToken };
     const ofKey = (): readonly Run[] => this.#runs.filter((other) => other.call.names[0] === handle.name);
-    const isKept = (other: Run): boolean => hasPublished(other) && cluster.now < (other.endedAtMs ?? 0) + keepMs;
+    const isKept = (other: Run): boolean => hasPublished(other) && this.#world.now < (other.endedAtMs ?? 0) + keepMs;
     if (handle.name === 'y' && ofKey().some((other) => other.token < run.token && isKept(other)))
       journal.violate('flight-twice', `${call.name} runs although a result is kept`);
     if (this.#failed.has(call)) journal.violate('error-not-shared', `${call.name} runs in spite of shareErrors`);
@@ -75,7 +75,7 @@ export class Flights {
       if (call.isWorking && handle.signal.reason?.reason === 'overdue') this.#expectSharing(call);
     });
     await work(handle);
-    run.endedAtMs = cluster.now;
+    run.endedAtMs = this.#world.now;
     run.isSuperseded = ofKey().some((other) => other.token > run.token);
     if (call.terms.fails === undefined) return at;
     journal.count('work of a flight throws');

@@ -1,15 +1,15 @@
 import { SemaphoreHandle } from '../../src/index.ts';
 import type { Call, Failure } from './call.ts';
 import type { Grant, Hold } from './hold.ts';
-import type { World } from './world.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 
 /** The permits of the semaphore. */
 export const permitsMax = 3;
 
 /** A process has seen a new hold, or the upgrade of one. `call` has asked for that. */
-export function checkGrant(world: World, hold: Hold, call: Call): void {
-  const { journal, cluster, holds, grants } = world;
-  const grant: Grant = { hold, token: hold.token, mode: hold.mode, atMs: cluster.now, moment: journal.moment() };
+export function checkGrant(world: ScenarioWorld, hold: Hold, call: Call): void {
+  const { journal, holds, grants } = world;
+  const grant: Grant = { hold, token: hold.token, mode: hold.mode, atMs: world.now, moment: journal.moment() };
   journal.observe(`${hold.name}: ${hold.process.name} has ${hold.lock} (${hold.mode}) with token ${hold.token}`);
   // An entry or turn has the token of a hold that may be older than its request.
   const isShared = call.terms.reentrant === true || call.terms.localHandOff === true;
@@ -22,8 +22,8 @@ export function checkGrant(world: World, hold: Hold, call: Call): void {
   }
   grants.push(grant);
   world.leases.resolved(
-    world.leases.begin({ kind: 'lock', name: hold.lock, id: undefined, from: cluster.now }),
-    cluster.now,
+    world.leases.begin({ kind: 'lock', name: hold.lock, id: undefined, from: world.now }),
+    world.now,
     { fencingToken: hold.token, remaining: () => 0 },
   );
   for (const other of holds) {
@@ -38,8 +38,8 @@ export function checkGrant(world: World, hold: Hold, call: Call): void {
 }
 
 /** Reads `isHeld`, and checks that it may be true. A stopped process is not asked, unless only its application is blocked. */
-export function poll(world: World, hold: Hold): boolean {
-  const { journal, cluster } = world;
+export function poll(world: ScenarioWorld, hold: Hold): boolean {
+  const { journal } = world;
   const { process } = hold;
   if ((process.isStopped && !(process.isBlocked && process.canAct)) || hold.handle === undefined) return false;
   if (!hold.handle.isHeld) {
@@ -56,30 +56,31 @@ export function poll(world: World, hold: Hold): boolean {
   if (superseded !== undefined && !mayBeForced(world, hold)) {
     journal.violate('two-holders', `${hold.name} says that it is held, but a later holder has had ${hold.lock}`);
   } else if (superseded !== undefined) journal.count('forced holder does not know yet');
-  if (cluster.now > (endedAt(world, hold) ?? Number.POSITIVE_INFINITY) + world.ttlMs) {
+  if (world.now > (endedAt(world, hold) ?? Number.POSITIVE_INFINITY) + world.ttlMs) {
     journal.violate('forced-loss-unnoticed', `${hold.name} says that it is held, a session TTL after its end`);
   }
   const maxHold = Math.max(
     ...possibleOrigins(world, hold).map(({ terms }) => terms.maxHold ?? Number.POSITIVE_INFINITY),
   );
   const [first = hold] = world.holds.filter(({ token }) => token === hold.token);
-  if (cluster.now > Math.max(first.grantedAtMs + maxHold, extendedUntil(world, hold)))
+  if (world.now > Math.max(first.grantedAtMs + maxHold, extendedUntil(world, hold)))
     journal.violate('max-hold', `${hold.name} is held beyond its maxHold`);
-  hold.heldAtMs = cluster.now;
+  hold.heldAtMs = world.now;
   return true;
 }
 
 /** The latest end of any extension of this hold, through whichever of its entries. */
-export function extendedUntil({ holds }: World, { token }: Hold): number {
+export function extendedUntil({ holds }: ScenarioWorld, { token }: Hold): number {
   const extensions = holds.flatMap((each) => (each.token === token ? [...each.extensions] : []));
   return Math.max(...extensions.map(({ ms, settledAtMs }) => settledAtMs + ms));
 }
 
 /** Since when another process knows that the cluster has ended this hold. */
-export const endedAt = (world: World, hold: Hold): number | undefined => hold.forcedAtMs ?? supersededAt(world, hold);
+export const endedAt = (world: ScenarioWorld, hold: Hold): number | undefined =>
+  hold.forcedAtMs ?? supersededAt(world, hold);
 
 /** Whether an operator or a transfer may have ended it. Only then may its holder learn of the end after others. */
-export function mayBeForced({ calls }: World, hold: Hold): boolean {
+export function mayBeForced({ calls }: ScenarioWorld, hold: Hold): boolean {
   // A turn can belong to a hold that is older than its request.
   const began = hold.call.terms.localHandOff ? 0 : hold.call.began;
   return calls.some(
@@ -93,7 +94,7 @@ export function mayBeForced({ calls }: World, hold: Hold): boolean {
 const forcing: readonly Call['kind'][] = ['force release', 'steal', 'attach'];
 
 /** The signal of the hold has aborted. */
-export function checkLoss(world: World, hold: Hold): void {
+export function checkLoss(world: ScenarioWorld, hold: Hold): void {
   const { journal, calls } = world;
   const reason = hold.lossReason;
   // A flight asks for one lock for several callers, but the limit must be that of the caller who runs.
@@ -115,9 +116,9 @@ export function checkLoss(world: World, hold: Hold): void {
  * Call it when the caller gives up these holds, and the returned function with the result of the call that releases them.
  * That result must be a loss if the signal says so, or if another holder has had the lock before the release.
  */
-export function expectResult(world: World, holds: readonly Hold[]): (failure: Failure | undefined) => void {
-  const { journal, cluster } = world;
-  const releasedAt = cluster.now;
+export function expectResult(world: ScenarioWorld, holds: readonly Hold[]): (failure: Failure | undefined) => void {
+  const { journal } = world;
+  const releasedAt = world.now;
   const superseded = holds.filter((hold) => endedAt(world, hold) !== undefined);
   // Reading a handle compares the clocks, which the release must do by itself in the other scenarios.
   const leftMs = world.scenario.polls ? Math.min(...holds.map(({ handle }) => handle?.remaining() ?? 0)) : 0;
@@ -127,7 +128,7 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
   const mayLackAnswer = ({ process, token }: Hold): boolean => {
     if (!world.hadFaults || world.probe.toldRevoked.has(token)) return false;
     const isOwnClose = process.closingSince !== undefined && (world.probe.toldEnds.get(token) ?? 'closed') === 'closed';
-    return isOwnClose || cluster.now >= releasedAt + (leftMs || world.ttlMs / 2);
+    return isOwnClose || world.now >= releasedAt + (leftMs || world.ttlMs / 2);
   };
   const isBounded = world.calls.some(({ terms }) => terms.maxHold !== undefined);
   return (failure) => {
@@ -142,14 +143,14 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
         journal.violate('loss-after-release', `${holds[0]?.name} was released in time, but is reported as lost`);
     }
     if (failure === undefined || failure.code === 'LOCK_LOST') {
-      const isConfirmed = cluster.now < releasedAt + world.ttlMs;
+      const isConfirmed = world.now < releasedAt + world.ttlMs;
       if (isConfirmed) for (const hold of holds) hold.over ??= journal.moment();
     }
     if (failure?.code === 'LOCK_LOST' || failure?.code === 'AbortError') return journal.count('release reports a loss');
     // A holder that is not told of a forced release can pass the lock on, or wait in vain for the answer to its release.
     const cannotKnow = (hold: Hold): boolean =>
       mayBeForced(world, hold) &&
-      (hold.call.terms.localHandOff === true || cluster.now >= releasedAt + world.ttlMs - 1 || mayLackAnswer(hold));
+      (hold.call.terms.localHandOff === true || world.now >= releasedAt + world.ttlMs - 1 || mayLackAnswer(hold));
     const lost = holds.find((hold) => hold.signal.aborted || (superseded.includes(hold) && !cannotKnow(hold)));
     if (lost === undefined || lost.process.end === 'killed') return;
     journal.violate(
@@ -159,11 +160,11 @@ export function expectResult(world: World, holds: readonly Hold[]): (failure: Fa
   };
 }
 
-const supersededAt = ({ grants }: World, hold: Hold): number | undefined =>
+const supersededAt = ({ grants }: ScenarioWorld, hold: Hold): number | undefined =>
   grants.find((grant) => hold.isSupersededBy(grant))?.atMs;
 
 /** The requests whose options the hold may have. A reentrant request can enter the hold of any other one of its owner. */
-function possibleOrigins({ calls }: World, hold: Hold): readonly Call[] {
+function possibleOrigins({ calls }: ScenarioWorld, hold: Hold): readonly Call[] {
   const { reentrant, owner } = hold.call.terms;
   if (!reentrant) return [hold.call];
   return calls.filter(
@@ -171,8 +172,8 @@ function possibleOrigins({ calls }: World, hold: Hold): readonly Call[] {
   );
 }
 
-function checkSameToken(world: World, hold: Hold, earlier: Hold): void {
-  const { journal, cluster } = world;
+function checkSameToken(world: ScenarioWorld, hold: Hold, earlier: Hold): void {
+  const { journal } = world;
   const [terms, others] = [hold.call.terms, earlier.call.terms];
   const isEntry = (terms.reentrant || others.reentrant) && terms.owner === others.owner;
   const isTurn = terms.localHandOff && others.localHandOff && hold.turn > earlier.turn;
@@ -184,13 +185,13 @@ function checkSameToken(world: World, hold: Hold, earlier: Hold): void {
   if (earlier.lostAtMs === undefined) return;
   if (poll(world, hold))
     journal.violate('held-after-end', `${hold.name} is held with the token of the lost ${earlier.name}`);
-  if (earlier.lossReason === 'overdue' && earlier.lostAtMs < cluster.now) {
+  if (earlier.lossReason === 'overdue' && earlier.lostAtMs < world.now) {
     journal.violate('overdue-entry', `${hold.name} has entered ${earlier.name}, which was overdue`);
   }
 }
 
 /** A forced release can end a delay, and `close` leaves none. */
-function checkLockDelay(world: World, former: Hold, next: Grant): void {
+function checkLockDelay(world: ScenarioWorld, former: Hold, next: Grant): void {
   const delayMs = Math.min(...possibleOrigins(world, former).map(({ terms }) => terms.lockDelay ?? 0));
   if (delayMs === 0 || former.process.closingSince !== undefined || mayBeForced(world, former)) return;
   if (!former.signal.aborted && former.isEnding) return;
@@ -203,7 +204,7 @@ function checkLockDelay(world: World, former: Hold, next: Grant): void {
   );
 }
 
-function checkPermits(world: World): void {
+function checkPermits(world: ScenarioWorld): void {
   let permits = 0;
   for (const hold of world.holds) {
     const { handle } = hold;

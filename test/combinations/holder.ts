@@ -4,7 +4,7 @@ import { type Call, type Failure, slackMs } from './call.ts';
 import { makeCall } from './call-rules.ts';
 import { Hold } from './hold.ts';
 import { checkGrant, checkLoss, expectResult, poll } from './hold-rules.ts';
-import type { World } from './world.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 
 /** What a caller is given with a grant. */
 export type Given = LockHandle | CompositeHandle | WebLock;
@@ -14,7 +14,7 @@ export type LossReaction = (hold: Hold) => void;
 
 /** The caller has a handle, which it releases itself. `release`: another way to do that, which need not report a loss. */
 export function keep(
-  world: World,
+  world: ScenarioWorld,
   call: Call,
   handle: LockHandle | CompositeHandle,
   { onLost, release }: { readonly onLost?: LossReaction; readonly release?: () => Promise<void> } = {},
@@ -41,11 +41,11 @@ export function keep(
 
 /** The function that `use`, an election, a tick or a web lock runs under its lock. It lasts until a step ends it. */
 export class Work {
-  readonly #world: World;
+  readonly #world: ScenarioWorld;
   readonly #onLost: LossReaction;
   #check: ((failure: Failure | undefined) => void) | undefined;
 
-  constructor(world: World, onLost: LossReaction) {
+  constructor(world: ScenarioWorld, onLost: LossReaction) {
     this.#world = world;
     this.#onLost = onLost;
   }
@@ -65,7 +65,7 @@ export class Work {
     }
     return new Promise((resolve) => {
       endWith(world, holds, () => {
-        world.journal.step(`the work of ${call.name} ends`);
+        world.journal.note(`the work of ${call.name} ends`);
         call.isWorking = false;
         if (call.kind !== 'lead') this.#check = expectResult(world, holds);
         // A tick writes its register before it releases, and an election goes on.
@@ -90,7 +90,7 @@ export class Work {
 }
 
 /** Adds a listener for `lost`, which must be called once if the hold is or was lost. */
-export function listenForLoss(world: World, hold: Hold, onLost?: LossReaction): void {
+export function listenForLoss(world: ScenarioWorld, hold: Hold, onLost?: LossReaction): void {
   const { journal } = world;
   const at = hold.lostEvents.push(0) - 1;
   const listener = (): void => {
@@ -117,8 +117,8 @@ export function withdrawUpgrades({ upgrades }: Hold): void {
   }
 }
 
-function receive(world: World, call: Call, given: Given, onLost: LossReaction | undefined): readonly Hold[] {
-  const { journal, cluster } = world;
+function receive(world: ScenarioWorld, call: Call, given: Given, onLost: LossReaction | undefined): readonly Hold[] {
+  const { journal } = world;
   const { closingSince, runMs } = call.process;
   // The work of a tick begins some time after its grant.
   if (runMs > (closingSince ?? runMs) && !call.continuesWork && call.kind !== 'tick') {
@@ -132,7 +132,7 @@ function receive(world: World, call: Call, given: Given, onLost: LossReaction | 
   if (given instanceof CompositeHandle) journal.count('grant of several locks');
   return (given instanceof CompositeHandle ? given.parts : [given]).map((part) => {
     const hold = new Hold(`hold ${world.holds.length + 1}`, call, part, {
-      nowMs: cluster.now,
+      nowMs: world.now,
       moment: journal.moment(),
     });
     world.holds.push(hold);
@@ -142,7 +142,7 @@ function receive(world: World, call: Call, given: Given, onLost: LossReaction | 
   });
 }
 
-function listen(world: World, hold: Hold, onLost: LossReaction | undefined): void {
+function listen(world: ScenarioWorld, hold: Hold, onLost: LossReaction | undefined): void {
   const { handle, signal, call } = hold;
   if (signal.aborted) {
     world.journal.count('grant that is lost on arrival');
@@ -161,17 +161,17 @@ function listen(world: World, hold: Hold, onLost: LossReaction | undefined): voi
   });
 }
 
-function lost(world: World, hold: Hold): void {
-  const { journal, cluster } = world;
+function lost(world: ScenarioWorld, hold: Hold): void {
+  const { journal } = world;
   journal.observe(`${hold.name} is lost: ${hold.lossReason}`);
   journal.count('loss');
   journal.count(`loss: ${hold.lossReason}`);
   if (hold.process.isBlocked) journal.count(`loss in a block: ${hold.lossReason}`);
-  hold.lostAtMs = cluster.now;
+  hold.lostAtMs = world.now;
   hold.over ??= journal.moment();
   // A process that runs notices these two before the cluster ends the hold.
   if (['overdue', 'deadline'].includes(hold.lossReason ?? '') && !hold.process.wasEverStopped)
-    hold.heldAtMs = cluster.now;
+    hold.heldAtMs = world.now;
   checkLoss(world, hold);
   for (const upgrade of hold.upgrades.filter(({ isPending }) => isPending)) {
     journal.count('loss during an upgrade');
@@ -179,13 +179,13 @@ function lost(world: World, hold: Hold): void {
   }
 }
 
-function released(world: World, hold: Hold): void {
+function released(world: ScenarioWorld, hold: Hold): void {
   hold.isReleased = true;
   withdrawUpgrades(hold);
   poll(world, hold);
 }
 
-function endWith(world: World, holds: readonly Hold[], end: () => void): void {
+function endWith(world: ScenarioWorld, holds: readonly Hold[], end: () => void): void {
   const once = (): void => {
     if (holds.some(({ isEnding }) => isEnding)) return;
     for (const hold of holds) hold.isEnding = true;

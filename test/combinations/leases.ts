@@ -4,14 +4,14 @@ import { makeCall } from './call-rules.ts';
 import type { Hold } from './hold.ts';
 import { mayBeForced, poll } from './hold-rules.ts';
 import type { Process } from './process.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 import type { LeaseStep } from './steps.ts';
-import type { World } from './world.ts';
 
 /** Makes a call of a lease of the lock `x`. */
-export function callLease(world: World, process: Process, { call: kind, id, ttl, timeout }: LeaseStep): void {
-  const { leases, cluster, journal } = world;
+export function callLease(world: ScenarioWorld, process: Process, { call: kind, id, ttl, timeout }: LeaseStep): void {
+  const { leases, journal } = world;
   const lease = process.provider.createLease('x', id);
-  const recorded = leases.begin({ kind, name: 'x', id, from: cluster.now });
+  const recorded = leases.begin({ kind, name: 'x', id, from: world.now });
   makeCall<LeaseResult>(world, process, {
     kind: 'lease',
     names: ['x'],
@@ -20,18 +20,18 @@ export function callLease(world: World, process: Process, { call: kind, id, ttl,
     start: ({ signal }) =>
       kind === 'release' ? lease.release({ timeout, signal }) : lease[kind]({ ttl, timeout, signal }),
     resolved: (result) => {
-      leases.resolved(recorded, cluster.now, result);
+      leases.resolved(recorded, world.now, result);
       journal.count(`lease: ${kind} ${recorded.outcome}`);
       for (const hold of world.holds.filter(({ lock, token }) => lock === 'x' && token < recorded.token)) {
         if (poll(world, hold) && !mayBeForced(world, hold))
           journal.violate('two-holders', `${hold.name} says that it is held, but x was leased since`);
       }
     },
-    rejected: ({ outcome }) => leases.rejected(recorded, cluster.now, outcome),
+    rejected: ({ outcome }) => leases.rejected(recorded, world.now, outcome),
   });
 }
 
-export function extend(world: World, hold: Hold, ms: number): void {
+export function extend(world: ScenarioWorld, hold: Hold, ms: number): void {
   const { handle, process } = hold;
   if (handle === undefined) return;
   const extension = { ms, settledAtMs: Number.POSITIVE_INFINITY };
@@ -42,11 +42,11 @@ export function extend(world: World, hold: Hold, ms: number): void {
     text: `extends ${hold.name} to ${ms}`,
     start: () => handle.extend(ms),
     resolved: () => {
-      extension.settledAtMs = world.cluster.now;
+      extension.settledAtMs = world.now;
       world.journal.count('extension');
     },
     rejected: ({ code, outcome }) => {
-      extension.settledAtMs = world.cluster.now;
+      extension.settledAtMs = world.now;
       if (outcome === 'not-applied' || code === 'INVALID_ARGUMENT') hold.extensions.delete(extension);
       if ((code === 'LOCK_LOST' && !hold.signal.aborted) || (code === 'NOT_HELD' && !hold.isEnding))
         world.journal.violate('wrong-error', `the extension of ${hold.name} has no reason to fail with ${code}`);

@@ -1,14 +1,14 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { Call } from './call.ts';
 import { checkSettled } from './leftovers.ts';
-import { World } from './world.ts';
+import { ScenarioWorld } from './scenario-world.ts';
 
 it.each([
   { when: 'during its own backlog', role: 0, afterMs: 0, rules: [] },
   { when: 'after its own backlog', role: 0, afterMs: 500, rules: ['left-by-call'] },
   { when: 'during the backlog of another process', role: 1, afterMs: 0, rules: ['left-by-call'] },
 ] as const)('a hold that a process leaves behind $when violates $rules', async ({ role, afterMs, rules }) => {
-  const world = await World.start({
+  const world = new ScenarioWorld({
     seed: 1,
     sessionTtl: 2_000,
     networkDelay: 1,
@@ -18,17 +18,18 @@ it.each([
     hasSmallBounds: true,
     steps: [],
   });
-  const { cluster, journal } = world;
-  onTestFinished(() => cluster.close());
+  const { journal } = world;
+  onTestFinished(() => world.close());
+  await world.begin();
   const process = world.processAt(role);
   // The world knows of no call or handle that needs this hold.
-  await cluster.settle(process.provider.acquireLock('left'));
+  await world.settle(process.provider.acquireLock('left'));
   const burst = [...'abcdefgh'].map((name) => world.processAt(0).provider.acquireLock(name));
-  await cluster.until(() => journal.countOf('requests that wait in a lane') > 0);
-  await cluster.advance(afterMs);
+  expect(await world.until(() => journal.countOf('requests that wait in a lane') > 0, 60_000)).toBe(true);
+  await world.advance(afterMs);
 
   checkSettled(world, new Call(journal, process, 'call', { kind: 'acquire', names: ['left'] }));
 
-  await cluster.settle(Promise.all(burst));
+  await world.settle(Promise.all(burst));
   expect([...journal.violations.keys()]).toEqual(rules);
 });

@@ -3,14 +3,14 @@ import type { HolderView } from '../../src/index.ts';
 import type { Call } from './call.ts';
 import type { Hold } from './hold.ts';
 import type { Process } from './process.ts';
-import type { World } from './world.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 
 /**
  * A settled call leaves no hold and no waiting request that only it needed. Without a fault, that is so at once. After a
  * fault, the clean-up may follow, and the ending waits for it. The same goes while the process has a backlog, because
  * an acquire that is given up waits only a few milliseconds for its withdrawal.
  */
-export function checkSettled(world: World, call: Call): void {
+export function checkSettled(world: ScenarioWorld, call: Call): void {
   const { journal } = world;
   const [leftover] = leftoversOf(world, call.process, { sparesLostHolds: true });
   if (world.wasDisturbed) return journal.count(leftover ? 'clean-up that follows a fault' : 'clean after a fault');
@@ -22,11 +22,11 @@ export function checkSettled(world: World, call: Call): void {
 }
 
 /** What the cluster has for any process, although none of its calls or handles needs it. */
-export const allLeftovers = (world: World): readonly string[] =>
+export const allLeftovers = (world: ScenarioWorld): readonly string[] =>
   world.processes.flatMap((process) => leftoversOf(world, process, { sparesLostHolds: false }));
 
 /** A process makes a query only for a call that has not settled, also during faults. */
-export function checkQuery(world: World, host: string, query: Query): void {
+export function checkQuery(world: ScenarioWorld, host: string, query: Query): void {
   const process = world.processes.find((each) => each.host === host);
   // The test verifies holds outside of any call. That cannot be told from the `verify` of a scheduled job.
   if (process === undefined || process.end === 'killed' || process === world.inspector || query.kind === 'verify')
@@ -51,7 +51,7 @@ function mayAsk(call: Call, query: Query): boolean {
 
 const concerns = ({ names }: Call, lock: string): boolean => names.includes(lock.replace(/\/partition\/\d+$/, ''));
 
-const pendingCalls = ({ calls }: World, process: Process): readonly Call[] =>
+const pendingCalls = ({ calls }: ScenarioWorld, process: Process): readonly Call[] =>
   calls.filter((call) => call.process === process && call.isPending);
 
 /**
@@ -59,7 +59,7 @@ const pendingCalls = ({ calls }: World, process: Process): readonly Call[] =>
  * only reports the loss, so the cluster may learn of it later.
  */
 function leftoversOf(
-  world: World,
+  world: ScenarioWorld,
   process: Process,
   options: { readonly sparesLostHolds: boolean },
 ): readonly string[] {
@@ -104,7 +104,7 @@ function isNeeded(
 const mayBeUpgraded = ({ upgrades, isSettled }: Hold): boolean => upgrades.length > 0 && !isSettled;
 
 /** A sticky hold stays when it is lost, and so does a hold that was attached after its caller had given up. */
-function outlivesCalls({ tickets, holds }: World, { session, sticky, token, metadata }: HolderView): boolean {
+function outlivesCalls({ tickets, holds }: ScenarioWorld, { session, sticky, token, metadata }: HolderView): boolean {
   if (session === 0) return true;
   if (sticky && holds.some((hold) => hold.token === token && hold.signal.aborted)) return true;
   const attaches = tickets.find(({ request }) => request.name === metadata)?.attaches ?? [];

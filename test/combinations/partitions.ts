@@ -1,10 +1,10 @@
 import type { Partition } from '../../src/index.ts';
+import type { Journal } from '../sim/world/journal.ts';
 import { type Call, failureOf, WorkError } from './call.ts';
-import type { Journal } from './journal.ts';
 import type { Process } from './process.ts';
 
 /** What the rules need of the world. */
-interface World {
+interface ScenarioWorld {
   readonly journal: Journal;
   readonly calls: readonly Call[];
   readonly crasher: Process | undefined;
@@ -24,12 +24,12 @@ interface Ownership {
 
 /** The workers of the partitions in a run, with their rules. */
 export class PartitionWorkers {
-  readonly #world: World;
+  readonly #world: ScenarioWorld;
   readonly #ownerships: Ownership[] = [];
   /** The workers that had all partitions in even shares when a crash loop began. */
   #healthy: readonly Call[] = [];
 
-  constructor(world: World) {
+  constructor(world: ScenarioWorld) {
     this.#world = world;
   }
 

@@ -1,6 +1,6 @@
 import type { HoldfastClient, HoldfastNode } from '../../src/index.ts';
-import type { TestCluster } from '../../src/testing/public.ts';
 import type { HostThread, Threads } from '../sim/world/threads.ts';
+import type { World } from '../sim/world/world.ts';
 
 /** `block` and `pause thread` stop one side of a process with a thread. */
 export type Stop = 'pause' | 'suspend' | 'block' | 'pause thread';
@@ -15,7 +15,7 @@ export class Process {
   /** When `close` was first called, by `runMs`. */
   closingSince: number | undefined;
   end: 'closed' | 'killed' | undefined;
-  readonly #cluster: TestCluster;
+  readonly #world: World;
   /** Since when the event loop of the application is stopped. */
   #stoppedSince: number | undefined;
   #stoppedMs = 0;
@@ -24,21 +24,21 @@ export class Process {
   #blockedSince: number | undefined;
   #longestBlockMs = 0;
 
-  constructor(cluster: TestCluster, host: string, name: string, threads: Threads) {
-    this.#cluster = cluster;
+  constructor(world: World, host: string, name: string, threads: Threads) {
+    this.#world = world;
     this.host = host;
     this.name = name;
-    this.provider = cluster.nodeIds.includes(host) ? cluster.node(host) : cluster.client(host);
+    this.provider = world.nodeIds.includes(host) ? world.hosts.node(host) : world.startClient(host).provider;
     this.thread = threads.byHost.get(host);
   }
 
   get isNode(): boolean {
-    return this.#cluster.nodeIds.includes(this.host);
+    return this.#world.nodeIds.includes(this.host);
   }
 
   /** A clock that stands still while the process is stopped. Time limits are checked against it. */
   get runMs(): number {
-    return (this.#stoppedSince ?? this.#cluster.now) - this.#stoppedMs;
+    return (this.#stoppedSince ?? this.#world.now) - this.#stoppedMs;
   }
 
   get isStopped(): boolean {
@@ -51,7 +51,7 @@ export class Process {
   }
 
   get blockedMs(): number {
-    return this.#cluster.now - (this.#blockedSince ?? this.#cluster.now);
+    return this.#world.now - (this.#blockedSince ?? this.#world.now);
   }
 
   get longestBlockMs(): number {
@@ -68,26 +68,26 @@ export class Process {
   }
 
   stop(how: Stop): void {
-    const cluster = this.#cluster;
+    const { faults, hosts, now } = this.#world;
     this.#stops.add(how);
-    if (how !== 'block') cluster[how === 'suspend' ? 'suspend' : 'pause'](this.host);
+    if (how !== 'block') faults.halt(how === 'suspend' ? how : 'pause', [hosts.clock(this.host)]);
     if (how === 'pause thread') return;
-    this.thread?.application.pause();
-    this.#stoppedSince ??= cluster.now;
-    if (how === 'block') this.#blockedSince ??= cluster.now;
+    if (this.thread !== undefined) faults.block([this.thread.application]);
+    this.#stoppedSince ??= now;
+    if (how === 'block') this.#blockedSince ??= now;
   }
 
   /** Ends these stops, or all of them. Returns whether there was one. */
   resume(stops: readonly Stop[] = [...this.#stops]): boolean {
     const left = this.#stops;
     if (stops.filter((stop) => left.delete(stop)).length === 0) return false;
-    if ([...left].every((stop) => stop === 'block')) this.#cluster.resume(this.host);
+    if ([...left].every((stop) => stop === 'block')) this.#world.faults.resume([this.#world.hosts.clock(this.host)]);
     if ([...left].every((stop) => stop === 'pause thread')) this.#resumeApplication();
     return true;
   }
 
   #resumeApplication(): void {
-    this.#stoppedMs += this.#cluster.now - (this.#stoppedSince ?? this.#cluster.now);
+    this.#stoppedMs += this.#world.now - (this.#stoppedSince ?? this.#world.now);
     this.#stoppedSince = undefined;
     this.thread?.application.unpause();
     this.thread?.application.soon(() => {

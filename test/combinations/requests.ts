@@ -7,9 +7,9 @@ import { close } from './closing.ts';
 import { permitsMax } from './hold-rules.ts';
 import { keep, type LossReaction, Work } from './holder.ts';
 import type { Process } from './process.ts';
+import type { ScenarioWorld } from './scenario-world.ts';
 import type { Request, Target, Way } from './steps.ts';
 import { issueTicket, resolveTicket } from './tickets.ts';
-import type { World } from './world.ts';
 
 export function namesOf(target: Target): readonly [string, ...string[]] {
   if (target === 'x and rw') return ['x', 'rw'];
@@ -18,7 +18,7 @@ export function namesOf(target: Target): readonly [string, ...string[]] {
 }
 
 /** Asks for a lock in one of the ways that the library has. */
-export function request(world: World, process: Process, step: Request): void {
+export function request(world: ScenarioWorld, process: Process, step: Request): void {
   const { way, target } = step;
   const terms = termsOf(step, process);
   const onLost: LossReaction = (hold) => {
@@ -71,7 +71,7 @@ function termsOf(step: Request, process: Process): Call['terms'] {
 }
 
 interface Asking {
-  readonly world: World;
+  readonly world: ScenarioWorld;
   readonly call: Call;
   readonly target: Target;
   readonly work: Work;

@@ -1,47 +1,57 @@
+import type { Layer, SeedOptions, SeedResult } from '../sim/layer.ts';
+import type { Journal } from '../sim/world/journal.ts';
+import { runWorld } from '../sim/world/run-world.ts';
 import { act } from './actions.ts';
 import { checkBlocked } from './block-rules.ts';
 import { WorkError } from './call.ts';
+import { coverage } from './coverage.ts';
 import { crashWorker, startWorker } from './crash-loop.ts';
 import { end } from './ending.ts';
 import { endReader, readEvents } from './event-readers.ts';
 import { disturb } from './faults.ts';
-import type { Journal } from './journal.ts';
 import { checkQuery } from './leftovers.ts';
-import type { Scenario, Step } from './steps.ts';
+import { partsOf, scenarioOf, stepsWithout } from './scenario.ts';
+import { ScenarioWorld } from './scenario-world.ts';
+import type { Step } from './steps.ts';
 import { wait } from './waits.ts';
-import { World } from './world.ts';
 
-/** Runs a scenario on a new cluster. It goes on after a violation, so that a known fault hides no other. */
-export async function run(scenario: Scenario): Promise<Journal> {
-  const world = await World.start(scenario);
-  const { journal, cluster } = world;
-  const thrown = (error: unknown): void => journal.violate('exception', String(Object(error).stack));
-  const forget = watchProcess(journal, thrown);
+export const combinationsLayer: Layer = {
+  name: 'combinations',
+  faults: [],
+  coverage,
+  run: simulateScenario,
+  partsOf: (seed) => partsOf(scenarioOf(seed).steps),
+};
+
+/** Runs the scenario of a seed. It goes on after a violation, so that a known fault hides no other. */
+export async function simulateScenario(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
+  const { steps, ...conditions } = scenarioOf(seed);
+  const world = new ScenarioWorld({ ...conditions, steps: stepsWithout(steps, options.without ?? []) });
+  const { journal } = world;
+  const forget = watchProcess(journal, (error) => journal.violate('exception', String(Object(error).stack)));
+  return await runWorld(world, { layer: 'combinations', options, conditions }, () => play(world)).finally(forget);
+}
+
+async function play(world: ScenarioWorld): Promise<void> {
+  const { journal, scenario } = world;
+  await world.begin();
   world.probe.onQuery = (host, query) => checkQuery(world, host, query);
   journal.count(`level ${scenario.level}`);
   journal.count(`first process: ${scenario.places[0]}`);
-  try {
-    let callsAtDelivery = 0;
-    for (const step of scenario.steps) {
-      if (!world.messages.isHolding) callsAtDelivery = world.calls.length;
-      else if (step.kind === 'deliver' && world.calls.length >= callsAtDelivery + 3)
-        journal.count('three calls in a round trip');
-      const passing = take(world, step);
-      if (passing !== undefined) await passing;
-    }
-    await end(world);
-  } catch (error) {
-    thrown(error);
+
+  let callsAtDelivery = 0;
+  for (const step of scenario.steps) {
+    if (!world.messages.isHolding) callsAtDelivery = world.calls.length;
+    else if (step.kind === 'deliver' && world.calls.length >= callsAtDelivery + 3)
+      journal.count('three calls in a round trip');
+    const passing = take(world, step);
+    if (passing !== undefined) await passing;
   }
-  journal.close();
-  for (const each of world.processes) each.resume();
-  await cluster.close().catch(thrown);
-  forget();
-  return journal;
+  await end(world);
 }
 
 /** Returns a promise only if time passes. */
-function take(world: World, step: Step): Promise<void> | undefined {
+function take(world: ScenarioWorld, step: Step): Promise<void> | undefined {
   if (step.kind === 'read events') return void readEvents(world, step);
   if (step.kind === 'end reader') return void endReader(world);
   if (step.kind === 'start worker') return void startWorker(world);

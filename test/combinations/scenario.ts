@@ -6,7 +6,7 @@ import { oneOf } from './arbitraries.ts';
 import { withDisconnects } from './disconnect-steps.ts';
 import { stepsOf } from './episodes.ts';
 import { withFailures } from './failure-steps.ts';
-import type { Place, Scenario, Step } from './steps.ts';
+import type { Place, Request, Scenario, Step } from './steps.ts';
 import { mixedThemes } from './themes.ts';
 import { withThreads } from './thread-steps.ts';
 
@@ -17,6 +17,25 @@ export function scenarioOf(seed: number): Scenario {
   const load = { isCrowded: isCrowdedSeed(seed), hasSmallBounds: hasSmallBounds(seed) };
   return withThreads(withFailures(withDisconnects(withClosingLeader({ ...scenario, seed, ...load }))));
 }
+
+/** What a shorter run can do without: steps by their number, and options of requests, as in `7.owner`. */
+export const partsOf = (steps: readonly Step[]): readonly string[] =>
+  steps.flatMap((step, at) => [
+    `${at}`,
+    ...(step.kind === 'request' ? extrasOf(step) : []).map(([name]) => `${at}.${name}`),
+  ]);
+
+export const stepsWithout = (steps: readonly Step[], parts: readonly string[]): readonly Step[] =>
+  steps.flatMap((step, at): readonly Step[] => {
+    if (parts.includes(`${at}`)) return [];
+    if (step.kind !== 'request') return [step];
+    const { kind, role, way, target } = step;
+    const kept = extrasOf(step).filter(([name]) => !parts.includes(`${at}.${name}`));
+    return [{ kind, role, way, target, ...Object.fromEntries(kept) }];
+  });
+
+const extrasOf = (request: Request): readonly (readonly [string, unknown])[] =>
+  Object.entries(request).filter(([name]) => !['kind', 'role', 'way', 'target'].includes(name));
 
 /** A crowded node ends the streams of its clients in a way of its own, which episodes reach too rarely. */
 function withClosingLeader(scenario: Scenario): Scenario {

@@ -3,10 +3,10 @@ import type { Call, Failure } from './call.ts';
 import { makeCall } from './call-rules.ts';
 import { keep } from './holder.ts';
 import type { Process } from './process.ts';
-import type { Ticket, World } from './world.ts';
+import type { ScenarioWorld, Ticket } from './scenario-world.ts';
 
 /** Stores the ticket of a request before it is sent, as docs/locks-in-detail.md#transferring-a-lock advises. */
-export function issueTicket({ tickets }: World, request: Call): Ticket {
+export function issueTicket({ tickets }: ScenarioWorld, request: Call): Ticket {
   const secret = (tickets.length + 1).toString(16).padStart(32, '0');
   const ticket = { name: request.names[0] ?? '', secret, request, attaches: [], void: undefined };
   tickets.push(ticket);
@@ -14,7 +14,7 @@ export function issueTicket({ tickets }: World, request: Call): Ticket {
 }
 
 /** A request has failed. If it is sticky and its session has ended, its caller asks by the ticket what became of it. */
-export function resolveTicket(world: World, request: Call, { code, outcome }: Failure): void {
+export function resolveTicket(world: ScenarioWorld, request: Call, { code, outcome }: Failure): void {
   const ticket = world.tickets.find((each) => each.request === request);
   if (ticket === undefined || request.hasWorked || code === 'LOCK_LOST') return;
   if (outcome === 'not-applied') ticket.void = world.journal.moment();
@@ -25,7 +25,7 @@ export function resolveTicket(world: World, request: Call, { code, outcome }: Fa
 
 /** `isFinal`: the answer `NOT_HELD` means that there will never be a hold with this ticket. */
 export function attach(
-  world: World,
+  world: ScenarioWorld,
   process: Process,
   ticket: Ticket,
   { timeout, isFinal = false }: { readonly timeout?: number | undefined; readonly isFinal?: boolean },
@@ -59,7 +59,7 @@ export function attach(
  * Whether only an operator can be expected to end this hold: it is sticky and has lost its session, or it was attached
  * after its caller had given up.
  */
-export function needsOperator(world: World, lock: string, { session, metadata }: HolderView): boolean {
+export function needsOperator(world: ScenarioWorld, lock: string, { session, metadata }: HolderView): boolean {
   const ticket = world.tickets.find(({ request }) => request.name === metadata);
   if (ticket === undefined) return false;
   if (ticket.void !== undefined && lock === ticket.name) {

@@ -1,9 +1,11 @@
 import { knownLevels, type Part } from '../../src/commands/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
-import { SimulatedCluster } from '../../src/testing/index.ts';
+import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
 import { ask } from '../node/member-cluster.ts';
+import { linksOf } from '../sim/world/faults.ts';
+import { World } from '../sim/world/world.ts';
 import type { Command, Scenario } from './commands.ts';
 import { Recorder } from './index.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
@@ -23,12 +25,11 @@ export class RecordedSimulation {
   readonly lines: string[] = [];
   readonly #scenario: Scenario;
   readonly #bug: PlantedBug;
+  readonly #world: World;
   readonly #cluster: SimulatedCluster;
-  readonly #nodeIds: readonly string[];
   readonly #history: SharedHistory;
   readonly #seats = new Map<string, SimulatedClient>();
   readonly #held: { readonly hold: Hold; readonly seat: SimulatedClient }[] = [];
-  readonly #paused = new Set<string>();
   /** After the faults, each granted lock is released at once. */
   #isCalm = false;
   #limitAsked: number = simulationLocks.permitsInAll;
@@ -37,11 +38,12 @@ export class RecordedSimulation {
   constructor(scenario: Scenario, bug: PlantedBug = noBug) {
     this.#scenario = scenario;
     this.#bug = bug;
-    this.#nodeIds = Array.from({ length: scenario.nodes }, (_, at) => `n${at + 1}`);
+    const nodeIds = Array.from({ length: scenario.nodes }, (_, at) => `n${at + 1}`);
     const limits = scenario.checkpoints ? { checkpointEntries: 20, keptEntries: 5 } : {};
-    this.#cluster = new SimulatedCluster(this.#nodeIds, { seed: scenario.seed, limits });
+    this.#world = new World(nodeIds, { seed: scenario.seed, ttlMs: scenario.ttlMs, limits });
+    this.#cluster = this.#world.cluster;
     this.#cluster.linkMs = () => 1 + (this.#cluster.random.u32() % scenario.linkMs);
-    for (const [at, id] of this.#nodeIds.entries())
+    for (const [at, id] of this.#world.nodeIds.entries())
       this.#cluster.clockRates.set(id, 1 + simulationLocks.rateSpread * ((at % 3) - 1));
     const recorder = new Recorder({
       meta: { ...simulationLocks.metaOf(scenario, simulationLocks.rateSpread), marks_waiters: this.#raisesLevel },
@@ -60,7 +62,7 @@ export class RecordedSimulation {
 
   /** Executes only the commands. */
   runCommands(): readonly string[] {
-    for (const id of this.#nodeIds) this.#start(id);
+    for (const id of this.#world.nodeIds) this.#start(id);
     this.#cluster.untilReady();
     if (this.#scenario.hasLeases === true) this.#raiseLevel();
     if (this.#raisesLevel) ask(this.#cluster, { kind: 'need-level', level: knownLevels.max });
@@ -114,7 +116,7 @@ export class RecordedSimulation {
   }
 
   #take(command: Command): void {
-    const nodeId = this.#nodeIds[command.node % this.#nodeIds.length] ?? 'n1';
+    const nodeId = this.#world.nodeIds[command.node % this.#world.nodeIds.length] ?? 'n1';
     switch (command.kind) {
       case 'acquire':
         return this.#acquire(nodeId, command);
@@ -268,29 +270,25 @@ export class RecordedSimulation {
   }
 
   #fault(nodeId: string, command: Extract<Command, { readonly kind: (typeof simulationLocks.faults)[number] }>): void {
+    const { faults, nodeIds } = this.#world;
     switch (command.kind) {
       case 'kill':
-        if (this.#cluster.isAlive(nodeId)) this.#cluster.kill(nodeId);
-        return;
+        return faults.crash(nodeId);
       case 'restart':
-        if (this.#cluster.isAlive(nodeId)) this.#cluster.kill(nodeId);
-        this.#paused.delete(nodeId);
+        faults.crash(nodeId);
         return this.#start(nodeId);
       case 'isolate':
-        return this.#cluster.isolate(nodeId);
+        return faults.isolate(nodeId);
       case 'pause':
-        this.#paused.add(nodeId);
-        return this.#cluster.pause(nodeId);
+        return faults.halt('pause', this.#world.clocksOf(nodeId));
       case 'resume':
-        this.#paused.delete(nodeId);
-        return this.#cluster.resume(nodeId);
+        return faults.resume(this.#world.clocksOf(nodeId));
       case 'cut':
-        return this.#cluster.cut(nodeId, this.#nodeIds[command.other % this.#nodeIds.length] ?? nodeId);
+        return faults.cut(linksOf(nodeId, [nodeIds[command.other % nodeIds.length] ?? nodeId]));
       case 'heal':
         return this.#cluster.heal();
       case 'slow-disk':
-        this.#cluster.diskMs.set(nodeId, command.ms);
-        return;
+        return faults.slowDown(nodeId, command.ms);
       default:
         return command satisfies never;
     }
@@ -298,7 +296,7 @@ export class RecordedSimulation {
 
   #pass(ms: number): void {
     for (let left = ms; left > 0; left -= 100) {
-      this.#cluster.time.advance(Math.min(left, 100));
+      this.#world.run(Math.min(left, 100));
       this.#recordHolds();
     }
   }
@@ -318,18 +316,13 @@ export class RecordedSimulation {
   /** A process that is dead or stopped does not run. */
   #runs({ nodeId, gateway, isOpen }: SimulatedClient): boolean {
     const isCurrent = this.#seats.get(nodeId)?.gateway === gateway;
-    return isOpen && isCurrent && this.#cluster.isAlive(nodeId) && !this.#paused.has(nodeId);
+    return isOpen && isCurrent && this.#cluster.isAlive(nodeId) && !this.#cluster.clock(nodeId).isStopped;
   }
 
   /** Ends all faults, releases all locks, and acquires each lock once from each node. */
   #heal(): void {
-    this.#cluster.heal();
-    for (const id of this.#nodeIds) {
-      this.#cluster.diskMs.set(id, 1);
-      if (!this.#cluster.isAlive(id)) this.#start(id);
-      this.#cluster.resume(id);
-    }
-    this.#paused.clear();
+    this.#world.faults.heal();
+    for (const id of this.#world.nodeIds) if (!this.#cluster.isAlive(id)) this.#start(id);
     this.#isCalm = true;
     this.#cluster.untilReady();
     this.#pass(200);
@@ -342,11 +335,11 @@ export class RecordedSimulation {
       });
     }
     this.#cluster.time.until(
-      () => served === this.#nodeIds.length,
+      () => served === this.#world.nodeIds.length,
       simulationLocks.servedWithinMs,
       'everybody gets the lock once more',
     );
-    if (this.#scenario.hasLeases !== true) this.#inspect(this.#nodeIds[0] ?? 'n1', 'lock-0', false);
+    if (this.#scenario.hasLeases !== true) this.#inspect(this.#world.nodeIds[0] ?? 'n1', 'lock-0', false);
     this.#pass(1_000);
   }
 

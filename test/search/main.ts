@@ -1,66 +1,17 @@
-import { randomInt } from 'node:crypto';
 import { addAbortListener, setMaxListeners } from 'node:events';
-import { availableParallelism } from 'node:os';
-import { parseArgs } from 'node:util';
+import type { Layer } from '../sim/layer.ts';
 import { copiesRoot } from '../storage/consistency/image.ts';
 import { temporaryDirectory } from '../support/directory.ts';
-import { type Target, targets } from './targets.ts';
+import { readArguments } from './arguments.ts';
+import { shrink } from './shrink.ts';
+import type { Target } from './targets.ts';
 import type { Failure, Turn } from './turn.ts';
 
-const names = targets.map(({ name }) => name);
-
-const usage = `npm run search -- [--minutes M | --seeds N | --fixed] [--jobs N] [--only NAMES] [--from N]
-
-Searches for new faults, with fresh seeds for all simulators and property tests. Prints each failure at once, with the command
-that repeats it. At the end it prints the counts of each simulator, and judges them if enough seeds ran. Exits with 1 after
-any failure.
-
---minutes  the time for all targets together (default 10)
---seeds    runs this many seeds of each target, however long that takes
---fixed    runs the simulators' fixed seeds, as .ci/run does
---jobs     number of processes at the same time (default: one for each CPU core)
---only     only these targets, separated by commas: ${names.join(' ')}
---from     first seed (default: a random one, or 1 with --fixed)`;
-
-const { values } = parseArgs({
-  options: {
-    minutes: { type: 'string' },
-    seeds: { type: 'string' },
-    fixed: { type: 'boolean' },
-    jobs: { type: 'string' },
-    only: { type: 'string' },
-    from: { type: 'string' },
-    help: { type: 'boolean' },
-  },
-});
-
-function refuse(message: string): never {
-  console.error(message);
-  process.exit(2);
-}
-
-function numberOf(option: 'minutes' | 'seeds' | 'jobs' | 'from', max: number): number | undefined {
-  if (values[option] === undefined) return undefined;
-  const [number, isWhole] = [Number(values[option]), option !== 'minutes'];
-  if (number > 0 && number <= max && (!isWhole || Number.isInteger(number))) return number;
-  refuse(`--${option} takes a ${isWhole ? 'whole ' : ''}number above 0 and up to ${max}, not ${values[option]}`);
-}
-
-function chosenTargets(): readonly Target[] {
-  const wanted = values.only?.split(',') ?? names;
-  if (wanted.some((name) => !names.includes(name))) refuse(`--only takes ${names.join(', ')}, not ${values.only}`);
-  const chosen = targets.filter(({ name, fixedSeeds }) => wanted.includes(name) && (!values.fixed || fixedSeeds > 0));
-  return chosen.length > 0 ? chosen : refuse(`"npm run test:all" runs the fixed seeds of ${values.only}`);
-}
-
-if ([values.minutes, values.seeds, values.fixed].filter((value) => value !== undefined).length > 1) {
-  refuse('give only one of --minutes, --seeds and --fixed');
-}
-const waiting = [...chosenTargets()];
-const endsAtMs = (numberOf('minutes', 10_000) ?? 10) * 60_000;
-const seeds = numberOf('seeds', 1e9);
-const jobs = numberOf('jobs', 1_000) ?? availableParallelism();
-const firstSeed = numberOf('from', 2e9) ?? (values.fixed ? 1 : randomInt(1e6, 1e9));
+const { chosen, layer, seed, seeds, minutes, jobs, firstSeed, options, isFixed, goesOn, shrinks } = readArguments();
+const waiting = [...chosen];
+const endsAtMs = minutes * 60_000;
+/** The seed whose failure has ended the search. */
+let failedSeed: number | undefined;
 
 const interruption = new AbortController();
 const tables: string[] = [];
@@ -69,16 +20,21 @@ const failures: string[] = [];
 
 const nextTarget = (): Target | undefined => (interruption.signal.aborted ? undefined : waiting.shift());
 
-function onFailure({ text, command }: Failure): void {
+function onFailure({ text, command, seed: failed }: Failure): void {
   console.log(`FAILED ${text}\n  repeat: ${command}`);
   failures.push(`FAILED ${text.split('\n')[0]}\n  repeat: ${command}`);
+  if (goesOn) return;
+  failedSeed ??= failed;
+  interruption.abort();
 }
 
-async function runTarget(target: Target, seedsMax: number, turn: Pick<Turn, 'jobs' | 'signal'>): Promise<void> {
+async function runTarget(target: Target, turn: Pick<Turn, 'jobs' | 'signal'>): Promise<void> {
   const startedAtMs = performance.now();
-  console.log(`· ${target.name}, from seed ${firstSeed}`);
+  console.log(`· ${target.name}${isFixed ? '' : `, from seed ${firstSeed}`}`);
   setMaxListeners(jobs + 1, turn.signal);
-  const { summary, tableOfCounts } = await target.run({ ...turn, firstSeed, onFailure }, seedsMax);
+  const whole = { ...turn, firstSeed, options, onFailure };
+  const { summary, tableOfCounts } = await ((isFixed && target.runFixed?.(whole)) ||
+    target.run(whole, seeds ?? Number.POSITIVE_INFINITY));
   if (tableOfCounts !== undefined) tables.push(`\nCounts of ${target.name}\n${tableOfCounts}`);
   const seconds = ((performance.now() - startedAtMs) / 1_000).toFixed(0);
   summaries.push(`${target.name.padEnd(12)} ${seconds.padStart(5)} s  ${summary}`);
@@ -92,7 +48,7 @@ async function search(): Promise<void> {
     const ending = new AbortController();
     using _listener = addAbortListener(interruption.signal, () => ending.abort());
     if (seeds === undefined) setTimeout(() => ending.abort(), turnMs).unref();
-    await runTarget(target, seeds ?? Number.POSITIVE_INFINITY, { jobs, signal: ending.signal });
+    await runTarget(target, { jobs, signal: ending.signal });
   }
 }
 
@@ -100,7 +56,7 @@ async function search(): Promise<void> {
 async function runFixedSeeds(): Promise<void> {
   const work = async (): Promise<void> => {
     for (let target = nextTarget(); target !== undefined; target = nextTarget()) {
-      await runTarget(target, target.fixedSeeds, { jobs: 1, signal: interruption.signal });
+      await runTarget(target, { jobs: 1, signal: interruption.signal });
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
@@ -110,13 +66,29 @@ async function run(): Promise<number> {
   // Workers are killed when their time ends, and so cannot remove their files.
   using directory = temporaryDirectory({ parent: copiesRoot });
   process.env['TMPDIR'] = directory.path;
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
-  await (values.fixed ? runFixedSeeds() : search());
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => interruption.abort());
+  await (isFixed ? runFixedSeeds() : search());
   console.log([...tables, '', ...summaries, ...failures].join('\n'));
   console.log(`${failures.length} failed in ${(performance.now() / 1_000).toFixed(0)} s, from seed ${firstSeed}`);
-  if (interruption.signal.aborted) return 130;
-  return failures.length === 0 ? 0 : 1;
+  if (layer !== undefined && failedSeed !== undefined) await runOne(layer, failedSeed);
+  return failures.length > 0 ? 1 : interruption.signal.aborted ? 130 : 0;
 }
 
-if (values.help) console.log(usage);
-else process.exitCode = await run();
+/** Runs a seed in this process. Returns the exit code. */
+async function runOne(of: Layer, only: number): Promise<number> {
+  const { failure, steps, hash, virtualMs } = await of.run(only, options);
+  console.log(
+    failure?.report ??
+      `seed ${only} passed: ${steps} events, ${(virtualMs / 1_000).toFixed(1)} virtual s, hash ${hash}`,
+  );
+  if (failure === undefined) return 0;
+  if (!shrinks) {
+    console.log('add --shrink for a shorter run');
+    return 1;
+  }
+  const shorter = await of.run(only, await shrink(of, only, failure.rule, options));
+  console.log(`\nA shorter run with the same failure:\n${shorter.failure?.report}`);
+  return 1;
+}
+
+process.exitCode = await (layer !== undefined && seed !== undefined ? runOne(layer, seed) : run());

@@ -1,12 +1,19 @@
 import { addAbortListener } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { EventCount, SearchCounts } from '../sim/coverage.ts';
+import { commandFor } from '../sim/layer.ts';
 import { Subprocess } from '../support/subprocess.ts';
-import type { SeedOutcome, Simulator } from './simulators.ts';
 import type { Turn } from './turn.ts';
 
-export interface SeedsTurn extends Turn {
-  readonly seedsMax: number;
+export interface SeedOutcome {
+  /** How often each event occurred. */
+  readonly counts: readonly (readonly [string, number])[];
+  readonly failures: readonly string[];
+}
+
+export interface SeedsTurn extends Omit<Turn, 'firstSeed'> {
+  readonly seeds: Iterator<number>;
+  readonly onOutcome?: (seed: number, outcome: SeedOutcome) => void;
   /** The arguments of Node.js that start a worker. */
   readonly workerArgs?: readonly string[];
 }
@@ -22,33 +29,40 @@ const seedWorker = [
   fileURLToPath(new URL('seed-worker/main.js', import.meta.url)),
 ];
 
-/** Runs consecutive seeds in child processes, and sums their counts. Goes on after a failure, a crash or a hang. */
+export function* consecutive(first: number, count: number): Generator<number> {
+  for (let seed = first; seed < first + count; seed += 1) yield seed;
+}
+
+/** Runs seeds in child processes, and sums their counts. Goes on after a failure, a crash or a hang. */
 export async function runSeeds(
-  { name, commandFor }: Pick<Simulator, 'name' | 'commandFor'>,
-  { firstSeed, seedsMax, jobs, signal, onFailure, workerArgs = seedWorker }: SeedsTurn,
+  name: string,
+  { seeds, options = {}, jobs, signal, onFailure, onOutcome, workerArgs = seedWorker }: SeedsTurn,
 ): Promise<SearchCounts> {
   const counts = new Map<string, EventCount>();
-  let [started, finished] = [0, 0];
-  const goesOn = (): boolean => started < seedsMax && !signal.aborted;
+  let finished = 0;
+  const nextSeed = (): number | undefined => (signal.aborted ? undefined : seeds.next().value);
   const add = (seed: number, outcome: SeedOutcome): void => {
     finished += 1;
+    onOutcome?.(seed, outcome);
     for (const [event, count] of outcome.counts) {
       const { times, seeds } = counts.get(event) ?? { times: 0, seeds: 0 };
       if (count > 0) counts.set(event, { times: times + count, seeds: seeds + 1 });
     }
     for (const text of outcome.failures)
-      onFailure({ text: `${name}: seed ${seed} ${text}`, command: commandFor(seed) });
+      onFailure({ text: `${name}: seed ${seed} ${text}`, command: commandFor(name, seed, options), seed });
   };
   const work = async (): Promise<void> => {
-    while (goesOn()) {
-      await using worker = new Subprocess([...workerArgs, name], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
+    let seed = nextSeed();
+    while (seed !== undefined) {
+      await using worker = new Subprocess([...workerArgs, name, JSON.stringify(options)], {
+        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      });
       using _listener = addAbortListener(signal, () => worker.signal('SIGKILL'));
       do {
-        const seed = firstSeed + started;
-        started += 1;
         const outcome = await outcomeOf(worker, seed);
         if (!signal.aborted) add(seed, outcome);
-      } while (goesOn() && worker.isRunning);
+        seed = nextSeed();
+      } while (seed !== undefined && worker.isRunning);
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));

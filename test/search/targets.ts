@@ -1,7 +1,10 @@
 import { judgeCounts, tableOfCounts } from '../sim/coverage.ts';
-import { runSeeds } from './run-seeds.ts';
+import type { Layer } from '../sim/layer.ts';
+import { FixedRun } from './fixed-run.ts';
+import { type FixedSeeds, fixedSeeds } from './fixed-seeds.ts';
+import { layers } from './layers.ts';
+import { consecutive, runSeeds } from './run-seeds.ts';
 import { propertyTests, runTests, type TestSet } from './run-tests.ts';
-import { type Simulator, simulators } from './simulators.ts';
 import type { Turn } from './turn.ts';
 
 export interface TargetResult {
@@ -13,8 +16,8 @@ export interface Target {
   readonly name: string;
   /** Its part of the time, relative to the others. */
   readonly share: number;
-  /** Zero if Vitest runs its fixed seeds. */
-  readonly fixedSeeds: number;
+  /** Undefined if Vitest runs its fixed seeds. */
+  readonly runFixed?: ((turn: Turn) => Promise<TargetResult>) | undefined;
   /** `seedsMax` counts rounds for test files. */
   run(turn: Turn, seedsMax: number): Promise<TargetResult>;
 }
@@ -26,26 +29,49 @@ export const targets: readonly Target[] = [
     variables: { HOLDFAST_TEST_RUNS: '2' },
     roundsMax: Number.POSITIVE_INFINITY,
   }),
-  ...simulators.map(simulatorTarget),
+  ...layers.map(layerTarget),
 ];
 
 function testTarget(name: string, share: number, tests: TestSet): Target {
   const run = async (turn: Turn, seedsMax: number): Promise<TargetResult> => ({
     summary: await runTests({ ...tests, roundsMax: Math.min(tests.roundsMax, seedsMax) }, turn),
   });
-  return { name, share, fixedSeeds: 0, run };
+  return { name, share, run };
 }
 
-function simulatorTarget(simulator: Simulator): Target {
-  const { name, coverage, fixedSeeds } = simulator;
+function layerTarget(layer: Layer): Target {
+  const { name, coverage } = layer;
+  const fixed = fixedSeeds[name];
   const run = async (turn: Turn, seedsMax: number): Promise<TargetResult> => {
-    const found = await runSeeds(simulator, { ...turn, seedsMax });
-    const verdict = judgeCounts(coverage, found);
+    const found = await runSeeds(name, { ...turn, seeds: consecutive(turn.firstSeed, seedsMax) });
+    const isNarrowed = Object.values(turn.options ?? {}).some((value) => value !== undefined);
+    const verdict = isNarrowed
+      ? { fails: false, text: 'the counts are not judged: options have narrowed the runs' }
+      : judgeCounts(coverage, found);
     if (verdict.fails) {
       const command = `npm run search -- --only ${name} --from ${turn.firstSeed} --seeds ${found.seeds}`;
       turn.onFailure({ text: `${name}: ${verdict.text}`, command });
     }
     return { summary: `${found.seeds} seeds; ${verdict.text}`, tableOfCounts: tableOfCounts(coverage, found) };
   };
-  return { name, share: 1, fixedSeeds, run };
+  return { name, share: 1, run, runFixed: fixed && ((turn) => runFixed(layer, fixed, turn)) };
+}
+
+async function runFixed({ name, coverage }: Layer, fixed: FixedSeeds, turn: Turn): Promise<TargetResult> {
+  const { seeds, required = [...coverage.frequent, ...coverage.rare] } = fixed;
+  const run = new FixedRun(seeds, required, coverage.seedsMin);
+  const found = await runSeeds(name, {
+    ...turn,
+    seeds: run.seeds(),
+    onOutcome: (seed, { counts }) => run.add(seed, counts),
+  });
+  if (run.missing.length > 0 && !turn.signal.aborted)
+    turn.onFailure({
+      text: `${name}: never reached: ${run.missing.join(', ')}`,
+      command: `npm run search -- --fixed --only ${name}`,
+    });
+  const reached = `${required.length - run.missing.length} of ${required.length} required events`;
+  const advice =
+    found.seeds > seeds.length ? `; to save time, list ${run.useful.join(', ')} in test/search/fixed-seeds.ts` : '';
+  return { summary: `${found.seeds} seeds; ${reached}${advice}`, tableOfCounts: tableOfCounts(coverage, found) };
 }

@@ -1,7 +1,5 @@
-import type { CountedEvent } from './invariant-checker.ts';
-
 /** Events that must be frequent in a search of 1,000 seeds. Otherwise the search tests less than it should. */
-export const expectedEvents: readonly CountedEvent[] = [
+export const expectedEvents: readonly string[] = [
   ...(['elections', 'commits', 'acknowledged', 'reads', 'truncations', 'snapshots', 'checkpoints'] as const),
   ...(['crashes', 'pauses', 'partitions', 'replacements', 'transfers', 'voter changes'] as const),
   'commits by followers',
@@ -10,7 +8,7 @@ export const expectedEvents: readonly CountedEvent[] = [
 ];
 
 /** Rare branches that such a search must reach at least once. */
-export const rareEvents: readonly CountedEvent[] = [
+export const rareEvents: readonly string[] = [
   'bare majorities of joint configurations',
   'bare majorities with strangers',
   'candidates that are being removed',

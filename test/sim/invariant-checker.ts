@@ -1,157 +1,13 @@
 import type { Chain, Configuration, CoreStatus, Entry, LogIndex, MemberId, Term } from '../../raft/index.ts';
-import type { BacklogEvent } from './backlogs.ts';
-import type { BalancerEvent } from './balancer.ts';
-import type { StreamEvent } from './crowd.ts';
-import type { AbsenceEvent } from './disconnects/absence-checker.ts';
-import type { LevelEvent } from './level-plan.ts';
 import type { LogImage } from './log-image.ts';
-import type { SicknessKind } from './sickness.ts';
 import { assertRule } from './violation.ts';
-
-/** Events that are counted during a run, to show that it has tested something. */
-export type CountedEvent =
-  | `named causes: ${string}`
-  | BalancerEvent
-  | 'distant connections'
-  | 'timeouts of connection steps'
-  | 'connections with grown limits'
-  | 'elections'
-  | 'commits'
-  | 'commits by followers'
-  | 'bare majorities'
-  | 'bare majorities of joint configurations'
-  | 'bare majorities with strangers'
-  | 'candidates that are being removed'
-  | 'votes of members that do not know their place'
-  | 'campaigns after a split vote'
-  | 'votes for strangers'
-  | 'votes for strangers despite a lost change'
-  | 'truncated configurations'
-  | 'snapshots that keep a suffix'
-  | 'acknowledged'
-  | 'reads'
-  | 'truncations'
-  | 'snapshots'
-  | 'checkpoints'
-  | 'crashes'
-  | 'pauses'
-  | 'partitions'
-  | 'replacements'
-  | 'transfers'
-  | 'leader transfers'
-  | 'refused leader transfers'
-  | 'avoided leaderships'
-  | 'leaderships that nobody takes'
-  | 'grants asked before readiness'
-  | 'grants'
-  | 'losses'
-  | 'remembered losses'
-  | 'gaps in remembered losses'
-  | 'upgrades'
-  | 'downgrades'
-  | 'composites'
-  | 'deadlocks'
-  | 're-entries'
-  | 'local hand-offs'
-  | 'register writes'
-  | 'fenced writes'
-  | 'verifications'
-  | 'published results'
-  | 'fenced results'
-  | 'results refused for a kept one'
-  | 'reads of results that must be kept'
-  | 'reads of results for waiters'
-  | 'ends of kept results'
-  | 'metadata'
-  | 'positions'
-  | 'full queues'
-  | 'bounded holds'
-  | 'overdue holds'
-  | 'abandoned holds'
-  | 'abandoned sessions'
-  | 'delays'
-  | 'forced ends'
-  | 'heartbeats after revocations'
-  | 'heartbeats of threads'
-  | 'blocked applications'
-  | 'paused threads'
-  | 'revocations behind a blocked loop'
-  | 'contentions'
-  | 'hand-overs'
-  | 'orphans'
-  | 'events'
-  | 'terms'
-  | 'proclamations'
-  | 'observations'
-  | 'inspections'
-  | 'stops'
-  | 'suspends'
-  | 'clock steps'
-  | 'stalls'
-  | `sickness: ${SicknessKind}`
-  | 'sick leaders'
-  | 'moves for sickness'
-  | 'cancelled moves'
-  | 'transfers for sickness'
-  | 'transfers for a member that is cut off'
-  | 'disk errors'
-  | 'damaged disks'
-  | 'undetected copies'
-  | 'broken links'
-  | 'blocked connections'
-  | 'leaders that cannot be dialled'
-  | 'grants beside a leader that cannot be dialled'
-  | 'moves'
-  | 'moves of clients'
-  | 'spare links after a failure'
-  | 'spare links after silence'
-  | 'moves to a better node'
-  | StreamEvent
-  | BacklogEvent
-  | 'reads that use the round of another'
-  | 'revocations beside a backlog'
-  | 'crashes with a backlog'
-  | 'heartbeats of clients after revocations'
-  | 'raised levels'
-  | AbsenceEvent
-  | LevelEvent
-  | 'removed members'
-  | 'added voters'
-  | 'added standbys'
-  | 'added observers'
-  | 'resizes'
-  | 'policies'
-  | 'departures'
-  | 'confirmed replacements'
-  | 'dead voters replaced'
-  | 'policies with work left'
-  | 'lost configurations'
-  | 'lost majorities'
-  | 'absent machines'
-  | 'faults during changes'
-  | 'stops during joint configurations'
-  | 'disks lost during replacements'
-  | 'stalls without a vote'
-  | 'advised restarts'
-  | 'old copies'
-  | 'blank copies'
-  | 'restarts before the first token'
-  | 'clusters that begin with token 1'
-  | 'grants by a bare majority'
-  | 'voter changes'
-  | 'crashes at crash points'
-  | 'lost packets'
-  | 'repeated packets'
-  | 'broken streams'
-  | 'disasters'
-  | 'restores';
 
 /**
  * Checks the Raft invariants of the whole cluster. It records all elections, commits and applied entries, and compares
  * each new event with them.
  */
 export class InvariantChecker {
-  readonly counts: Map<CountedEvent, number> = new Map();
+  readonly counts: Map<string, number>;
   readonly #ignoredRules: ReadonlySet<string>;
   readonly #leaders = new Map<Term, MemberId>();
   /** By term: the last configuration that was both in force and committed at its leader. */
@@ -166,7 +22,8 @@ export class InvariantChecker {
   readonly #disks = new Map<MemberId, LogImage>();
 
   /** Rules in `ignoredRules` are not checked. This shows whether other rules find the same bug. */
-  constructor(ignoredRules: readonly string[] = []) {
+  constructor(ignoredRules: readonly string[] = [], counts: Map<string, number> = new Map()) {
+    this.counts = counts;
     this.#ignoredRules = new Set(ignoredRules);
   }
 
@@ -177,7 +34,7 @@ export class InvariantChecker {
     this.#committed.length = 0;
   }
 
-  count(event: CountedEvent): void {
+  count(event: string): void {
     this.counts.set(event, (this.counts.get(event) ?? 0) + 1);
   }
 

@@ -25,12 +25,13 @@ export interface SeedOptions {
   readonly role?: 'leader' | 'follower' | 'all' | undefined;
   /** No lock may be lost with this TTL, even if it is shorter than the default. */
   readonly ttlMs?: number | undefined;
+  /** Plants the bug of the core whose name contains this text. */
+  readonly mutant?: string | undefined;
   /** Prints the whole journal. */
   readonly logs?: boolean | undefined;
 }
 
 export interface SeedResult {
-  readonly seed: number;
   readonly steps: number;
   readonly virtualMs: number;
   /** How often each event occurred. */
@@ -43,8 +44,19 @@ export interface SeedResult {
 
 /** The command that repeats a run. */
 export function commandFor(layer: string, seed: number, options: SeedOptions): string {
-  const { without, ignore, safetyMs, clients, sickness, role, ttlMs: ttl } = options;
-  const flags = { layer, seed, sickness, role, ttl, clients, 'safety-ms': safetyMs, without, ignore };
+  const { without, ignore, safetyMs, clients, sickness, role, mutant, ttlMs: ttl } = options;
+  const flags = {
+    layer,
+    seed,
+    sickness,
+    role,
+    ttl,
+    clients,
+    'safety-ms': safetyMs,
+    without,
+    ignore,
+    mutant: JSON.stringify(mutant),
+  };
   const given = Object.entries(flags).filter(([, value = '']) => String(value) !== '');
   return `npm run sim -- ${given.map(([flag, value]) => `--${flag} ${value}`).join(' ')}`;
 }

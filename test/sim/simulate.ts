@@ -1,7 +1,6 @@
 import { BareMajority } from './bare-majority.ts';
 import { type CoreConditions, type CoreOverrides, drawCoreConditions } from './core-conditions.ts';
 import { CoreSimulation } from './core-simulation.ts';
-import type { CountedEvent } from './invariant-checker.ts';
 import { Liveness } from './liveness.ts';
 import { LostChanges } from './lost-changes.ts';
 import { type Mutant, noMutant } from './mutant.ts';
@@ -26,7 +25,7 @@ export interface CoreOutcome {
   readonly hash: string;
   readonly steps: number;
   readonly virtualMs: number;
-  readonly counts: ReadonlyMap<CountedEvent, number>;
+  readonly counts: ReadonlyMap<string, number>;
 }
 
 export interface CoreFailure {

@@ -1,6 +1,7 @@
 import { nodeIdOf } from '../../../raft/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { assertRule } from '../violation.ts';
+import { lastingFaults, linksOf } from '../world/faults.ts';
 import type { ClusterHistory } from './cluster-history.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
 import { repair } from './recovery.ts';
@@ -9,14 +10,11 @@ import { RemoteClient } from './remote-clients.ts';
 /** How long a connected majority may take to serve, in virtual milliseconds. */
 const serveMs = 60_000;
 
-/** Longer than any run. */
-const foreverMs = 86_400_000;
-
 /**
  * Checks F6 of README.md. Repairs only as many voters as a majority needs. All other processes keep their faults, and a voter
  * without one gets one. Does nothing unless the fleet has exactly one cluster, which has granted locks and can have a majority.
  */
-export function serveWithBareMajority(fleet: FleetSimulation): void {
+export async function serveWithBareMajority(fleet: FleetSimulation): Promise<void> {
   const [cluster, other] = fleet.mountedClusters;
   if (cluster === undefined || other !== undefined || !fleet.isViable(cluster)) return;
   // A new cluster waits for all founders.
@@ -28,12 +26,13 @@ export function serveWithBareMajority(fleet: FleetSimulation): void {
     if (majority.includes(name)) repair(fleet, name);
     else keepFaulty(fleet, name, { votes: cluster.voters.some(({ id }) => nodeIdOf(id) === name), stream });
   }
-  for (const from of majority) for (const to of majority) fleet.cluster.mend(from, to);
-  requireGrants(fleet, majority);
+  const links = majority.flatMap((name) => linksOf(name, majority));
+  for (const path of [undefined, 'bulk', 'control', 'log'] as const) fleet.faults.mend(links, path);
+  await requireGrants(fleet, majority);
   if (stream.chance(0.8)) return;
   // The leader replaces the silent voters meanwhile.
-  fleet.run(75_000);
-  requireGrants(fleet, majority);
+  await fleet.pass(75_000);
+  await requireGrants(fleet, majority);
 }
 
 /** Random voters with their data, none of which the majority can do without. */
@@ -51,37 +50,25 @@ function keepFaulty(
   name: string,
   { votes, stream }: { readonly votes: boolean; readonly stream: RandomStream },
 ): void {
-  const { disks, journal } = fleet;
+  const { faults, names } = fleet;
   const process = fleet.processes.get(name);
-  if (disks.hangsForMs(name) > 0) return disks.hang(name, foreverMs);
+  if (faults.stallMsOf(name) > 0) return faults.impose(name, 'hanging disk');
   if (process?.isAlive !== true || process.clock.isStopped || !(votes || stream.chance(0.4))) return;
-  const fault = stream.pick([
-    'is killed',
-    'is paused',
-    'has a hanging disk',
-    'is cut off',
-    'is deaf',
-    'is half cut off',
-  ]);
-  journal.note(`${name} ${fault} for good`);
-  if (fault === 'is killed') return process.kill();
-  if (fault === 'is paused') return process.pause();
-  if (fault === 'has a hanging disk') return disks.hang(name, foreverMs);
-  for (const other of fleet.names.filter((each) => each !== name)) {
-    if (fault === 'is half cut off' && stream.chance(0.5)) continue;
-    fleet.cut(other, name);
-    if (fault !== 'is deaf') fleet.cut(name, other);
-  }
+  faults.impose(
+    name,
+    stream.pick(lastingFaults),
+    names.filter(() => stream.chance(0.5)),
+  );
 }
 
 /** A new client that reaches the majority must get a lock. */
-function requireGrants(fleet: FleetSimulation, majority: readonly string[]): void {
+async function requireGrants(fleet: FleetSimulation, majority: readonly string[]): Promise<void> {
   const client = new RemoteClient(fleet, 'newcomer', fleet.options.ttlMs);
   for (const name of fleet.names) if (!majority.includes(name)) fleet.cluster.cut(client.name, name);
   const lock = `lock of ${fleet.now}`;
   const habits = { lock: () => lock, thinkMs: () => 1_000, holdMs: () => 0, limitMs: undefined };
   const worker = fleet.employ(client, habits);
-  const isServed = fleet.run(serveMs, () => worker.grants >= 5, 500);
+  const isServed = await fleet.pass(serveMs, () => worker.grants >= 5, 500);
   assertRule(isServed, 'F6', () => `the majority ${majority.join(' ')} gives a client ${worker.grants} of 5 locks`);
   client.kill();
 }

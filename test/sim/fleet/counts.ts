@@ -1,4 +1,3 @@
-import type { StreamEvent } from '../crowd.ts';
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 
 /** Features and rare branches that a search must reach. Otherwise it tests less than it should. */
@@ -26,15 +25,19 @@ export const expectedFleetEvents = [
   'machines lost while only founders vote',
   'failed machines',
   'machines lost with their disks',
-  'killed processes',
-  'stopped processes',
+  'crashes',
+  'stops',
   'processes lost for good',
   'added processes',
-  'paused processes',
+  'pauses',
+  'suspends',
+  'broken links',
+  'blocked connections',
+  'leader transfers',
   'blocked applications',
   'paused threads',
   'heartbeats of threads',
-  'sick machines',
+  'sick leaders',
   'partitions',
   'false discoveries',
   'wrong founders',
@@ -48,8 +51,8 @@ export const expectedFleetEvents = [
   'original disks returned',
   'disks of a former cluster returned',
   'blank copies returned',
-  'hanging disks of voters',
-  'hanging disks of standbys',
+  'stalls',
+  'stalls without a vote',
   'leaders stopped in a joint configuration',
   'leaders killed in a joint configuration',
   'voters added',
@@ -68,14 +71,3 @@ export const expectedFleetEvents = [
   'bare majorities',
   'lost clusters emptied by the operator',
 ] as const;
-
-/** Counted as well, but too rare to be required of a short search. */
-type RareEvent =
-  | 'conversions to only founders'
-  | 'former clusters resumed'
-  | 'former disks emptied by the operator'
-  | 'clients refused for good'
-  | 'clients refused at a full disk'
-  | 'exceptions of the guarantees';
-
-export type FleetEvent = (typeof expectedFleetEvents)[number] | RareEvent | StreamEvent;

@@ -1,7 +1,6 @@
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { acquireParams } from '../../acquire-params.ts';
 import { assertRule } from '../violation.ts';
-import type { ResettingProxy } from '../world/resetting-proxy.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
 import { RemoteClient } from './remote-clients.ts';
 
@@ -11,8 +10,8 @@ const grantMsMax = 30_000;
  * In a healthy fleet, a client loses its connections while it waits ahead of another, and the lock is released. Both must get
  * it in the end. The queues of the other clients are too short for random resets to reach this often.
  */
-export function disconnectFirstWaiter(fleet: FleetSimulation, proxy: ResettingProxy): void {
-  const { ttlMs } = fleet.options;
+export function disconnectFirstWaiter(fleet: FleetSimulation): void {
+  const { ttlMs, proxy } = fleet;
   // Within a waiter's second of grace, and beyond it. The session outlasts both.
   const awayTimesMs = [400, ttlMs / 4];
   const [absent, rival] = [new RemoteClient(fleet, 'w1', ttlMs), new RemoteClient(fleet, 'w2', ttlMs)];

@@ -1,42 +1,32 @@
 import { isJoint, nodeIdOf } from '../../../raft/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import type { MemoryImage } from '../../../storage/index.ts';
+import { around, followPlan } from '../world/fault-plan.ts';
 import { excuseQuickReturn } from './exceptions.ts';
-import type { FaultSchedule } from './fault-schedule.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
 
-/** Disks that hang, get lost and come back. A disk that comes back is the original, and only blank disks are copied. */
+/** Disks that get lost and come back. A disk that comes back is the original, and only blank disks are copied. */
 export class DiskFaults {
-  readonly #schedule: FaultSchedule;
   readonly #fleet: FleetSimulation;
   /** The last copy of each disk that was made while its node was blank. */
   readonly #blankCopies = new Map<string, MemoryImage>();
   #foundersLostAt = Number.NEGATIVE_INFINITY;
 
-  constructor(schedule: FaultSchedule) {
-    const { fleet } = schedule;
-    this.#schedule = schedule;
+  constructor(fleet: FleetSimulation) {
     this.#fleet = fleet;
-    schedule.recur('hanging-disks', 25_000, (stream) => this.hang(stream.pick(fleet.names), stream));
-    schedule.recur('empty-disks', 25_000, (stream) => this.lose(stream.pick(fleet.names), stream));
-    schedule.recur('lost-founders', 40_000, (stream) => this.#loseFounders(stream));
-    schedule.recur('blank-copies', 200, () => this.#copyBlankDisks());
-    schedule.recur('blank-copies', 20_000, (stream) => this.#restoreBlankCopy(stream.pick(fleet.names), stream));
-  }
-
-  hang(name: string, stream: RandomStream): void {
-    const { disks, journal, processes } = this.#fleet;
-    const role = processes.get(name)?.connection.role;
-    if (!this.#fleet.isUp(name) || role === 'client' || disks.hangsForMs(name) > 0) return;
-    const ms = stream.logUniform(1_000, 150_000);
-    const event = role === 'voter' ? 'hanging disks of voters' : 'hanging disks of standbys';
-    journal.count(event, `${name} for ${(ms / 1_000).toFixed(1)} s`);
-    disks.hang(name, ms);
+    followPlan(fleet, {
+      'empty-disks': { fault: ({ stream }) => this.lose(stream.pick(fleet.names), stream), every: around(25_000) },
+      'lost-founders': { fault: ({ stream }) => this.#loseFounders(stream), every: around(40_000) },
+      'blank-copies': [
+        { fault: () => this.#copyBlankDisks(), every: around(200) },
+        { fault: ({ stream }) => this.#restoreBlankCopy(stream.pick(fleet.names), stream), every: around(20_000) },
+      ],
+    });
   }
 
   /** The process starts again with an empty disk. */
   lose(name: string, stream: RandomStream): void {
-    if (this.#fleet.isUp(name) && this.#schedule.mayLose(name)) this.#unmount([name], stream);
+    if (this.#fleet.isUp(name) && this.#fleet.mayLose(name)) this.#unmount([name], stream);
   }
 
   /** All founders lose their disks together, and mostly all others as well. What follows gets time to unfold. */
@@ -54,19 +44,18 @@ export class DiskFaults {
 
   #unmount(names: readonly string[], stream: RandomStream): void {
     const fleet = this.#fleet;
-    const schedule = this.#schedule;
     const taken = new Map<string, MemoryImage>();
     for (const name of names) {
       if (this.#isBeingReplaced(name)) fleet.journal.count('disks lost during a replacement');
-      schedule.kill(name, stream);
+      fleet.faults.crash(name);
       const image = fleet.disks.imageOf(name);
       if (image?.identity !== undefined) taken.set(name, image);
       fleet.journal.count('lost disks', name);
       fleet.wipe(name);
-      fleet.disks.hang(name, 0);
-      schedule.startAfter(stream.exponential(1_500), name);
+      fleet.faults.stall(name, 0);
+      fleet.faults.after(stream.exponential(1_500), () => fleet.restart(name));
     }
-    if (!schedule.has('old-disks') || stream.chance(0.15)) return;
+    if (!fleet.has('old-disks') || stream.chance(0.15)) return;
     if (names.length === 1) return this.#mountAfter(stream.logUniform(1_000, 40_000), taken, stream);
     // A new cluster takes about 25 seconds until its first grant.
     this.#mountAfter(
@@ -78,7 +67,7 @@ export class DiskFaults {
 
   #mountAfter(ms: number, disks: ReadonlyMap<string, MemoryImage>, stream: RandomStream): void {
     const takenAt = this.#fleet.now;
-    this.#schedule.after(ms, () => {
+    this.#fleet.faults.after(ms, () => {
       excuseQuickReturn(this.#fleet, disks, takenAt);
       this.#mountAgain(disks, stream);
     });
@@ -91,8 +80,8 @@ export class DiskFaults {
     const taken = new Map<string, MemoryImage>();
     for (const [name, image] of disks) {
       if (!fleet.names.includes(name) || !stream.chance(share)) continue;
-      if (disks.size === 1 && !this.#schedule.mayLose(name)) continue;
-      this.#schedule.kill(name, stream);
+      if (disks.size === 1 && !this.#fleet.mayLose(name)) continue;
+      fleet.faults.crash(name);
       const present = fleet.disks.imageOf(name);
       if (present?.identity !== undefined) taken.set(name, present);
       const isFormer = image.identity?.clusterId !== fleet.histories.at(-1)?.clusterId;
@@ -100,7 +89,7 @@ export class DiskFaults {
       fleet.oracle.hasOldDisks ||= fleet.histories.length > 1;
       fleet.wipe(name);
       fleet.disks.mount(name, image);
-      this.#schedule.startAfter(stream.exponential(1_500), name);
+      fleet.faults.after(stream.exponential(1_500), () => fleet.restart(name));
     }
     if (stream.chance(0.2)) this.#mountAfter(stream.between(5_000, 50_000), taken, stream);
   }
@@ -118,14 +107,14 @@ export class DiskFaults {
     const fleet = this.#fleet;
     const copy = this.#blankCopies.get(name);
     const isOfThisDisk = copy?.identity?.incarnation === fleet.disks.imageOf(name)?.identity?.incarnation;
-    if (copy === undefined || !isOfThisDisk || !this.#schedule.mayLose(name)) return;
+    if (copy === undefined || !isOfThisDisk || !this.#fleet.mayLose(name)) return;
     if (!fleet.isUp(name) || !fleet.cluster.isAlive(name) || !fleet.cluster.runtime(name).isReady) return;
     this.#blankCopies.delete(name);
-    this.#schedule.kill(name, stream);
+    fleet.faults.crash(name);
     fleet.journal.count('blank copies returned', name);
     fleet.wipe(name);
     fleet.disks.restoreCopy(name, copy);
-    this.#schedule.startAfter(stream.exponential(1_500), name);
+    fleet.faults.after(stream.exponential(1_500), () => fleet.restart(name));
   }
 
   /** Whether a new disk of this name is on its way to the vote of an earlier one. */

@@ -29,19 +29,19 @@ export class Disruptions {
     this.#stream = new RandomStream(fleet.options.seed, 'disruptions of a fleet');
   }
 
-  perform(disruption: Disruption): void {
+  async perform(disruption: Disruption): Promise<void> {
     const [cluster] = this.#fleet.histories;
     if (cluster === undefined) return;
-    this.#untilAllAreReady();
-    if (disruption === 'evictions') this.#evict(cluster);
-    else if (disruption === 'machine-loss') this.#loseMachine(cluster);
-    else if (disruption === 'short-pause') this.#pauseOthers(cluster);
-    else this.#stopBesideDead(cluster);
-    this.#untilAllAreReady();
+    await this.#untilAllAreReady();
+    if (disruption === 'evictions') await this.#evict(cluster);
+    else if (disruption === 'machine-loss') await this.#loseMachine(cluster);
+    else if (disruption === 'short-pause') await this.#pauseOthers(cluster);
+    else await this.#stopBesideDead(cluster);
+    await this.#untilAllAreReady();
   }
 
   /** All that are no founders are deleted by force. Then founders are evicted under a budget of one unready founder. */
-  #evict(cluster: ClusterHistory): void {
+  async #evict(cluster: ClusterHistory): Promise<void> {
     const fleet = this.#fleet;
     const { timings = simulatedTimings } = fleet.options;
     const founders = Object.keys(fleet.founders);
@@ -50,34 +50,34 @@ export class Disruptions {
       fleet.journal.count('forced deletions', others.join(' '));
       replaceByForce(fleet, others);
       if (this.#stream.chance(0.5)) this.#restart(founders);
-      this.#untilAllAreReady();
-      fleet.run(repairTimeouts * timings.electionTimeoutMs);
+      await this.#untilAllAreReady();
+      await fleet.pass(repairTimeouts * timings.electionTimeoutMs);
     }
     for (let left = this.#stream.int(1, 2); left > 0; left -= 1) {
-      this.#untilReady(founders);
+      await this.#untilReady(founders);
       const founder = this.#stream.pick(founders);
       fleet.journal.count('evictions under a budget', founder);
       fleet.processes.get(founder)?.stop();
-      fleet.run(closeTimeoutMs, () => fleet.processes.get(founder)?.isAlive !== true);
+      await fleet.pass(closeTimeoutMs, () => fleet.processes.get(founder)?.isAlive !== true);
       const hasMajority = cluster.hasMajority((id) => fleet.isIntact(id) && fleet.isUp(nodeIdOf(id)));
       assertRule(hasMajority, 'D1', () => `no majority runs without ${founder}: ${describe(cluster.committed)}`);
-      this.#requireGrant();
+      await this.#requireGrant();
       this.#restart([founder]);
     }
   }
 
   /** One of five voters dies, which the fleet can spare. Then a founder stops, and soon afterwards a voter that is none. */
-  #stopBesideDead(cluster: ClusterHistory): void {
+  async #stopBesideDead(cluster: ClusterHistory): Promise<void> {
     const fleet = this.#fleet;
     const { electionTimeoutMs } = fleet.options.timings ?? simulatedTimings;
     const voters = (): readonly string[] => cluster.voters.map(({ id }) => nodeIdOf(id));
     while (fleet.names.length < 5) fleet.add();
-    fleet.run(growthMs, () => voters().length >= 5);
+    await fleet.pass(growthMs, () => voters().length >= 5);
     const [dead, leaving] = voters().filter((name) => !fleet.isFounder(name));
     if (dead === undefined || voters().length < 5 || !voters().every((name) => fleet.isUp(name))) return;
     fleet.kill(dead);
     fleet.retire(dead);
-    fleet.run(2 * repairTimeouts * electionTimeoutMs);
+    await fleet.pass(2 * repairTimeouts * electionTimeoutMs);
     const leader = fleet.leader() ?? '';
     const founders = voters().filter((name) => fleet.isFounder(name));
     const founder = founders.includes(leader) && this.#stream.chance(0.4) ? leader : this.#stream.pick(founders);
@@ -87,27 +87,27 @@ export class Disruptions {
     const isDrained = this.#stream.chance(0.7);
     if (isDrained) process?.drain();
     else process?.stop();
-    fleet.run(2 * electionTimeoutMs, () => !voters().includes(dead), 10);
+    await fleet.pass(2 * electionTimeoutMs, () => !voters().includes(dead), 10);
     assertRule(!voters().includes(dead), 'D4', () => `${dead} still votes: ${describe(cluster.committed)}`);
     if (hadVote && process?.isAlive === true) {
       fleet.journal.count(`votes taken before a ${founder === leader ? 'leader' : 'follower'} stops`, dead);
     }
     if (isDrained) process?.stop();
-    fleet.run(this.#stream.between(0, electionTimeoutMs));
+    await fleet.pass(this.#stream.between(0, electionTimeoutMs));
     if (leaving !== undefined) fleet.processes.get(leaving)?.stop();
-    fleet.run(closeTimeoutMs);
+    await fleet.pass(closeTimeoutMs);
     if (leaving !== undefined) replaceByForce(fleet, [leaving]);
-    this.#requireGrant();
+    await this.#requireGrant();
     this.#restart([founder]);
     fleet.add();
   }
 
   /** The two voters that are no founders hold locks, and are paused together for less than their sessions last. */
-  #pauseOthers(cluster: ClusterHistory): void {
+  async #pauseOthers(cluster: ClusterHistory): Promise<void> {
     const fleet = this.#fleet;
     const voters = (): readonly string[] => cluster.voters.map(({ id }) => nodeIdOf(id));
     while (fleet.names.length < 5) fleet.add();
-    fleet.run(growthMs, () => voters().length >= 5);
+    await fleet.pass(growthMs, () => voters().length >= 5);
     const names = voters().filter((name) => !fleet.isFounder(name) && name !== fleet.leader());
     if (names.length < 2 || !voters().every((name) => fleet.isUp(name))) return;
     const processes = names.flatMap((name) => fleet.processes.get(name) ?? []);
@@ -116,13 +116,14 @@ export class Disruptions {
       const params = acquireParams({ name: `kept by ${name}`, waits: true, limitMs: undefined });
       pool.acquire(params, (outcome) => outcome.kind === 'granted' && holds.push(outcome.hold));
     }
-    fleet.run(readyMs, () => holds.length === names.length);
-    fleet.run(this.#stream.between(2_000, 4_000));
-    for (const each of processes) each.pause();
-    fleet.run(this.#stream.between(3_500, 6_000));
+    await fleet.pass(readyMs, () => holds.length === names.length);
+    await fleet.pass(this.#stream.between(2_000, 4_000));
+    const clocks = names.flatMap((name) => fleet.clocksOf(name));
+    fleet.faults.halt('pause', clocks);
+    await fleet.pass(this.#stream.between(3_500, 6_000));
     const wereDemoted = names.some((name) => !voters().includes(name));
-    for (const each of processes) each.resume();
-    fleet.run(fleet.options.ttlMs);
+    fleet.faults.resume(clocks);
+    await fleet.pass(fleet.options.ttlMs);
     for (const hold of holds) {
       assertRule(hold.isHeld, 'D5', () => `after a short pause, ${hold.loss?.message}`);
       if (wereDemoted) fleet.journal.count('locks kept by voters that a short pause has demoted');
@@ -130,7 +131,7 @@ export class Disruptions {
     }
   }
 
-  #loseMachine(cluster: ClusterHistory): void {
+  async #loseMachine(cluster: ClusterHistory): Promise<void> {
     const fleet = this.#fleet;
     const founder = this.#stream.pick(Object.keys(fleet.founders));
     const names = namesOnMachineOf(fleet, founder);
@@ -142,7 +143,7 @@ export class Disruptions {
       names.filter((name) => name !== founder),
     );
     assertRule(fleet.isViable(cluster), 'D2', () => `no majority has its data: ${describe(cluster.committed)}`);
-    this.#requireGrant();
+    await this.#requireGrant();
     fleet.start(founder);
   }
 
@@ -151,28 +152,24 @@ export class Disruptions {
     for (const name of names) this.#fleet.start(name);
   }
 
-  #requireGrant(): void {
+  async #requireGrant(): Promise<void> {
     const fleet = this.#fleet;
     const client = new RemoteClient(fleet, 'newcomer', fleet.options.ttlMs);
     const lock = `lock of ${fleet.now}`;
     const worker = fleet.employ(client, { lock: () => lock, thinkMs: () => 100, holdMs: () => 0, limitMs: undefined });
-    assertRule(
-      fleet.run(readyMs, () => worker.grants > 0),
-      'D3',
-      () => 'a new client gets no lock',
-    );
+    assertRule(await fleet.pass(readyMs, () => worker.grants > 0), 'D3', () => 'a new client gets no lock');
     client.kill();
   }
 
-  #untilAllAreReady(): void {
-    this.#untilReady(this.#fleet.names);
+  async #untilAllAreReady(): Promise<void> {
+    await this.#untilReady(this.#fleet.names);
   }
 
-  #untilReady(names: readonly string[]): void {
+  async #untilReady(names: readonly string[]): Promise<void> {
     const fleet = this.#fleet;
     const unready = (): readonly string[] => names.filter((name) => fleet.processes.get(name)?.isReady !== true);
     assertRule(
-      fleet.run(readyMs, () => unready().length === 0),
+      await fleet.pass(readyMs, () => unready().length === 0),
       'D3',
       () => `not ready: ${unready().join(' ')}`,
     );

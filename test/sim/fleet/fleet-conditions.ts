@@ -36,13 +36,14 @@ const faultShares = {
   'bare-majority': 0.6,
 } as const;
 
-export type Fault = keyof typeof faultShares | 'sicknesses' | 'machines';
-
 const faults = Object.keys(faultShares).filter((name): name is keyof typeof faultShares => name in faultShares);
 
-/** These have random numbers of their own. Mutants rely on the runs without them. */
+/** The same for those that are drawn with random numbers of their own. */
+const independentShares = { sicknesses: 0.4, suspends: 0.2, resets: 0.2, connections: 0.2, 'leader-transfers': 0.2 };
+
+/** Switching these off changes no other condition. */
 export const independentFaults: readonly string[] = [
-  'sicknesses',
+  ...Object.keys(independentShares),
   'threads',
   'crowd',
   'disconnects',
@@ -64,12 +65,8 @@ export type Gate = 'readyz' | 'role' | 'status';
 export interface FleetConditions {
   readonly fleet: FleetOptions;
   readonly clients: number;
-  /** Whether the connections of the clients are in threads. Either side is then paused during the faults. */
-  readonly hasThreads: boolean;
   /** Whether the nodes treat their few clients like thousands. */
   readonly isCrowded: boolean;
-  /** Whether a proxy resets the connections of clients during the faults. */
-  readonly hasDisconnects: boolean;
   /** In their order. They come before all faults. */
   readonly operations: readonly Operation[];
   /** They follow the operations. */
@@ -77,7 +74,6 @@ export interface FleetConditions {
   readonly gate: Gate;
   /** How often the platform asks whether a process is ready. */
   readonly probeMs: number;
-  readonly faults: readonly Fault[];
   readonly faultsMs: number;
   /** Whether the faults begin before the first cluster is founded. */
   readonly isFoundedUnderFaults: boolean;
@@ -98,8 +94,10 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   const fleet = optionsOf(seed, heartbeatIntervalMs, stream);
   const hasFaults = !hasOperations || stream.chance(0.15);
   const drawnOperations = Array.from({ length: hasOperations ? stream.int(2, 4) : 0 }, () => stream.pick(operations));
-  const drawnFaults: Fault[] = faults.filter((fault) => stream.chance(faultShares[fault]) && hasFaults);
-  if (hasFaults && new RandomStream(seed, 'sicknesses').chance(0.4)) drawnFaults.push('sicknesses');
+  const drawnFaults: string[] = faults.filter((fault) => stream.chance(faultShares[fault]) && hasFaults);
+  const shares = { ...(hasFaults ? independentShares : {}), threads: 0.4, disconnects: 0.5 };
+  for (const [fault, share] of Object.entries(shares))
+    if (new RandomStream(seed, fault).chance(share)) drawnFaults.push(fault);
   const machines = new RandomStream(seed, 'machines');
   if (machines.chance(0.3) && hasFaults) drawnFaults.push('machines');
   const drawnShare = machines.pick([0, 0, 0, 0, 0, 0, 0, 0.5, 1, 1]);
@@ -112,16 +110,13 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   };
   const nearMs = stream.logUniform(0.2, 10);
   return {
-    fleet: { ...fleet, onlyFoundersShare },
+    fleet: { ...fleet, onlyFoundersShare, faults: drawnFaults.filter((fault) => !without.includes(fault)) },
     disruptions: disruptions.filter((each) => hasOperations && isDrawn[each] && !without.includes(each)),
     clients: stream.pick([1, 2, 2, 3]),
-    hasThreads: !without.includes('threads') && new RandomStream(seed, 'threads').chance(0.4),
-    hasDisconnects: !without.includes('disconnects') && new RandomStream(seed, 'disconnects').chance(0.5),
     isCrowded: !without.includes('crowd') && isCrowdedSeed(seed),
     operations: drawnOperations.filter((operation) => !without.includes(operation)),
     gate: stream.pick<Gate>(['readyz', 'readyz', 'role', 'status']),
     probeMs: stream.pick([5, 20, 100, 1_000]),
-    faults: drawnFaults.filter((fault) => !without.includes(fault)),
     faultsMs: hasFaults ? stream.between(80_000, 200_000) : 0,
     isFoundedUnderFaults: stream.chance(0.2) && !hasOperations,
     nearMs,
@@ -132,11 +127,10 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
 }
 
 /** Gives the links and disks of the fleet their delays. */
-export function applyDelays({ cluster }: FleetSimulation, conditions: FleetConditions): void {
+export function applyDelays(fleet: FleetSimulation, conditions: FleetConditions): void {
   const { nearMs, farMs, farName, writeMs } = conditions;
-  const timeOfHangs = cluster.writeMs;
-  cluster.linkMs = (from, to) => (from === farName || to === farName ? farMs : nearMs);
-  cluster.writeMs = (name, bytes) => timeOfHangs(name, bytes) + writeMs;
+  fleet.cluster.linkMs = (from, to) => (from === farName || to === farName ? farMs : nearMs);
+  fleet.writeMs = () => 1 + writeMs;
 }
 
 function optionsOf(seed: number, heartbeatIntervalMs: number, stream: RandomStream): FleetOptions {

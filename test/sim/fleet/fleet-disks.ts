@@ -2,16 +2,14 @@ import { type MemberId, memberId, nodeIdOf } from '../../../raft/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import type { MemoryImage } from '../../../storage/index.ts';
 
-/** The disks of a fleet, one for each name: what is on them, and how long their writes take. */
+/** The disks of a fleet, one for each name, and what is on them. */
 export class FleetDisks {
   readonly #cluster: SimulatedCluster;
-  readonly #hangsUntil = new Map<string, number>();
   /** Members whose disk was overwritten with an old copy of itself. */
   readonly #copied = new Set<MemberId>();
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
-    cluster.writeMs = (name) => (cluster.diskMs.get(name) ?? 1) + this.hangsForMs(name);
   }
 
   imageOf(name: string): MemoryImage | undefined {
@@ -46,14 +44,5 @@ export class FleetDisks {
     this.mount(name, copy);
     const member = this.memberOf(name);
     if (member !== undefined) this.#copied.add(member);
-  }
-
-  /** Writes that begin from now on end after `ms` at the earliest. 0 ends the fault, except for writes that have begun. */
-  hang(name: string, ms: number): void {
-    this.#hangsUntil.set(name, this.#cluster.time.now + ms);
-  }
-
-  hangsForMs(name: string): number {
-    return Math.max(0, (this.#hangsUntil.get(name) ?? 0) - this.#cluster.time.now);
   }
 }

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { VirtualTime } from '../../../src/testing/index.ts';
 import { acquireParams } from '../../acquire-params.ts';
+import { Journal } from '../world/journal.ts';
 import { FleetOracle } from './fleet-oracle.ts';
 import { FleetSimulation } from './fleet-simulation.ts';
-import { Journal } from './journal.ts';
 import { RemoteClient } from './remote-clients.ts';
 
 /** A hold and its client, from a cluster of its own that begins after `delayMs`. */
@@ -25,13 +25,14 @@ function holderIn(seed: number, delayMs: number): { readonly client: RemoteClien
 describe('the oracle of a fleet, also after old disks have come back,', () => {
   function ruleBrokenBy(order: 'rising' | 'falling', afterGrant: (client: RemoteClient) => void) {
     const holders = [holderIn(1, 0), holderIn(2, 10_000)];
-    const oracle = new FleetOracle([], new Journal(new VirtualTime()));
+    const journal = new Journal(new VirtualTime());
+    const oracle = new FleetOracle([], journal);
     oracle.hasOldDisks = true;
     for (const { client, hold } of order === 'rising' ? holders : holders.toReversed()) {
       oracle.granted(client, hold, 0);
       afterGrant(client);
     }
-    return oracle.violation?.rule;
+    return [...journal.violations.keys()][0];
   }
 
   it('finds two holders in two clusters', () => {

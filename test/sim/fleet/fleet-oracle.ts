@@ -2,8 +2,8 @@ import { type Configuration, type Entry, type Member, nodeIdOf } from '../../../
 import { type TableEvent, tokensPerSecond } from '../../../src/commands/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { Violation } from '../violation.ts';
+import type { Journal } from '../world/journal.ts';
 import { describe } from './cluster-history.ts';
-import type { Journal } from './journal.ts';
 import type { LockUser } from './lock-worker.ts';
 
 interface KnownCluster {
@@ -34,7 +34,6 @@ export class FleetOracle {
   /** The last holder that could rely on its hold, by cluster and lock. */
   readonly #lastHolders = new Map<string, Holder>();
   readonly #excusedPairs = new Set<string>();
-  violation: Violation | undefined;
   /** When the last lock was granted, and the longest time without, in virtual milliseconds. */
   grantedAt = 0;
   longestGapMs = 0;
@@ -129,6 +128,6 @@ export class FleetOracle {
   }
 
   #fail(rule: string, text: string): void {
-    this.violation ??= new Violation(rule, text);
+    this.#journal.fail(new Violation(rule, text));
   }
 }

@@ -10,11 +10,11 @@ import {
 } from '../../../src/host/auto-join/index.ts';
 import { leaderlessness } from '../../../src/host/embedded/index.ts';
 import { workingWriteMsMax } from '../../../src/node/index.ts';
-import { type Logger, silentLogger } from '../../../src/platform/index.ts';
+import { silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';
+import { Journal } from '../world/journal.ts';
 import { dialOf } from './fleet-dial.ts';
-import { Journal } from './journal.ts';
 import type { LockUser } from './lock-worker.ts';
 
 export interface FleetProcessOptions {
@@ -37,12 +37,6 @@ export const closeTimeoutMs = 5_000;
 
 /** How long a provider that closes waits for the end of its sessions, in milliseconds. */
 const sessionCloseMs = { idle: 250, busy: 3_000 } as const;
-
-function loggerOf(name: string, journal: Journal): Logger {
-  const log = (context: object, text: string): void =>
-    journal.logged(name, 'reason' in context ? `${text}: ${context.reason}` : text);
-  return { debug: log, info: log, warn: log, error: log };
-}
 
 /** A simulated process with `join: 'auto'`: everything but its disk ends with it. */
 export class FleetProcess implements LockUser {
@@ -89,7 +83,7 @@ export class FleetProcess implements LockUser {
       mayFound,
       clock,
       random,
-      logger: loggerOf(name, journal),
+      logger: journal.loggerOf(name),
       search,
       connection: this.connection,
       readData: (done) => clock.soon(() => done(this.#data)),
@@ -160,17 +154,6 @@ export class FleetProcess implements LockUser {
   close(leftMs: number): void {
     this.isStopping = true;
     this.#joining.close(leftMs, () => this.kill());
-  }
-
-  /** Nothing runs in the process until `resume`. */
-  pause(): void {
-    this.clock.pause();
-    if (this.isAlive && this.#cluster.isAlive(this.name)) this.#cluster.pause(this.name);
-  }
-
-  resume(): void {
-    this.clock.resume();
-    if (this.isAlive && this.#cluster.isAlive(this.name)) this.#cluster.resume(this.name);
   }
 
   /** Ends the process at once. The oldest `keptWrites` of its unfinished writes reach the disk. */

@@ -1,12 +1,11 @@
-import { type Configuration, type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
+import { type Configuration, type CoreStatus, isJoint, type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { NodeLimits, Observer, Timings } from '../../../src/node/index.ts';
-import { RandomStream, SimulatedCluster, simulatedTimings } from '../../../src/testing/index.ts';
-import { assertRule } from '../violation.ts';
+import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
+import { World } from '../world/world.ts';
 import { ClusterHistory, describe, type HistoryListener, shortId } from './cluster-history.ts';
 import { FleetDisks } from './fleet-disks.ts';
 import { FleetOracle } from './fleet-oracle.ts';
-import { FleetProcess } from './fleet-process.ts';
-import { Journal } from './journal.ts';
+import { closeTimeoutMs, FleetProcess } from './fleet-process.ts';
 import { type Habits, type LockUser, LockWorker } from './lock-worker.ts';
 
 export interface FleetOptions {
@@ -27,6 +26,7 @@ export interface FleetOptions {
   readonly wallErrorMs?: number;
   /** The share of the processes that start with the option `onlyFoundersVote`. Default 0. */
   readonly onlyFoundersShare?: number;
+  readonly faults?: readonly string[];
 }
 
 /** A process that is no founder, belongs to another fleet, and answers where discovery may find it. */
@@ -38,15 +38,10 @@ const keepaliveMs = 1_000;
 /** How often watchers are called, in virtual milliseconds. */
 const watchMs = 250;
 
-/** More events in that time are a storm of messages, or an endless loop. */
-const stepsPerWatchMax = 100_000;
-
 /** A fleet of processes with `join: 'auto'`, which acquire and release locks all the time. */
-export class FleetSimulation {
+export class FleetSimulation extends World {
   readonly options: FleetOptions;
-  readonly cluster: SimulatedCluster;
   readonly disks: FleetDisks;
-  readonly journal: Journal;
   readonly oracle: FleetOracle;
   /** The latest process of each name. */
   readonly processes: Map<string, FleetProcess> = new Map();
@@ -54,12 +49,14 @@ export class FleetSimulation {
   /** All clusters of the fleet, in the order in which they were formed. */
   readonly histories: ClusterHistory[] = [];
   readonly listeners: HistoryListener[] = [];
-  /** The names that belong to the fleet at present, whether their processes run or not. */
-  names: readonly string[];
   /** When a disk was last taken away from its name, or a name from the fleet, in virtual milliseconds. */
   lostAt = 0;
   /** Whether processes that start get the option `founded`. */
   isFounded = false;
+  /** How many of its unfinished writes reach the disk when a process is killed. */
+  keptWrites: () => number = () => 0;
+  /** Further lines for failure reports. */
+  clientTable: () => readonly string[] = () => [];
   /** What discovery returns. */
   discover: () => readonly string[] = () => [];
   readonly #stream: RandomStream;
@@ -69,24 +66,37 @@ export class FleetSimulation {
   #nameCount: number;
 
   constructor(options: FleetOptions) {
-    const { seed, processes, founders, ttlMs, timings = simulatedTimings, limits = {}, redialMs } = options;
+    const { seed, processes, founders, ttlMs } = options;
+    const names = Array.from({ length: processes }, (_, at) => `p${at}`);
+    const nodeIds = names.slice(0, founders);
+    super(nodeIds, options);
     this.options = options;
     this.#stream = new RandomStream(seed, 'workers of a fleet');
     this.#optionStream = new RandomStream(seed, 'options of processes');
-    this.names = Array.from({ length: processes }, (_, at) => `p${at}`);
+    this.nodeIds = names;
     this.#nameCount = processes;
-    const nodeIds = this.names.slice(0, founders);
-    this.cluster = new SimulatedCluster(nodeIds, { seed, timings, limits, redialMs });
+    this.faults.keepaliveMs = keepaliveMs;
     this.disks = new FleetDisks(this.cluster);
-    this.journal = new Journal(this.cluster.time);
     this.oracle = new FleetOracle(nodeIds, this.journal);
     this.founders = { ...this.cluster.members };
     this.cluster.hasTimedTokens = true;
     this.cluster.failed = (nodeId, failure) => this.processes.get(nodeId)?.nodeFailed(failure);
     this.#startForeignCluster();
-    this.cluster.logged = (nodeId, text) => this.journal.logged(nodeId, text);
     this.cluster.founders = { nodeIds, ttlMax: ttlMs };
     this.cluster.observerOf = (nodeId) => this.#observerOf(nodeId);
+  }
+
+  /** The names that belong to the fleet at present, whether their processes run or not. */
+  get names(): readonly string[] {
+    return this.nodeIds;
+  }
+
+  override isAlive(name: string): boolean {
+    return this.processes.get(name)?.isAlive === true;
+  }
+
+  override clocksOf(name: string): readonly NodeClock[] {
+    return [this.processes.get(name), this.cluster.processes.get(name)].flatMap((process) => process?.clock ?? []);
   }
 
   isFounder(name: string): boolean {
@@ -100,7 +110,7 @@ export class FleetSimulation {
   }
 
   /** `founders`: those that the process was configured with. Default: all of them. */
-  start(name: string, founders: Readonly<Record<string, string>> = this.founders): void {
+  override start(name: string, founders: Readonly<Record<string, string>> = this.founders): void {
     const { cluster, journal } = this;
     const { ttlMs, locks, thinkMs = 200, userShare = 1, wallErrorMs: mostMs = 0 } = this.options;
     const stream = this.#stream;
@@ -131,7 +141,7 @@ export class FleetSimulation {
   add(): string {
     const name = `p${this.#nameCount}`;
     this.#nameCount += 1;
-    this.names = [...this.names, name];
+    this.nodeIds = [...this.names, name];
     this.start(name);
     return name;
   }
@@ -139,12 +149,34 @@ export class FleetSimulation {
   /** No process will have this name again. Its present one must have ended. */
   retire(name: string): void {
     this.journal.note(`${name} is gone for good`);
-    this.names = this.names.filter((other) => other !== name);
+    this.nodeIds = this.names.filter((other) => other !== name);
     this.lostAt = this.now;
   }
 
-  kill(name: string): void {
-    this.processes.get(name)?.kill();
+  override restart(name: string): void {
+    if (this.names.includes(name)) super.restart(name);
+  }
+
+  override kill(name: string): void {
+    if (this.#leadsJointly(name)) this.count('leaders killed in a joint configuration');
+    this.processes.get(name)?.kill(this.keptWrites());
+  }
+
+  /** As on a platform, a process that has not ended after its `closeTimeout` is killed. */
+  override stop(name: string, done: () => void): void {
+    const process = this.processes.get(name);
+    if (this.#leadsJointly(name)) this.count('leaders stopped in a joint configuration');
+    process?.stop();
+    this.faults.after(closeTimeoutMs + 1, () => {
+      process?.kill();
+      if (this.processes.get(name) === process) done();
+    });
+  }
+
+  /** Whether the names may lose their data. Most runs keep a majority of the disks, so that their cluster must survive. */
+  mayLose(...names: readonly string[]): boolean {
+    const clusters = names.flatMap((name) => this.historyOf(name) ?? []);
+    return this.has('lost-majority') || clusters.every((cluster) => this.isViable(cluster, ...names));
   }
 
   wipe(name: string): void {
@@ -152,23 +184,8 @@ export class FleetSimulation {
     this.cluster.disks.get(name)?.wipe();
   }
 
-  /** Blocks messages in one direction. Nodes notice that as on a real network, where their links break. */
-  cut(from: string, to: string): void {
-    const { cluster } = this;
-    cluster.cutOneWay(from, to);
-    cluster.time.at(keepaliveMs, () => {
-      if (!cluster.isCut(from, to)) return;
-      if (cluster.isAlive(from)) cluster.breakLink(from, to);
-      if (cluster.isAlive(to)) cluster.breakLink(to, from);
-    });
-  }
-
-  get now(): number {
-    return this.cluster.time.now;
-  }
-
   /** The running process whose node leads the newest cluster. */
-  leader(): string | undefined {
+  override leader(): string | undefined {
     const { cluster } = this;
     return this.names.find((name) => {
       if (this.processes.get(name)?.isAlive !== true || !cluster.isAlive(name)) return false;
@@ -215,20 +232,9 @@ export class FleetSimulation {
     return () => void this.#watchers.delete(watcher);
   }
 
-  /** Runs for `ms`, or until `holds`, which is asked every `stepMs`. Throws if a rule was violated. */
-  run(ms: number, holds: () => boolean = () => false, stepMs = 100): boolean {
-    const { time } = this.cluster;
-    const end = time.now + ms;
-    while (time.now < end && !holds()) {
-      const askAt = Math.min(end, time.now + stepMs);
-      while (time.now < askAt) this.#runTo(Math.min(askAt, time.now + watchMs));
-    }
-    return holds();
-  }
-
   /** One line for each process, for failure reports. */
-  get table(): readonly string[] {
-    return this.names.map((name) => {
+  override get table(): readonly string[] {
+    const lines = this.names.map((name) => {
       const process = this.processes.get(name);
       const member = this.disks.memberOf(name);
       const disk = member === undefined ? 'empty' : `${shortId(member)} of ${this.disks.clusterOf(name)?.slice(0, 4)}`;
@@ -239,22 +245,21 @@ export class FleetSimulation {
       const unready = process.unreadiness === undefined ? '' : `; not ready: ${process.unreadiness}`;
       return `${name} ${process.connection.role}, disk ${disk}: ${node ?? 'no node'}${unready}`;
     });
+    return [...lines, ...this.clientTable()];
   }
 
   get foreignAddress(): string {
     return `${foreignNode}:7400`;
   }
 
-  #runTo(end: number): void {
-    const { time } = this.cluster;
-    const stepsMax = time.steps + stepsPerWatchMax;
-    while ((time.nextAt ?? Number.POSITIVE_INFINITY) <= end && time.steps < stepsMax) time.step();
-    assertRule(time.steps < stepsMax, 'F11', () => `${stepsPerWatchMax} events within ${watchMs} ms`);
-    time.runTo(end);
-    if (this.oracle.violation !== undefined) throw this.oracle.violation;
-    if (end - this.#watchedAt < watchMs) return;
-    this.#watchedAt = end;
+  protected override inspect(): void {
+    if (this.now - this.#watchedAt < watchMs) return;
+    this.#watchedAt = this.now;
     for (const watcher of this.#watchers) watcher();
+  }
+
+  #leadsJointly(name: string): boolean {
+    return this.historyOf(name)?.configurations.some(isJoint) === true && this.leader() === name;
   }
 
   #observerOf(name: string): Observer {

@@ -9,25 +9,25 @@ const seeds = Number(process.env['HOLDFAST_SWARM_SEEDS'] ?? 1);
 const timeout = 3_600_000;
 
 describe('a fleet of processes that join by themselves', { timeout }, () => {
-  it(`violates no rule during and after faults, in seeds 1 to ${seeds}`, () => {
+  it(`violates no rule during and after faults, in seeds 1 to ${seeds}`, async () => {
     for (let seed = 1; seed <= seeds; seed += 1) {
-      const { failure } = simulateFleet(seed, { without: independentFaults });
+      const { failure } = await simulateFleet(seed, { without: independentFaults });
       if (failure !== undefined) throw new Error(`seed ${seed}: ${failure.message}\n${failure.report}`);
     }
   });
 
-  it('is the same in each run of a seed', () => {
-    expect(simulateFleet(2, { without: [], safetyMs: 5_000 })).toEqual(
-      simulateFleet(2, { without: [], safetyMs: 5_000 }),
+  it('is the same in each run of a seed', async () => {
+    expect(await simulateFleet(2, { without: [], safetyMs: 5_000 })).toEqual(
+      await simulateFleet(2, { without: [], safetyMs: 5_000 }),
     );
   });
 
-  it('keeps the locks of voters that lose their votes in a short pause', () => {
+  it('keeps the locks of voters that lose their votes in a short pause', async () => {
     const fleet = new FleetSimulation({ seed: 1, processes: 5, founders: 3, ttlMs: 10_000, locks: 1 });
     for (const name of fleet.names) fleet.start(name);
     fleet.run(60_000, () => fleet.oracle.grants > 0);
 
-    new Disruptions(fleet).perform('short-pause');
+    await new Disruptions(fleet).perform('short-pause');
 
     expect(fleet.journal.counts.get('locks kept by voters that a short pause has demoted')).toBe(2);
   });

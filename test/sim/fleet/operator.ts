@@ -49,7 +49,7 @@ export class Operator {
   #bringBackFounders(): void {
     const fleet = this.#fleet;
     const missing = Object.keys(fleet.founders).filter((name) => !fleet.names.includes(name));
-    fleet.names = [...missing, ...fleet.names];
+    fleet.nodeIds = [...missing, ...fleet.names];
     this.#restartEmpty(missing);
   }
 

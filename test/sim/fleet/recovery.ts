@@ -22,18 +22,17 @@ const serveMs = 150_000;
 
 /** Ends the faults of one process and its disk. One whose disk hangs is restarted, as `/livez` asks. */
 export function repair(fleet: FleetSimulation, name: string): void {
-  const hangs = fleet.disks.hangsForMs(name) > 0;
-  fleet.disks.hang(name, 0);
-  if (fleet.isUp(name) && !hangs) return fleet.processes.get(name)?.resume();
+  const hangs = fleet.faults.stallMsOf(name) > 0;
+  fleet.faults.stall(name, 0);
+  if (fleet.isUp(name) && !hangs) return fleet.faults.resume(fleet.clocksOf(name));
   fleet.kill(name);
   fleet.start(name);
 }
 
 /** Ends all faults, and checks F7 and F8 of README.md. Processes that are gone for good stay away. */
-export function recover(fleet: FleetSimulation, clients: RemoteClients): void {
-  fleet.journal.note('all faults end');
-  fleet.cluster.heal();
+export async function recover(fleet: FleetSimulation, clients: RemoteClients): Promise<void> {
   for (const name of fleet.names) repair(fleet, name);
+  fleet.faults.heal();
   const operator = new Operator(fleet);
   const leaderlessMs = defectMs.usual + furtherWaitsMs(fleet);
   const grantsBefore = fleet.oracle.grants;
@@ -51,9 +50,9 @@ export function recover(fleet: FleetSimulation, clients: RemoteClients): void {
     assertRule(fleet.now - last.since < limitMs, 'F7', () => `for ${limitMs / 1_000} s, ${text}`);
     return false;
   };
-  assertRule(fleet.run(recoveryMs, isWhole, 1_000), 'F7', () => `the fleet does not heal: ${defect()}`);
+  assertRule(await fleet.pass(recoveryMs, isWhole, 1_000), 'F7', () => `the fleet does not heal: ${defect()}`);
   fleet.journal.note('the fleet is whole');
-  requireService(fleet, clients);
+  await requireService(fleet, clients);
 }
 
 /** Members of several lost clusters wait their two minutes one after the other: see "Special cases" in docs/fleets.md. */
@@ -63,7 +62,7 @@ export function furtherWaitsMs(fleet: Pick<FleetSimulation, 'mountedClusters' | 
 }
 
 /** A client that is refused for good is started again, and the new one must be served. */
-function requireService(fleet: FleetSimulation, clients: RemoteClients): void {
+async function requireService(fleet: FleetSimulation, clients: RemoteClients): Promise<void> {
   const ofProcesses = fleet.names.flatMap((name) => {
     const process = fleet.processes.get(name);
     const habits = { lock: () => name, thinkMs: () => 100, holdMs: () => serveMs, limitMs: undefined };
@@ -72,7 +71,7 @@ function requireService(fleet: FleetSimulation, clients: RemoteClients): void {
   const workers = () => [...ofProcesses, ...clients.workers];
   const before = new Map(workers().map((worker) => [worker, worker.grants]));
   const unserved = () => workers().filter((worker) => worker.grants === (before.get(worker) ?? 0));
-  const areServed = fleet.run(serveMs, () => unserved().length === 0, 500);
+  const areServed = await fleet.pass(serveMs, () => unserved().length === 0, 500);
   assertRule(areServed, 'F8', () => {
     const texts = unserved().map(({ user, lastOutcome }) => `${user.name} (last outcome: ${lastOutcome})`);
     return `no lock and no final error for ${texts.join(', ')}`;

@@ -25,6 +25,7 @@ export class RemoteClient implements LockUser {
   readonly gateway: RemoteGateway;
   /** If there is one, `gateway` is in it, and `clock` is that of the application. */
   readonly thread: SimulatedThread | undefined;
+  readonly isRemote = true;
   isAlive = true;
   /** No node has served it in time, so `connect` has rejected. */
   hasFailedToConnect = false;
@@ -100,16 +101,12 @@ export class RemoteClients {
     this.#fleet = fleet;
     this.#stream = new RandomStream(fleet.options.seed, 'remote clients of a fleet');
     this.#threads = hasThreads ? new RandomStream(fleet.options.seed, 'threads of clients') : undefined;
+    fleet.clientTable = () => this.table;
     fleet.watch(() => this.#restartRefused());
   }
 
   get workers(): readonly LockWorker[] {
     return [...this.#running.values()].map(({ worker }) => worker);
-  }
-
-  /** The hosts of the clients. */
-  get names(): readonly string[] {
-    return [...this.#running.keys()];
   }
 
   /** One line for each client, for failure reports. */
@@ -124,31 +121,6 @@ export class RemoteClients {
   add(): void {
     this.#started += 1;
     this.#start(`c${this.#started}`);
-  }
-
-  /** Blocks applications or pauses their threads, one at a time, until the returned function is called. */
-  pauseSides(): () => void {
-    const { cluster, journal, options } = this.#fleet;
-    const stream = this.#threads;
-    if (stream === undefined) return () => undefined;
-    let paused: NodeClock | undefined;
-    const pause = (): void => {
-      const { name, thread } = stream.pick([...this.#running.values()]).client;
-      const isBlock = stream.chance(0.75);
-      const ms = options.ttlMs * stream.logUniform(0.2, 8);
-      journal.count(isBlock ? 'blocked applications' : 'paused threads', `${name} for ${(ms / 1_000).toFixed(1)} s`);
-      paused = isBlock ? thread?.application : thread?.clock;
-      paused?.pause();
-      timer = cluster.time.at(ms, () => {
-        paused?.unpause();
-        timer = cluster.time.at(stream.exponential(3_000), pause);
-      });
-    };
-    let timer = cluster.time.at(stream.exponential(3_000), pause);
-    return () => {
-      timer.cancel();
-      paused?.unpause();
-    };
   }
 
   #start(name: string): void {
@@ -171,6 +143,7 @@ export class RemoteClients {
       if (client.gateway.isCrowded) fleet.journal.count('grants by a crowded node');
       fleet.oracle.granted(client, hold, fleet.cluster.time.now);
     });
+    fleet.applications.set(name, client);
     this.#running.set(name, { client, worker });
   }
 

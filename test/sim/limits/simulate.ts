@@ -98,7 +98,7 @@ function planOf(world: LimitWorld): FaultPlan {
       victim: mostlyLeader(world, 0.9),
       clientShare: 0,
     },
-    transfers: { fault: catalogue.transfer, every: rhythm(3_000, 20_000) },
+    transfers: { fault: catalogue.transfer, every: rhythm(3_000, 20_000), victim: () => world.leader() },
     restarts: {
       fault: catalogue.crashOrStop,
       every: rhythm(3_000, 12_000),

@@ -48,20 +48,20 @@ export const faults = {
 
   /** The holder's machine loses its network, or all other nodes end or freeze. */
   unreachable: ({ world, holder, stream }) => {
-    const how = stream.pick(['cut', 'kill', 'pause'] as const);
-    for (const host of how === 'cut' ? [holder.host] : world.nodeIds.filter((nodeId) => nodeId !== holder.host))
-      takeOut(world, host, how);
-    return { cause: 'unreachable', also: how === 'cut' ? [] : ['leaderless'] };
+    const how = stream.pick(['isolated', 'down', 'paused'] as const);
+    for (const host of how === 'isolated' ? [holder.host] : world.nodeIds.filter((nodeId) => nodeId !== holder.host))
+      world.faults.impose(host, how);
+    return { cause: 'unreachable', also: how === 'isolated' ? [] : ['leaderless'] };
   },
 
   /** A majority ends, freezes or is cut off from all nodes. The holder still reaches a node that it does not run itself. */
   leaderless: ({ world, holder, stream }) => {
-    const how = stream.pick(['cut', 'kill', 'pause'] as const);
+    const how = stream.pick(['isolated', 'down', 'paused'] as const);
     const { nodeIds } = world;
     const others = nodeIds.filter((nodeId) => nodeId !== holder.options.nodeId);
     const first = stream.int(0, others.length - 1);
     const rotated = [...others.slice(first), ...others.slice(0, first)];
-    for (const nodeId of rotated.slice(0, (nodeIds.length + 1) / 2)) takeOut(world, nodeId, how);
+    for (const nodeId of rotated.slice(0, (nodeIds.length + 1) / 2)) world.faults.impose(nodeId, how);
     return { cause: 'leaderless' };
   },
 
@@ -96,9 +96,3 @@ export type Fault = keyof typeof faults;
 const hasThread = ({ holder }: Scene): boolean => holder.options.blockMsMax !== undefined;
 
 const fatalMs = ({ holder, stream }: Scene): number => holder.options.ttlMs * stream.logUniform(0.91, 4);
-
-function takeOut(world: World, host: string, how: 'cut' | 'kill' | 'pause'): void {
-  if (how === 'cut') world.faults.isolate(host);
-  else if (how === 'kill') world.faults.crash(host);
-  else world.faults.halt('pause', world.clocksOf(host));
-}

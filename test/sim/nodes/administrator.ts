@@ -1,6 +1,7 @@
 import { membersOf, nodeIdOf } from '../../../raft/index.ts';
 import type { MemberRole } from '../../../src/gateway/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
+import { around, recur } from '../world/fault-plan.ts';
 import { deadAfterMs } from './member-conditions.ts';
 import { type Change, named } from './member-effects.ts';
 import { requestChange } from './member-requests.ts';
@@ -23,13 +24,9 @@ export class Administrator {
   }
 
   start(): void {
-    const { cluster, conditions } = this.#simulation;
-    if (conditions.administration === undefined) return;
-    cluster.time.at(this.#stream.exponential(conditions.administration.everyMs), () => {
-      if (this.#nemesis.isOver) return;
-      this.#act();
-      this.start();
-    });
+    const { administration } = this.#simulation.conditions;
+    if (administration !== undefined)
+      recur(this.#simulation, this.#stream, { fault: () => this.#act(), every: around(administration.everyMs) });
   }
 
   /** Whether the run is long enough for automatic changes. They need a policy and standbys, and must be left some work. */
@@ -115,7 +112,7 @@ export class Administrator {
     if (!this.#runs(nodeId)) return;
     const runtime = cluster.runtime(nodeId);
     const stop = (): void => {
-      if (cluster.runtime(nodeId) === runtime) this.#nemesis.stopGracefully(nodeId);
+      if (cluster.runtime(nodeId) === runtime) this.#nemesis.strike('stop', nodeId);
     };
     requestChange(simulation, { kind: 'leave', nodeId }, { at: nodeId, done: () => cluster.time.at(0, stop) });
   }

@@ -1,10 +1,7 @@
 import { RandomStream } from '../../../src/testing/index.ts';
+import { type LastingFault, lastingFaults } from '../world/faults.ts';
 import type { NodeNemesis } from './nemesis.ts';
 import type { NodeSimulation } from './node-simulation.ts';
-
-const lastingFaults = ['down', 'paused', 'hanging disk', 'isolated', 'deaf', 'mute', 'partly connected'] as const;
-
-type LastingFault = (typeof lastingFaults)[number] | 'not to be dialled';
 
 /** The time for a grant: this many election timeouts, and at least `grantMs`. */
 const grantTimeouts = 40;
@@ -26,7 +23,7 @@ export class BareMajority {
   }
 
   /** Call it at the moment when the nemesis has stopped. */
-  check(): void {
+  async check(): Promise<void> {
     const simulation = this.#simulation;
     const { cluster, conditions, machines, nodeIds } = simulation;
     if (!conditions.faults.includes('bare-majority') || !machines.areQuorum(nodeIds)) return;
@@ -42,7 +39,6 @@ export class BareMajority {
     const isLeaderBlocked = blocked !== undefined && faults.has(blocked);
     if (isLeaderBlocked) faults.set(blocked, 'not to be dialled');
     const reached = majority.filter(() => this.#stream.chance(0.5));
-    for (const [nodeId, fault] of faults) simulation.trace(nodeId, `stays ${fault}`);
     for (const nodeId of majority) this.#nemesis.revive(nodeId);
     let isGranted = false;
     const granted = (): void => {
@@ -51,18 +47,16 @@ export class BareMajority {
     // Nobody else uses this lock.
     for (const nodeId of majority) simulation.workers.get(nodeId)?.acquireOnce(conditions.locks + 1, granted);
     const ms = this.#nemesis.hangsMs + Math.max(grantMs, grantTimeouts * conditions.timings.electionTimeoutMs);
-    const isOver = simulation.run(ms, () => {
-      // Again and again, because the planned end of an earlier fault would end these too.
-      for (const [nodeId, fault] of faults) this.#impose(nodeId, fault, reached);
-      // A change of members that was under way can take the majority from these nodes.
-      return isGranted || !machines.areQuorum(majority);
-    });
+    for (const [nodeId, fault] of faults) simulation.faults.impose(nodeId, fault, reached);
+    // A change of members that was under way can take the majority from these nodes.
+    const isOver = await simulation.pass(ms, () => isGranted || !machines.areQuorum(majority));
     const text = (): string =>
       `${majority.join(' and ')} grant nothing within ${ms.toFixed(0)} ms: ${[...faults].join('; ')}`;
     simulation.checker.assert(isOver, 'L7', text);
     if (isGranted) simulation.count('grants by a bare majority');
     if (isGranted && isLeaderBlocked) simulation.count('grants beside a leader that cannot be dialled');
-    this.#heal(faults);
+    simulation.faults.heal();
+    for (const [nodeId, fault] of faults) if (fault === 'hanging disk') simulation.kill(nodeId);
   }
 
   /**
@@ -82,30 +76,5 @@ export class BareMajority {
       if (machines.areQuorum(fewer)) majority = fewer;
     }
     return majority;
-  }
-
-  #impose(nodeId: string, fault: LastingFault, reached: readonly string[]): void {
-    const { cluster, nodeIds, hanging } = this.#simulation;
-    if (fault === 'down') return this.#simulation.kill(nodeId);
-    if (fault === 'paused') return cluster.pause(nodeId);
-    if (fault === 'hanging disk') return void hanging.add(nodeId);
-    if (fault === 'not to be dialled') {
-      for (const other of nodeIds) cluster.cutOneWay(other, nodeId, 'dial');
-      return;
-    }
-    for (const other of nodeIds) {
-      if (other === nodeId || (fault === 'partly connected' && reached.includes(other))) continue;
-      if (fault !== 'deaf') cluster.cutOneWay(nodeId, other);
-      if (fault !== 'mute') cluster.cutOneWay(other, nodeId);
-    }
-  }
-
-  #heal(faults: ReadonlyMap<string, LastingFault>): void {
-    const simulation = this.#simulation;
-    simulation.cluster.heal();
-    for (const [nodeId, fault] of faults) {
-      if (fault === 'paused') simulation.cluster.resume(nodeId);
-      if (simulation.hanging.delete(nodeId)) simulation.kill(nodeId);
-    }
   }
 }

@@ -4,7 +4,6 @@ import { type ClientRoute, type NodeClock, RandomStream } from '../../../src/tes
 import { balancerAddress, SimulatedBalancer } from '../balancer.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient } from '../crowd.ts';
 import { type Distance, distant, tlsSteps } from '../distance.ts';
-import type { CountedEvent } from '../invariant-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
 /** The probability that a fault of this file applies to a client. */
@@ -13,7 +12,7 @@ const clientChance = 0.7;
 /** The probability that nodes are easily overloaded in a run with pauses, after which many frames arrive at once. */
 const overloadChance = 0.5;
 
-const eventsOfLogLines: ReadonlyMap<string, CountedEvent> = new Map([
+const eventsOfLogLines: ReadonlyMap<string, string> = new Map([
   ['the spare link takes over: the other one has ended', 'spare links after a failure'],
   ['the spare link takes over: the other one does not serve', 'spare links after silence'],
   ['the spare link takes over: the other one is worse', 'moves to a better node'],

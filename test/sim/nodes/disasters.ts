@@ -8,7 +8,7 @@ import {
 } from '../../../src/commands/index.ts';
 import { type AdminRequest, backupPageOf } from '../../../src/gateway/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
-import type { NodeNemesis } from './nemesis.ts';
+import { around, recur } from '../world/fault-plan.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
 interface SimulatedBackup {
@@ -31,18 +31,15 @@ const hasTokens = (facts: readonly Fact[]): boolean =>
  */
 export class Disasters {
   readonly #simulation: NodeSimulation;
-  readonly #nemesis: NodeNemesis;
   readonly #stream: RandomStream;
   /** The newest last. Also those of former clusters, which can be restored again. */
   readonly #backups: SimulatedBackup[] = [];
   /** The ids of all lost clusters, the latest first. */
   readonly #lost: string[] = [];
   #isRecovering = false;
-  #isOver = false;
 
-  constructor(simulation: NodeSimulation, nemesis: NodeNemesis) {
+  constructor(simulation: NodeSimulation) {
     this.#simulation = simulation;
-    this.#nemesis = nemesis;
     this.#stream = new RandomStream(simulation.conditions.seed, 'disasters and backups');
   }
 
@@ -60,17 +57,8 @@ export class Disasters {
     return this.#isRecovering;
   }
 
-  /** No disaster happens after this. A restore that is under way is completed. */
-  stop(): void {
-    this.#isOver = true;
-  }
-
-  #recur(everyMs: number, act: () => void): void {
-    this.#simulation.cluster.time.at(this.#stream.exponential(everyMs), () => {
-      if (this.#isOver) return;
-      act();
-      this.#recur(everyMs, act);
-    });
+  #recur(everyMs: number, fault: () => void): void {
+    recur(this.#simulation, this.#stream, { fault, every: around(everyMs) });
   }
 
   /** Any node is asked, also one that lags behind. */
@@ -103,14 +91,13 @@ export class Disasters {
     const backup = this.#stream.chance(0.5) ? known.at(-1) : known[0];
     if (backup === undefined || this.#isRecovering) return;
     this.#isRecovering = true;
-    simulation.count('disasters');
-    simulation.trace('everybody', 'loses its disk');
+    simulation.count('disasters', 'all disks are lost');
     if (lost !== undefined) this.#lost.unshift(lost);
     for (const id of nodeIds) {
       simulation.kill(id);
       cluster.disks.get(id)?.wipe();
     }
-    this.#nemesis.forgetStops();
+    simulation.faults.stopping.clear();
     simulation.newCluster();
     cluster.isSealed = true;
     for (const id of nodeIds) simulation.start(id);
@@ -120,15 +107,8 @@ export class Disasters {
 
   /** Some clients do not hear of the new cluster before others use it. They must have given up their locks by then. */
   #cutOffClients(): void {
-    const { cluster, nodeIds, workers, conditions } = this.#simulation;
-    for (const { name, isRemote } of workers.values()) {
-      if (!isRemote || !this.#stream.chance(0.7)) continue;
-      for (const id of nodeIds) cluster.cut(name, id);
-      cluster.time.at(conditions.ttl * 3, () => {
-        for (const id of nodeIds)
-          for (const [from, to] of [[name, id] as const, [id, name] as const]) cluster.mend(from, to);
-      });
-    }
+    const { clients, faults, ttlMs } = this.#simulation;
+    for (const { name } of clients) if (this.#stream.chance(0.7)) faults.isolate(name, 3 * ttlMs);
   }
 
   #restore({ clusterId, takenAt, facts }: SimulatedBackup): void {
@@ -156,7 +136,7 @@ export class Disasters {
       if (request !== undefined) return this.#ask(request, () => next(at + 1));
       cluster.time.at(Math.max(0, opensAt - cluster.time.now), () =>
         this.#ask({ kind: 'unseal', restore }, () => {
-          this.#simulation.count('restores');
+          this.#simulation.count('restores', clusterId);
           this.#isRecovering = false;
         }),
       );

@@ -1,9 +1,8 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
-import type { CountedEvent } from '../invariant-checker.ts';
 import { sicknessKinds } from '../sickness.ts';
 
 /** Events that must be frequent in a search of 1,000 seeds. Otherwise the search tests less than it should. */
-export const expectedEvents: readonly CountedEvent[] = [
+export const expectedEvents: readonly string[] = [
   ...([
     'elections',
     'commits',
@@ -83,7 +82,7 @@ export const expectedEvents: readonly CountedEvent[] = [
 ];
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
-export const rareEvents: readonly CountedEvent[] = [
+export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
   'transfers for sickness',

@@ -1,9 +1,7 @@
-import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
+import { catalogue } from '../world/catalogue.ts';
+import { around, followPlan } from '../world/fault-plan.ts';
 import type { NodeSimulation } from './node-simulation.ts';
-
-/** Mean time between two requests of the operator, in election timeouts. */
-const requestEvery = 1.5;
 
 /** Longer than a transfer that was asked for can take, in election timeouts. */
 const transferTimeouts = 5;
@@ -17,17 +15,21 @@ const handOnTimeouts = 400;
  */
 export class Leadership {
   readonly #simulation: NodeSimulation;
-  readonly #stream: RandomStream;
   readonly #avoiding: readonly string[];
 
   constructor(simulation: NodeSimulation) {
-    const { seed, faults } = simulation.conditions;
+    const { seed, faults, timings } = simulation.conditions;
     this.#simulation = simulation;
-    this.#stream = new RandomStream(seed, 'leadership');
-    const share = this.#stream.pick([0.35, 0.7, 1]);
-    const drawn = simulation.nodeIds.filter(() => this.#stream.chance(share));
+    const stream = new RandomStream(seed, 'leadership');
+    const share = stream.pick([0.35, 0.7, 1]);
+    const drawn = simulation.nodeIds.filter(() => stream.chance(share));
     this.#avoiding = faults.includes('avoided-leadership') ? drawn : [];
-    if (faults.includes('leader-transfers')) this.#requestLater();
+    const victim = (): string | undefined => {
+      const nodeId = stream.pick(simulation.nodeIds);
+      return simulation.versionChanges.isEarlier(nodeId) ? undefined : nodeId;
+    };
+    const every = around(1.5 * timings.electionTimeoutMs);
+    followPlan(simulation, { 'leader-transfers': { fault: catalogue.transfer, every, victim, stream } });
   }
 
   /** Called before a process of the node starts. An earlier version does not have the option. */
@@ -46,13 +48,13 @@ export class Leadership {
   }
 
   /** Runs until leadership has no reason to move any more. Call it when all nodes serve again. */
-  awaitRest(): void {
+  async awaitRest(): Promise<void> {
     const simulation = this.#simulation;
     const { cluster, conditions, checker } = simulation;
     const { electionTimeoutMs } = conditions.timings;
-    if (conditions.faults.includes('leader-transfers')) simulation.run(transferTimeouts * electionTimeoutMs);
+    if (conditions.faults.includes('leader-transfers')) await simulation.pass(transferTimeouts * electionTimeoutMs);
     if (this.#avoiding.length === 0) return;
-    const isAtRest = simulation.run(handOnTimeouts * electionTimeoutMs, () => this.#isLeaderRight());
+    const isAtRest = await simulation.pass(handOnTimeouts * electionTimeoutMs, () => this.#isLeaderRight());
     checker.assert(isAtRest, 'L10', () => `${cluster.leader()} avoids leadership, and still leads`);
   }
 
@@ -70,33 +72,5 @@ export class Leadership {
     const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
     const { members } = cluster.runtime(leader).status();
     return !avoids(leader) || members.every(({ id, voter }) => !voter || avoids(id));
-  }
-
-  #requestLater(): void {
-    const { cluster, conditions } = this.#simulation;
-    cluster.time.at(this.#stream.exponential(requestEvery * conditions.timings.electionTimeoutMs), () => {
-      if (this.#simulation.isOver) return;
-      this.#request();
-      this.#requestLater();
-    });
-  }
-
-  /** Asks any node, for any successor or none. */
-  #request(): void {
-    const simulation = this.#simulation;
-    const { cluster, nodeIds, versionChanges } = simulation;
-    const at = this.#stream.pick(nodeIds);
-    const to = this.#stream.chance(0.5) ? this.#stream.pick(nodeIds) : undefined;
-    if (!cluster.isAlive(at) || cluster.clock(at).isStopped || versionChanges.isEarlier(at)) return;
-    const runtime = cluster.runtime(at);
-    const { leader, term } = runtime.status();
-    if (leader === undefined || leader === to) return;
-    simulation.trace(at, `is asked to transfer leadership to ${to ?? 'anybody'}`);
-    runtime.administer({ kind: 'transfer', term, to }, (outcome) => this.#answered(outcome));
-  }
-
-  #answered(outcome: AdminOutcome): void {
-    if (outcome.ok) this.#simulation.count('leader transfers');
-    else if (outcome.failure.code !== 'CONNECTION') this.#simulation.count('refused leader transfers');
   }
 }

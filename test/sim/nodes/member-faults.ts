@@ -1,5 +1,6 @@
 import { type Configuration, isJoint, membersOf, nodeIdOf } from '../../../raft/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
+import { around, recur } from '../world/fault-plan.ts';
 import { deadAfterMs } from './member-conditions.ts';
 import type { NodeNemesis } from './nemesis.ts';
 import type { NodeSimulation } from './node-simulation.ts';
@@ -29,28 +30,20 @@ export class MemberFaults {
 
   start(): void {
     const simulation = this.#simulation;
-    const { administration, faults } = simulation.conditions;
+    const { administration, faults, safetyMs } = simulation.conditions;
     if (administration === undefined) return;
-    if (faults.includes('absences')) this.#recurLosses();
+    if (faults.includes('absences'))
+      recur(simulation, this.#stream, { fault: () => this.#loseMachine(), every: around(safetyMs / 4) });
     if (faults.includes('change-points')) simulation.onChangePoint = (leader, next) => this.#changing(leader, next);
   }
 
-  #later(ms: number, act: () => void): void {
-    this.#simulation.cluster.time.at(ms, () => {
-      if (!this.#nemesis.isOver) act();
-    });
-  }
-
   /** Machines are lost, mostly those of voters. Some are replaced at once, by one without the data. */
-  #recurLosses(): void {
-    const { conditions, nodeIds } = this.#simulation;
-    this.#later(this.#stream.exponential(conditions.safetyMs / 4), () => {
-      const voters = this.#simulation.memberChecker.history.current?.voters.map(({ id }) => nodeIdOf(id)) ?? nodeIds;
-      const victim = this.#stream.pick(this.#stream.chance(0.7) ? voters : nodeIds);
-      if (this.#stream.chance(0.5)) this.#switchOff(victim);
-      else this.#damage(victim);
-      this.#recurLosses();
-    });
+  #loseMachine(): void {
+    const { nodeIds } = this.#simulation;
+    const voters = this.#simulation.memberChecker.history.current?.voters.map(({ id }) => nodeIdOf(id)) ?? nodeIds;
+    const victim = this.#stream.pick(this.#stream.chance(0.7) ? voters : nodeIds);
+    if (this.#stream.chance(0.5)) this.#switchOff(victim);
+    else this.#damage(victim);
   }
 
   /** Returns false if the cluster cannot spare the disk. */
@@ -71,7 +64,7 @@ export class MemberFaults {
     simulation.trace(nodeId, 'is switched off');
     machines.absent.add(nodeId);
     simulation.kill(nodeId);
-    this.#later(deadAfterMs * this.#stream.between(1, 4), () => {
+    this.#simulation.faults.after(deadAfterMs * this.#stream.between(1, 4), () => {
       if (machines.absent.delete(nodeId) && !cluster.isAlive(nodeId)) this.#nemesis.startLater(nodeId);
     });
   }
@@ -87,7 +80,7 @@ export class MemberFaults {
     const fault = stream.pick<Fault>(victim === leader ? faultsOfLeaders : faultsOfOthers);
     // Before the configuration has left the leader, or during the next round trips.
     const ms = stream.chance(0.5) ? 0 : stream.exponential(links.conditions.delay * 2);
-    this.#later(ms, () => {
+    this.#simulation.faults.after(ms, () => {
       if (this.#simulation.cluster.isAlive(victim)) this.#hit(victim, fault, next);
     });
   }
@@ -98,13 +91,13 @@ export class MemberFaults {
     switch (fault) {
       case 'stop':
         if (isJoint(configuration)) simulation.count('stops during joint configurations');
-        return this.#nemesis.stopGracefully(victim);
+        return this.#nemesis.strike(fault, victim);
       case 'crash':
-        return this.#nemesis.crash(victim);
-      case 'isolation':
-        return this.#isolate(victim);
       case 'stall':
-        return this.#nemesis.stall(victim);
+        return this.#nemesis.strike(fault, victim);
+      case 'isolation':
+        simulation.journal.note(victim, 'is isolated');
+        return simulation.faults.isolate(victim, this.#stream.exponential(simulation.conditions.safetyMs / 2));
       case 'damage':
         if (this.#damage(victim) && isReplacement(configuration)) simulation.count('disks lost during replacements');
         return;
@@ -113,18 +106,5 @@ export class MemberFaults {
       default:
         fault satisfies never;
     }
-  }
-
-  #isolate(victim: string): void {
-    const { cluster, conditions, nodeIds } = this.#simulation;
-    const others = nodeIds.filter((id) => id !== victim);
-    this.#simulation.trace(victim, 'is isolated');
-    for (const other of others) cluster.cut(victim, other);
-    this.#later(this.#stream.exponential(conditions.safetyMs / 2), () => {
-      for (const other of others) {
-        cluster.mend(victim, other);
-        cluster.mend(other, victim);
-      }
-    });
   }
 }

@@ -23,24 +23,27 @@ export class MemberRecovery {
   }
 
   /** L8: while lost and absent machines stay away, the leader gives votes to standbys as far as the policy says. */
-  awaitPolicy(): void {
+  async awaitPolicy(): Promise<void> {
     const simulation = this.#simulation;
     const { machines, nodeIds, conditions } = simulation;
     if (conditions.administration?.hasLongTimeouts !== true) return;
     if (this.#dueChange() !== undefined) simulation.count('policies with work left');
-    const isDone = simulation.run(automaticMs, () => this.#dueChange() === undefined || !machines.areQuorum(nodeIds));
+    const isDone = await simulation.pass(
+      automaticMs,
+      () => this.#dueChange() === undefined || !machines.areQuorum(nodeIds),
+    );
     simulation.checker.assert(isDone, 'L8', () => `after ${automaticMs} ms without faults, ${this.#dueChange()}`);
   }
 
   /** L9: the steps of the manual make each machine a member, with a sound disk. Returns false if the majority gets lost. */
-  admitAll(): boolean {
+  async admitAll(): Promise<boolean> {
     const simulation = this.#simulation;
     const { electionTimeoutMs } = simulation.conditions.timings;
     const ms = Math.max(admissionMs, admissionTimeouts * electionTimeoutMs);
     const isDone = (): boolean => this.#isQuiet && this.#outside().length === 0;
     for (const end = simulation.cluster.time.now + ms; simulation.cluster.time.now < end && !isDone(); ) {
       this.#requestNext();
-      simulation.run(electionTimeoutMs / 2, isDone);
+      await simulation.pass(electionTimeoutMs / 2, isDone);
       if (!simulation.machines.areQuorum(simulation.nodeIds)) return false;
     }
     const text = (): string => `${this.#outside().join(' and ') || 'all'} cannot be let in or changed within ${ms} ms`;

@@ -1,5 +1,4 @@
 import type { AdminOutcome } from '../../../src/gateway/index.ts';
-import type { CountedEvent } from '../invariant-checker.ts';
 import type { Change } from './member-effects.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
@@ -9,7 +8,7 @@ interface Recipient {
   readonly done?: (outcome: AdminOutcome) => void;
 }
 
-const confirmations: Readonly<Record<Exclude<Change['kind'], 'add'>, CountedEvent>> = {
+const confirmations: Readonly<Record<Exclude<Change['kind'], 'add'>, string>> = {
   remove: 'removed members',
   resize: 'resizes',
   policy: 'policies',

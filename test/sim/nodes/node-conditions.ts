@@ -4,6 +4,7 @@ import { defaultNodeLimits, type NodeLimits, type Timings } from '../../../src/n
 import { RandomStream } from '../../../src/testing/index.ts';
 import { smallBounds } from '../backlogs.ts';
 import { isCrowdedSeed } from '../crowd.ts';
+import type { SeedOptions } from '../layer.ts';
 import { levelPlanOf } from '../level-plan.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
@@ -130,8 +131,8 @@ export interface NodeConditions {
   readonly disk: { readonly delay: number; readonly jitter: number };
   /** The largest difference of a clock rate from true time. */
   readonly clockSpread: number;
-  /** Mean time between faults; undefined if a fault is switched off. */
-  readonly every: Readonly<Record<Recurring, number | undefined>>;
+  /** Mean time between faults. */
+  readonly every: Readonly<Record<Recurring, number>>;
   /** Mean duration of these faults. */
   readonly lasts: { readonly partition: number; readonly down: number; readonly pause: number; readonly stall: number };
   /** The probability that a node crashes right before or after a vote, an acknowledgement or a write. */
@@ -161,10 +162,7 @@ export type Recurring = (typeof recurringFaults)[number];
 /** The documented bound of clock rates. Within it, no holder relies on a lock after its session has ended. */
 export const clockSpreadMax = 0.045;
 
-export interface NodeOverrides {
-  readonly without?: readonly NodeFault[];
-  readonly safetyMs?: number;
-  readonly clients?: number;
+export interface NodeOverrides extends SeedOptions {
   /** All locks are exclusive, and there is no election. */
   readonly exclusiveOnly?: boolean;
 }
@@ -194,7 +192,7 @@ function withLongTimeouts(drawn: NodeConditions, overrides: NodeOverrides): Node
   const { electionTimeoutMs, ttl, holdMin, thinkFactor, calmFactor } = longTimeouts;
   const factor = electionTimeoutMs / drawn.timings.electionTimeoutMs;
   const every = { ...drawn.every };
-  for (const what of recurringFaults) every[what] &&= every[what] * factor * calmFactor;
+  for (const what of recurringFaults) every[what] = every[what] * factor * calmFactor;
   const { partition, down, pause, stall } = drawn.lasts;
   return {
     ...drawn,
@@ -270,7 +268,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
       ...(hasBacklogs && new RandomStream(seed, 'window').chance(0.5) ? { burstSlowdownMax: 0 } : {}),
     },
     ...drawEnvironment(stream, electionTimeoutMs, { faults, appendReplyDelay }),
-    ...drawFaultTimes(stream, electionTimeoutMs, faults),
+    ...drawFaultTimes(stream, electionTimeoutMs),
     hold: stream.logUniform(2, 1_000),
     think: stream.logUniform(20, 500),
     safetyMs: overrides.safetyMs ?? drawnMs,
@@ -355,25 +353,22 @@ function drawEnvironment(
   };
 }
 
-function drawFaultTimes(stream: RandomStream, electionTimeoutMs: number, faults: readonly NodeFault[]) {
-  const wait = (fault: NodeFault, shortest = 1.5): number | undefined => {
-    const drawn = electionTimeoutMs * stream.logUniform(shortest, 12);
-    return faults.includes(fault) ? drawn : undefined;
-  };
+function drawFaultTimes(stream: RandomStream, electionTimeoutMs: number) {
+  const wait = (shortest = 1.5): number => electionTimeoutMs * stream.logUniform(shortest, 12);
   const length = (longest: number): number => electionTimeoutMs * stream.logUniform(0.1, longest);
   return {
     every: {
-      partition: wait('partitions'),
-      reset: wait('resets', 0.5),
-      crash: wait('crashes'),
-      pause: wait('pauses'),
-      suspend: wait('suspends', 3),
-      wall: wait('wall-clock'),
-      stall: wait('stalls'),
-      diskError: wait('disk-errors', 4),
-      damage: wait('damage', 5),
-      repair: wait('damage', 5),
-      stop: wait('stops', 3),
+      partition: wait(),
+      reset: wait(0.5),
+      crash: wait(),
+      pause: wait(),
+      suspend: wait(3),
+      wall: wait(),
+      stall: wait(),
+      diskError: wait(4),
+      damage: wait(5),
+      repair: wait(5),
+      stop: wait(3),
     },
     lasts: { partition: length(8), down: length(5), pause: length(6), stall: length(4) },
   };

@@ -1,15 +1,14 @@
 import type { Configuration, LogWrite } from '../../../raft/index.ts';
 import type { RemoteGateway } from '../../../src/client/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
-import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
+import { RandomStream } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
-import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
+import { InvariantChecker } from '../invariant-checker.ts';
 import { levelPlanOf } from '../level-plan.ts';
-import { Trace } from '../trace.ts';
 import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
-import { ResettingProxy } from '../world/resetting-proxy.ts';
+import { World } from '../world/world.ts';
 import { AddressChanges } from './address-changes.ts';
 import { checkClientHeartbeats } from './client-heartbeats.ts';
 import { ClientRoutes } from './client-routes.ts';
@@ -41,13 +40,9 @@ import { Worker } from './worker.ts';
 /** The message of injected disk errors. */
 export const injected = 'EIO: i/o error';
 
-/** Longer than any run, in milliseconds. */
-const foreverMs = 1e9;
-
 /** Simulates whole nodes and remote clients in virtual time, and checks all rules. */
-export class NodeSimulation {
+export class NodeSimulation extends World {
   readonly conditions: NodeConditions;
-  readonly cluster: SimulatedCluster;
   readonly checker: InvariantChecker;
   readonly lockChecker: LockChecker;
   readonly electionChecker: ElectionChecker;
@@ -55,11 +50,8 @@ export class NodeSimulation {
   readonly workers: Map<string, Worker> = new Map();
   readonly observers: Map<string, NodeObserver> = new Map();
   readonly links: LinkDelays;
-  readonly proxy: ResettingProxy;
   readonly machines: Machines;
   readonly diskDamage: DiskDamage;
-  /** The first members, and the spare machines. */
-  readonly nodeIds: readonly string[];
   /** That of the present cluster. */
   memberChecker: MemberChecker;
   /** Nodes that may stop by themselves, because a disk fault was injected. */
@@ -81,15 +73,10 @@ export class NodeSimulation {
   readonly tickets: Ticket[] = [];
   /** True when the workers must stop. */
   isOver = false;
-  /** The end of the current disk stall, by node. */
-  readonly stallUntil: Map<string, number> = new Map();
-  /** Nodes whose writes never end. */
-  readonly hanging: Set<string> = new Set();
   readonly versionChanges: VersionChanges;
   readonly leadership: Leadership;
   readonly #addressChanges: AddressChanges;
   readonly #routes: ClientRoutes;
-  readonly #trace = new Trace();
   readonly #tableChecker: TableChecker;
   readonly #eventChecker: EventChecker;
   readonly #lossMemoryChecker: LossMemoryChecker;
@@ -97,15 +84,14 @@ export class NodeSimulation {
   readonly #heartbeatObservers = new Map<string, HeartbeatObserver>();
   readonly #firstTokens: FirstTokenChecker;
   readonly #disk: RandomStream;
-  /** The first violation that was found inside a turn of a node. The node would handle it like its own error. */
-  #violation: unknown;
 
-  constructor(conditions: NodeConditions, ignoredRules: readonly string[] = []) {
-    const { seed, nodes, limits, timings, network, clockSpread } = conditions;
+  constructor(conditions: NodeConditions) {
+    const { seed, nodes, timings, network, clockSpread } = conditions;
+    const nodeIds = Array.from({ length: nodes + (conditions.administration?.spares ?? 0) }, (_, at) => `n${at + 1}`);
+    super(nodeIds.slice(0, nodes), { ...conditions, ttlMs: conditions.ttl });
+    this.nodeIds = nodeIds;
     this.conditions = conditions;
-    this.checker = new InvariantChecker(ignoredRules);
-    this.nodeIds = Array.from({ length: nodes + (conditions.administration?.spares ?? 0) }, (_, at) => `n${at + 1}`);
-    this.cluster = new SimulatedCluster(this.nodeIds.slice(0, nodes), { seed, limits, timings });
+    this.checker = new InvariantChecker([], this.journal.counts);
     for (const id of this.nodeIds) this.cluster.addresses.set(id, `${id}:7400`);
     this.cluster.hasTimedTokens = levelPlanOf(seed) === 'at the start';
     this.#firstTokens = new FirstTokenChecker(this.checker, this.cluster);
@@ -152,7 +138,6 @@ export class NodeSimulation {
     });
     this.#routes = new ClientRoutes(this);
     this.leadership = new Leadership(this);
-    this.proxy = new ResettingProxy(this.cluster);
     this.#wire();
     this.#startAll();
   }
@@ -174,22 +159,9 @@ export class NodeSimulation {
     }
   }
 
-  /** The hash of all events so far. */
-  get hash(): string {
-    return this.#trace.hash;
-  }
-
-  get tail(): readonly string[] {
-    return this.#trace.tail;
-  }
-
   /** O4: no hold, waiter or result remains. */
   get isClear(): boolean {
     return this.#tableChecker.isClear;
-  }
-
-  get violation(): unknown {
-    return this.#violation;
   }
 
   /** All disks are lost. The checkers begin anew, except for what users see. */
@@ -221,7 +193,7 @@ export class NodeSimulation {
   }
 
   /** Starts a process of the node, with a worker in it. */
-  start(nodeId: string): void {
+  override start(nodeId: string): void {
     const { cluster } = this;
     this.#addressChanges.starts(nodeId);
     this.versionChanges.starts(nodeId);
@@ -243,12 +215,13 @@ export class NodeSimulation {
     this.workers.get(nodeId)?.thread?.application.kill();
     const worker = new Worker(this, connection);
     this.workers.set(nodeId, worker);
+    this.applications.set(nodeId, worker);
     worker.start();
     this.#eventChecker.follow(connection);
   }
 
   /** Some of the oldest unfinished writes to each of the two databases may be durable. */
-  kill(nodeId: string): void {
+  override kill(nodeId: string): void {
     const { cluster } = this;
     if (!cluster.isAlive(nodeId)) return;
     const left = { log: this.#disk.int(0, 2), table: this.#disk.int(0, 2) };
@@ -259,23 +232,35 @@ export class NodeSimulation {
       left[database] -= 1;
       return left[database] >= 0;
     });
-    this.forgetWorker(nodeId);
+    this.#forgetWorker(nodeId);
   }
 
-  forgetWorker(nodeId: string): void {
+  /** A machine that is absent stays down. */
+  override restart(nodeId: string): void {
+    if (this.isAlive(nodeId) || this.machines.absent.has(nodeId)) return;
+    this.diskDamage.copy(nodeId);
+    if (!this.machines.damaged.has(nodeId)) this.mayFail.delete(nodeId);
+    this.faults.stopping.delete(nodeId);
+    this.start(nodeId);
+  }
+
+  override stop(nodeId: string, done: () => void): void {
+    super.stop(nodeId, () => {
+      if (!this.faults.isOver) this.#forgetWorker(nodeId);
+      done();
+    });
+  }
+
+  #forgetWorker(nodeId: string): void {
     const worker = this.workers.get(nodeId);
     if (worker === undefined) return;
     worker.thread?.application.kill();
     this.lockChecker.died(worker);
   }
 
-  count(event: CountedEvent): void {
-    this.checker.count(event);
-  }
-
   trace(who: string, what: string, detail?: number | string | object): void {
-    this.#trace.note({ time: this.cluster.time.now, who, what, detail });
-    this.#trace.foldAll(detail);
+    this.journal.trace.note({ time: this.cluster.time.now, who, what, detail });
+    this.journal.trace.foldAll(detail);
   }
 
   /** Runs a check and keeps its error, because a node would handle it like its own. */
@@ -283,7 +268,7 @@ export class NodeSimulation {
     try {
       check();
     } catch (error) {
-      this.#violation ??= error;
+      this.journal.fail(error);
       throw error;
     }
   }
@@ -292,18 +277,9 @@ export class NodeSimulation {
     this.cluster.time.at(0, () => this.check(check));
   }
 
-  /** Runs for `ms`, or until `holds` returns true. Throws if a rule was violated. */
-  run(ms: number, holds: () => boolean = () => false): boolean {
-    const { time } = this.cluster;
-    const end = time.now + ms;
-    while (time.now < end && !holds()) {
-      const from = time.now;
-      time.advance(Math.min(end - from, this.conditions.timings.electionTimeoutMs / 10));
-      if (this.#violation !== undefined) throw this.#violation;
-      this.lockChecker.check();
-      this.#checkNodes();
-    }
-    return holds();
+  protected override inspect(): void {
+    this.lockChecker.check();
+    this.#checkNodes();
   }
 
   /** N1: no node stops by itself without a disk fault, unless its version does not know the level of the cluster. */
@@ -360,26 +336,29 @@ export class NodeSimulation {
     if (route.endpoints === undefined) this.directGateways.push(gateway);
     const worker = new Worker(this, mayUseThread(this, { name, gateway, clock, isHome: false, isAlive: () => true }));
     this.workers.set(name, worker);
+    this.applications.set(name, worker);
     worker.start();
     return gateway;
   }
 
   #wire(): void {
     const { cluster } = this;
+    const { electionTimeoutMs } = this.conditions.timings;
+    this.stopMs = 2 * electionTimeoutMs;
+    this.pace = { askMs: electionTimeoutMs / 10, inspectMs: electionTimeoutMs / 10 };
     cluster.arrivals = (from, to, packet) => this.links.arrivalsOf(from, to, packet);
     cluster.linkMs = (from, to) => this.links.clientDelay() + this.#routes.delayMs(from, to);
     cluster.loadLimits = this.#routes.drawLoadLimits();
-    cluster.logged = (_, text) => {
+    cluster.logged = (who, text, context) => {
+      this.journal.logged(who, text, context);
       this.#firstTokens.logged(text);
       this.leadership.logged(text);
       this.#routes.logged(text);
     };
-    cluster.writeMs = (nodeId) => {
+    this.writeMs = (nodeId) => {
       this.diskDamage.copyIfBlank(nodeId);
-      if (this.hanging.has(nodeId)) return foreverMs;
       const { delay, jitter } = this.conditions.disk;
-      const stallMs = Math.max(0, (this.stallUntil.get(nodeId) ?? 0) - cluster.time.now);
-      return this.isOver ? 1 : delay + this.#disk.exponential(jitter) + stallMs;
+      return this.isOver ? 1 : delay + this.#disk.exponential(jitter);
     };
     cluster.linked = (one, other) => this.check(() => this.oldCopies.linked(one, other));
     cluster.leaving = (from, to, packet) => this.#leaving(from, to, packet);
@@ -391,7 +370,7 @@ export class NodeSimulation {
         isOldCopy: (member) => this.oldCopies.has(member),
         asked: (effects, status) => this.versionChanges.asked(nodeId, effects, status),
         violated: (error) => {
-          this.#violation ??= error;
+          this.journal.fail(error);
         },
       });
       this.observers.set(nodeId, observer);

@@ -32,29 +32,29 @@ export class Recovery {
     this.#nemesis = nemesis;
   }
 
-  check(): void {
+  async check(): Promise<void> {
     const simulation = this.#simulation;
     const { machines, nodeIds } = simulation;
     // Writes that are hanging need some more time.
-    simulation.run(this.#nemesis.hangsMs);
+    await simulation.pass(this.#nemesis.hangsMs);
     for (const nodeId of nodeIds) if (!machines.absent.has(nodeId)) this.#nemesis.revive(nodeId);
-    if (simulation.conditions.administration === undefined) this.#recoverFirstMembers();
-    else if (!this.#recoverChangedMembers()) return simulation.count('lost majorities');
-    this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
-    simulation.leadership.awaitRest();
-    this.#acquireAllLocks();
+    if (simulation.conditions.administration === undefined) await this.#recoverFirstMembers();
+    else if (!(await this.#recoverChangedMembers())) return simulation.count('lost majorities');
+    await this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
+    await simulation.leadership.awaitRest();
+    await this.#acquireAllLocks();
     const leader = simulation.cluster.leader();
     const term = this.#term();
-    this.#await('L2', timeoutsMax.agreement, 'the tables do not agree', () => this.#tablesAgree());
+    await this.#await('L2', timeoutsMax.agreement, 'the tables do not agree', () => this.#tablesAgree());
     const addresses = new AddressCheck(simulation);
-    this.#awaitMs('L6', addressMs, 'not everybody knows the addresses of the nodes', () => addresses.holds());
-    this.#awaitMs(
+    await this.#awaitMs('L6', addressMs, 'not everybody knows the addresses of the nodes', () => addresses.holds());
+    await this.#awaitMs(
       'O4',
       4 * simulation.conditions.ttl + 10_000,
       'a hold, a waiter or a result is left over',
       () => this.#simulation.isClear,
     );
-    this.#awaitMs('L5', answerMs, 'somebody still waits for an answer', () => this.#isIdle());
+    await this.#awaitMs('L5', answerMs, 'somebody still waits for an answer', () => this.#isIdle());
     simulation.lockChecker.checkAtEnd();
     const isStable = simulation.cluster.leader() === leader && this.#term() === term;
     simulation.checker.assert(
@@ -64,16 +64,16 @@ export class Recovery {
     );
   }
 
-  #awaitLeader(): void {
+  async #awaitLeader(): Promise<void> {
     const { cluster, conditions } = this.#simulation;
     const ms = 5_000 + 10 * conditions.timings.electionTimeoutMs;
     const hasLeader = (): boolean => cluster.leader() !== undefined;
-    if (this.#simulation.run(ms, hasLeader)) return;
+    if (await this.#simulation.pass(ms, hasLeader)) return;
     const isWiped = this.#wipeBeforeFounding();
-    if (isWiped && this.#simulation.run(ms, hasLeader)) return;
+    if (isWiped && (await this.#simulation.pass(ms, hasLeader))) return;
     const isRestarted = this.#restartAsAdvised();
     this.#simulation.checker.assert(isRestarted, 'L1', () => `nobody leads within ${ms.toFixed(0)} ms`);
-    this.#awaitMs('L1', ms, 'nobody leads after the advised restarts', hasLeader);
+    await this.#awaitMs('L1', ms, 'nobody leads after the advised restarts', hasLeader);
   }
 
   /**
@@ -111,27 +111,27 @@ export class Recovery {
     return advised.length > 0;
   }
 
-  #recoverFirstMembers(): void {
+  async #recoverFirstMembers(): Promise<void> {
     const { nodeIds, machines } = this.#simulation;
     const sound = nodeIds.filter((id) => !machines.damaged.has(id));
-    this.#awaitLeader();
-    this.#await('L1', timeoutsMax.leader, 'not all sound nodes serve', () => this.#serve(sound));
-    this.#replace([...machines.damaged]);
+    await this.#awaitLeader();
+    await this.#await('L1', timeoutsMax.leader, 'not all sound nodes serve', () => this.#serve(sound));
+    await this.#replace([...machines.damaged]);
   }
 
   /**
    * Returns false if the majority is lost. A disk is lost only if the cluster can spare it, but a leader that has not
    * noticed the loss yet can choose voters that cannot.
    */
-  #recoverChangedMembers(): boolean {
+  async #recoverChangedMembers(): Promise<boolean> {
     const { machines, nodeIds, memberChecker } = this.#simulation;
     const members = new MemberRecovery(this.#simulation);
-    members.awaitPolicy();
+    await members.awaitPolicy();
     const absent = [...machines.absent];
     machines.absent.clear();
     for (const nodeId of absent) this.#nemesis.revive(nodeId);
     if (memberChecker.history.current !== undefined && !machines.areQuorum(nodeIds)) return false;
-    this.#awaitLeader();
+    await this.#awaitLeader();
     return members.admitAll();
   }
 
@@ -139,7 +139,7 @@ export class Recovery {
    * Replaces nodes with damaged data, which get empty disks. An unfinished replacement can block the others, so all are
    * requested repeatedly.
    */
-  #replace(nodeIds: readonly string[]): void {
+  async #replace(nodeIds: readonly string[]): Promise<void> {
     const { cluster, mayFail } = this.#simulation;
     const missing = new Set(nodeIds);
     for (const nodeId of nodeIds) {
@@ -149,7 +149,7 @@ export class Recovery {
       this.#simulation.start(nodeId);
     }
     let askedAt = Number.NEGATIVE_INFINITY;
-    this.#await('L3', timeoutsMax.replacement, `${nodeIds.join(' and ')} are not replaced`, () => {
+    await this.#await('L3', timeoutsMax.replacement, `${nodeIds.join(' and ')} are not replaced`, () => {
       const leader = cluster.leader();
       // The leader may know only the former incarnation of an empty node. Then the request has no effect and must be
       // repeated.
@@ -172,7 +172,7 @@ export class Recovery {
   }
 
   /** Each worker acquires each lock once. */
-  #acquireAllLocks(): void {
+  async #acquireAllLocks(): Promise<void> {
     const { workers, conditions } = this.#simulation;
     let missing = 0;
     for (const worker of workers.values()) {
@@ -186,7 +186,7 @@ export class Recovery {
     const [first] = workers.values();
     // Sticky holds without a session would block the other workers for ever.
     first?.clear(() => missing === 0 && this.#simulation.isClear);
-    this.#awaitMs('L3', acquireMs + 6 * conditions.ttl, 'not everybody gets every lock', () => missing === 0);
+    await this.#awaitMs('L3', acquireMs + 6 * conditions.ttl, 'not everybody gets every lock', () => missing === 0);
   }
 
   #tablesAgree(): boolean {
@@ -203,8 +203,8 @@ export class Recovery {
     return Math.max(...nodeIds.map((id) => cluster.runtime(id).status().term));
   }
 
-  #await(rule: string, timeouts: number, problem: string, holds: () => boolean): void {
-    this.#awaitMs(
+  async #await(rule: string, timeouts: number, problem: string, holds: () => boolean): Promise<void> {
+    await this.#awaitMs(
       rule,
       Math.max(answerMs, this.#simulation.conditions.timings.electionTimeoutMs * timeouts),
       problem,
@@ -212,8 +212,8 @@ export class Recovery {
     );
   }
 
-  #awaitMs(rule: string, ms: number, problem: string, holds: () => boolean): void {
-    const isThere = this.#simulation.run(ms, holds);
+  async #awaitMs(rule: string, ms: number, problem: string, holds: () => boolean): Promise<void> {
+    const isThere = await this.#simulation.pass(ms, holds);
     this.#simulation.checker.assert(isThere, rule, () => `${problem} within ${ms.toFixed(0)} ms`);
   }
 }

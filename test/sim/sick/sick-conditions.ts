@@ -1,5 +1,6 @@
 import { defaultNodeLimits } from '../../../src/node/index.ts';
 import { RandomStream, simulatedTimings } from '../../../src/testing/index.ts';
+import type { SeedOptions } from '../layer.ts';
 import { drawNodeConditions, type NodeConditions, nodeFaults } from '../nodes/node-conditions.ts';
 import { drawSickness, type Sickness, type SicknessKind, sicknessKinds } from '../sickness.ts';
 
@@ -28,15 +29,6 @@ export const settleMs = 15_000;
 
 const kindsOfAll: readonly SicknessKind[] = ['slow-disk', 'throttled'];
 
-export interface SickOverrides {
-  readonly without?: readonly string[] | undefined;
-  readonly sickness?: SicknessKind | undefined;
-  readonly role?: SickRole | undefined;
-  /** No lock may be lost with this TTL, even if it is shorter than the default. */
-  readonly ttlMs?: number | undefined;
-  readonly clients?: number | undefined;
-}
-
 /** The plan of a run. `afterMs` and `newcomersAfterMs` count from the onset. */
 export interface SickConditions {
   readonly cluster: NodeConditions;
@@ -48,7 +40,7 @@ export interface SickConditions {
   readonly newcomersAfterMs: readonly number[];
 }
 
-export function drawSickConditions(seed: number, overrides: SickOverrides): SickConditions {
+export function drawSickConditions(seed: number, overrides: SeedOptions): SickConditions {
   const stream = new RandomStream(seed, 'sick run');
   const isOn = (fault: string): boolean => overrides.without?.includes(fault) !== true;
   const mayBeAll = overrides.sickness === undefined || kindsOfAll.includes(overrides.sickness);
@@ -81,7 +73,7 @@ export function drawSickConditions(seed: number, overrides: SickOverrides): Sick
 }
 
 /** A cluster with the settings of production, on good machines in one data centre. */
-function drawCluster(seed: number, { without = [], ttlMs, clients = 4 }: SickOverrides): NodeConditions {
+function drawCluster(seed: number, { without = [], ttlMs, clients = 4 }: SeedOptions): NodeConditions {
   const stream = new RandomStream(seed, 'sick cluster');
   const has = (fault: string, chance: number): boolean => stream.chance(chance) && !without.includes(fault);
   const otherTtlMs = stream.pick([1_000, 2_000, 4_000, 7_000, 15_000, 30_000]);

@@ -2,10 +2,8 @@ import { RandomStream } from '../../../src/testing/index.ts';
 import { NodeNemesis } from '../nodes/nemesis.ts';
 import { NodeSimulation } from '../nodes/node-simulation.ts';
 import { Recovery } from '../nodes/recovery.ts';
-import { sickMachinesOf } from '../nodes/sicknesses.ts';
 import type { Worker } from '../nodes/worker.ts';
-import { Violation } from '../violation.ts';
-import { Journal } from '../world/journal.ts';
+import type { Journal } from '../world/journal.ts';
 import type { SickMachines } from '../world/sick-machines.ts';
 import { Disturbances } from './disturbances.ts';
 import { Probe } from './probe.ts';
@@ -21,7 +19,6 @@ const pausesMs = { busy: 350, calm: 2_000, idle: 12_000 };
 export class SickRun {
   readonly simulation: NodeSimulation;
   readonly journal: Journal;
-  readonly counts: Map<string, number> = new Map();
   readonly #conditions: SickConditions;
   readonly #stream: RandomStream;
   readonly #nemesis: NodeNemesis;
@@ -37,17 +34,15 @@ export class SickRun {
 
   constructor(conditions: SickConditions, rules: readonly ServiceRule[]) {
     const simulation = new NodeSimulation(conditions.cluster);
-    const { cluster } = simulation;
-    const { time, logged } = cluster;
-    const journal = new Journal(time);
+    const { time, journal } = simulation;
     this.simulation = simulation;
     this.journal = journal;
     this.#conditions = conditions;
     this.#stream = new RandomStream(conditions.cluster.seed, 'probes');
     this.#nemesis = new NodeNemesis(simulation);
-    this.#machines = sickMachinesOf(simulation, (nodeId) => this.#nemesis.restart(nodeId));
-    this.#disturbances = new Disturbances(simulation, journal);
-    const count = (event: string): void => this.#count(event);
+    this.#machines = simulation.faults.sickMachines;
+    this.#disturbances = new Disturbances(simulation);
+    const count = (event: string): void => this.simulation.count(event);
     this.#oracle = new ServiceOracle({ time, journal, rules, ttlMs: conditions.cluster.ttl, count });
     this.#voters = new VoterOracle({
       simulation,
@@ -56,30 +51,24 @@ export class SickRun {
       machines: this.#machines,
       away: this.#disturbances.away,
     });
-    cluster.logged = (who, text, context) => {
-      logged(who, text, context);
-      journal.logged(who, text, context);
-    };
     simulation.onDial = (client, endpoint) => journal.note(client, `dials ${endpoint}`);
   }
 
-  /** Throws if a rule is violated. */
-  run(): void {
+  async run(): Promise<void> {
     const { simulation, journal } = this;
     const { healthyMs, sickMs, role } = this.#conditions;
     simulation.cluster.untilReady();
-    simulation.leadership.awaitRest();
+    await simulation.leadership.awaitRest();
     this.#watchFor(healthyMs);
     if (role === 'all') this.#infectAll();
     else this.#infectOne();
     this.#watchFor(sickMs);
-    for (const [rule, text] of journal.violations) throw new Violation(rule, text);
-    journal.note('all', 'ARE HEALTHY');
+    if (journal.violations.size > 0) return;
     this.#connecting.clear();
     for (const probe of this.#probes.values()) probe.stop();
     this.#nemesis.stop();
     simulation.endWork();
-    new Recovery(simulation, this.#nemesis).check();
+    await new Recovery(simulation, this.#nemesis).check();
   }
 
   #infectAll(): void {
@@ -92,7 +81,8 @@ export class SickRun {
     const { role, disturbances, newcomersAfterMs } = this.#conditions;
     const leader = cluster.untilReady();
     const sick = role === 'leader' ? leader : this.#stream.pick(cluster.followers());
-    for (const { view } of gateways) if (view?.nodeId === sick) this.#count('clients at a node that gets sick');
+    for (const { view } of gateways)
+      if (view?.nodeId === sick) this.simulation.count('clients at a node that gets sick');
     this.#infect(sick);
     this.#oracle.disturbed();
     for (const { kind, afterMs } of disturbances) {
@@ -145,7 +135,7 @@ export class SickRun {
     this.#leader = leader;
     this.journal.note(leader ?? 'none', 'LEADS');
     const isSick = leader !== undefined && this.#machines.sicknessOf(leader) !== undefined;
-    if (isSick && this.#conditions.role !== 'all') this.#count('elections of the sick node');
+    if (isSick && this.#conditions.role !== 'all') this.simulation.count('elections of the sick node');
   }
 
   #startProbe(worker: Worker): void {
@@ -171,9 +161,5 @@ export class SickRun {
 
   #isHealthy(host: string): boolean {
     return !this.#infected.has(host) && !this.#disturbances.away.has(host);
-  }
-
-  #count(event: string): void {
-    this.counts.set(event, (this.counts.get(event) ?? 0) + 1);
   }
 }

@@ -9,8 +9,8 @@ describe('healthy processes keep their locks, and are soon served at normal spee
   it.each([
     { seed: 36, role: 'leader', sickness: 'no-outbound' },
     { seed: 26, role: 'follower', sickness: 'low-disk' },
-  ] as const)('beside a $role with the sickness $sickness', ({ seed, ...overrides }) => {
-    const { failure, counts } = simulateSickness(seed, overrides);
+  ] as const)('beside a $role with the sickness $sickness', async ({ seed, ...overrides }) => {
+    const { failure, counts } = await simulateSickness(seed, overrides);
 
     expect(failure?.report).toBeUndefined();
     expect(new Map(counts).get('pairs that were timed')).toBeGreaterThan(0);

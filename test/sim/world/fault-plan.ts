@@ -44,12 +44,14 @@ export interface Recurrence extends Dose {
 }
 
 /** The faults of a layer, by the names that `--without` takes. */
-export type FaultPlan = Readonly<Record<string, Recurrence>>;
+export type FaultPlan = Readonly<Record<string, Recurrence | readonly Recurrence[]>>;
 
 /** Repeats those faults of the plan that the seed has selected. */
 export function followPlan(world: World, plan: FaultPlan): void {
-  for (const [name, recurrence] of Object.entries(plan)) {
-    if (world.has(name)) recur(world, recurrence.stream ?? world.stream(`fault ${name}`), recurrence);
+  for (const [name, parts] of Object.entries(plan)) {
+    if (!world.has(name)) continue;
+    for (const recurrence of [parts].flat())
+      recur(world, recurrence.stream ?? world.stream(`fault ${name}`), recurrence);
   }
 }
 

@@ -16,8 +16,21 @@ export const linksOf = (host: string, others: readonly string[]): readonly Link[
         ],
   );
 
+/** What keeps a node out of a majority. */
+export const lastingFaults = [
+  'down',
+  'paused',
+  'hanging disk',
+  'isolated',
+  'deaf',
+  'mute',
+  'partly connected',
+] as const;
+
+export type LastingFault = (typeof lastingFaults)[number] | 'not to be dialled';
+
 /** Longer than any run. */
-export const foreverMs = 1e9;
+const foreverMs = 1e9;
 
 /** What can be done to a world. Each fault ends after its time, and one without a time stays until somebody ends it. */
 export class Faults {
@@ -171,6 +184,22 @@ export class Faults {
         else if (outcome.failure.code !== 'CONNECTION') journal.count('refused leader transfers', outcome.failure.text);
       }),
     );
+  }
+
+  /** The fault stays until `heal`. A node that is partly connected keeps its links to `reached`. */
+  impose(nodeId: string, fault: LastingFault, reached: readonly string[] = []): void {
+    const world = this.#world;
+    world.journal.note(nodeId, `stays ${fault}`);
+    if (fault === 'down') return world.kill(nodeId);
+    if (fault === 'paused') return this.halt('pause', world.clocksOf(nodeId));
+    if (fault === 'hanging disk') return this.stall(nodeId, foreverMs);
+    const others = world.nodeIds.filter(
+      (other) => other !== nodeId && !(fault === 'partly connected' && reached.includes(other)),
+    );
+    const inbound = others.map((other): Link => [other, nodeId]);
+    if (fault === 'not to be dialled') return this.cut(inbound, undefined, 'dial');
+    if (fault !== 'mute') this.cut(inbound);
+    if (fault !== 'deaf') this.cut(others.map((other) => [nodeId, other]));
   }
 
   /** No fault begins from now on, and none ends by itself. */

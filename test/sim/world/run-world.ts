@@ -21,7 +21,6 @@ export async function runWorld(
     journal.fail(error);
   }
   const result = {
-    seed,
     steps: time.steps,
     virtualMs: time.now,
     counts: [...journal.counts],

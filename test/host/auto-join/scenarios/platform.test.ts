@@ -161,7 +161,7 @@ describe('with the option founded', () => {
     const fleet = running(3);
     const advised = (): readonly string[] =>
       founders.filter((name) =>
-        fleet.journal.story.some((line) => new RegExp(`${name}: .*keep all disks.*Most nodes are down`).test(line)),
+        fleet.journal.lines.some((line) => new RegExp(`${name}: .*keep all disks.*Most nodes are down`).test(line)),
       );
     for (const name of ['p1', 'p2']) {
       fleet.kill(name);

@@ -1,47 +1,6 @@
-import type { Coverage, EventCount, SearchCounts } from '../sim/coverage.ts';
+import type { Coverage } from '../sim/coverage.ts';
 import { absenceEvents } from '../sim/disconnects/absence-checker.ts';
-import type { Rule } from './journal.ts';
-import { run } from './run.ts';
-import { levels, scenarioOf } from './scenario.ts';
-
-export interface Violation {
-  readonly seed: number;
-  readonly rule: Rule;
-  readonly text: string;
-}
-
-export interface SearchPlan {
-  readonly from: number;
-  /** Called before each seed, with the number of seeds that have run and the violations so far. */
-  readonly goesOn: (seeds: number, violations: readonly Violation[]) => boolean;
-  readonly ignored?: readonly string[];
-  readonly onViolation?: (violation: Violation) => void;
-}
-
-export interface SearchResult extends SearchCounts {
-  readonly violations: readonly Violation[];
-}
-
-/** Runs consecutive seeds. */
-export async function search({ from, goesOn, ignored = [], onViolation }: SearchPlan): Promise<SearchResult> {
-  const counts = new Map<string, EventCount>();
-  const violations: Violation[] = [];
-  let seeds = 0;
-  for (; goesOn(seeds, violations); seeds += 1) {
-    const seed = from + seeds;
-    const journal = await run(scenarioOf(seed));
-    for (const [situation, times] of journal.counts) {
-      const before = counts.get(situation) ?? { times: 0, seeds: 0 };
-      counts.set(situation, { times: before.times + times, seeds: before.seeds + 1 });
-    }
-    for (const [rule, text] of journal.violations) {
-      if (ignored.includes(rule)) continue;
-      violations.push({ seed, rule, text });
-      onViolation?.({ seed, rule, text });
-    }
-  }
-  return { seeds, counts, violations };
-}
+import { levels } from './scenario.ts';
 
 const each = (prefix: string, ...names: readonly (string | number)[]): string[] =>
   names.map((name) => `${prefix} ${name}`);

@@ -1,21 +1,20 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { HoldTicket } from '../../src/index.ts';
-import type { SimulatedCluster, VirtualTime } from '../../src/testing/index.ts';
-import { TestCluster } from '../../src/testing/test-cluster.ts';
-import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
 import { AbsenceChecker } from '../sim/disconnects/absence-checker.ts';
 import { LeaseOracle } from '../sim/workloads/lease-oracle.ts';
-import { ResettingProxy } from '../sim/world/resetting-proxy.ts';
+import { linksOf } from '../sim/world/faults.ts';
+import { ProviderWorld } from '../sim/world/provider-world.ts';
 import { Threads } from '../sim/world/threads.ts';
+import type { Client } from '../sim/world/world.ts';
 import { BacklogWatch } from './backlog-watch.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
 import { Flights } from './flights.ts';
 import { HeldMessages } from './held-messages.ts';
 import type { Grant, Hold } from './hold.ts';
-import { Journal } from './journal.ts';
 import { PartitionWorkers } from './partitions.ts';
 import { Process } from './process.ts';
 import type { Host, Place, Scenario } from './steps.ts';
@@ -28,22 +27,15 @@ export interface Ticket extends HoldTicket {
   void: number | undefined;
 }
 
-interface WorldParts {
-  readonly messages: HeldMessages;
-  readonly threads: Threads;
-  readonly probe: ClusterProbe;
-  readonly backlogs: BacklogWatch;
-}
-
 /** Stands for the `AsyncLocalStorage` of an application. Its value is the name of a call or hold. */
 const context = new AsyncLocalStorage<string>();
 
 /** The cluster of one run, its processes, and all that they have called and seen. */
-export class World {
+export class ScenarioWorld extends ProviderWorld {
   readonly scenario: Scenario;
-  readonly cluster: TestCluster;
-  readonly journal: Journal;
-  readonly messages: HeldMessages;
+  readonly messages: HeldMessages = new HeldMessages();
+  /** Hosts that also reach no client which starts later. */
+  readonly isolated: Set<string> = new Set();
   readonly calls: Call[] = [];
   readonly holds: Hold[] = [];
   readonly grants: Grant[] = [];
@@ -60,8 +52,6 @@ export class World {
   /** The process through which the ending is reading the cluster. */
   inspector: Process | undefined;
   isPartitioned = false;
-  /** Set once the cluster has started. */
-  proxy: ResettingProxy | undefined;
   /** Whether there was any fault so far, except for blocks of applications that have a thread. */
   hadFaults = false;
   hadBlocks = false;
@@ -69,66 +59,54 @@ export class World {
   isEnding = false;
   /** The newest process of each host. */
   readonly #processes = new Map<string, Process>();
-  readonly #hostsOfRoles: string[];
+  #hostsOfRoles: string[] = [];
   readonly #threads: Threads;
   #started = 0;
 
-  static async start(scenario: Scenario): Promise<World> {
-    const { seed, sessionTtl, networkDelay, level, isCrowded, hasSmallBounds } = scenario;
-    const messages = new HeldMessages();
+  constructor(scenario: Scenario) {
+    const { seed, sessionTtl: ttlMs, networkDelay, level, isCrowded, hasSmallBounds } = scenario;
     const threads = new Threads(scenario);
     const probe = new ClusterProbe(threads);
-    const backlogs = new BacklogWatch(
-      (session) => probe.views?.sessions().find((view) => view.session === session)?.label,
-    );
-    let world: World | undefined;
-    let proxy: ResettingProxy | undefined;
-    const cluster = await TestCluster.start({
-      ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
-      wrappers: probe,
-      level,
-      prepare: (simulation) => {
-        failIfStuck(simulation.time);
-        simulation.observerOf = () => ({ ...probe.observer });
-        proxy = new ResettingProxy(simulation);
-        new AbsenceChecker(simulation, {
-          count: (event) => world?.journal.count(event),
-          starves: (text) => world?.journal.violate('starving-waiter', text),
-        });
-        if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
-        if (hasSmallBounds === true) lowerBounds(simulation, backlogs, (event) => world?.journal.count(event));
-        simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
-        // The other seeds can raise the level between their steps.
-        if (level === 3)
-          for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
-      },
-    });
-    world = new World(scenario, cluster, { messages, threads, probe, backlogs });
-    world.proxy = proxy;
-    return world;
-  }
-
-  private constructor(scenario: Scenario, cluster: TestCluster, { messages, threads, probe, backlogs }: WorldParts) {
-    const startedAt = cluster.now;
+    // Without a network delay, a process that repeats a request without a rest would keep the run from ever ending.
+    super(['a', 'b', 'c'], { seed, ttlMs, wrappers: probe, hasLoggers: false, storm: { steps: 10_000, ms: 0 } });
+    const { cluster, journal } = this;
+    const count = (event: string): void => journal.count(event);
     this.scenario = scenario;
-    this.cluster = cluster;
-    this.messages = messages;
     this.#threads = threads;
     this.probe = probe;
-    this.backlogs = backlogs;
-    this.journal = new Journal(() => cluster.now - startedAt);
-    for (const id of cluster.nodeIds) this.#add(id, id);
+    this.backlogs = new BacklogWatch(
+      (session) => probe.views?.sessions().find((view) => view.session === session)?.label,
+    );
+    this.route = () => ({ pingIntervalMs: 200 });
+    this.writeMs = () => 0;
+    cluster.linkMs = () => networkDelay;
+    cluster.observerOf = () => ({ ...probe.observer });
+    cluster.arriving = (from, to, packet, deliver) => this.messages.arrive({ from, to, packet, deliver });
+    new AbsenceChecker(cluster, { count, starves: (text) => journal.violate('starving-waiter', text) });
+    if (isCrowded === true) makeCrowded(cluster, count);
+    if (hasSmallBounds === true) lowerBounds(cluster, this.backlogs, count);
+    // The other seeds can raise the level between their steps.
+    if (level === 3) for (const id of this.nodeIds) cluster.levelsOf.set(id, { min: 1, max: level });
+  }
+
+  /** Starts the cluster, and the process of each role. */
+  async begin(): Promise<void> {
+    const { scenario } = this;
+    await this.found(scenario.level);
+    for (const id of this.nodeIds) this.#add(id, id);
     const free = this.#nodesByPart();
     const hostAt = (place: Place, role: number): string => {
       if (place === 'client') return this.#add(`client${role}`, `client${role}`);
       return (place === 'leader' ? free.shift() : free.pop()) ?? 'a';
     };
     this.#hostsOfRoles = scenario.places.map(hostAt);
-    this.journal.step(`${cluster.leader} leads; the processes are ${this.#hostsOfRoles.join(', ')}`);
+    this.journal.note(`${this.leader()} leads; the processes are ${this.#hostsOfRoles.join(', ')}`);
   }
 
-  get ttlMs(): number {
-    return this.scenario.sessionTtl;
+  override startClient(name: string): Client {
+    const client = super.startClient(name);
+    this.faults.cut(linksOf(name, [...this.isolated]));
+    return client;
   }
 
   /** Whether any fault so far can explain a missing answer. */
@@ -155,24 +133,25 @@ export class World {
 
   /** Starts a new process for each that has ended. Time passes until the nodes are ready. */
   async replaceEnded(): Promise<void> {
-    const starts: Promise<unknown>[] = [];
-    for (const { host, isNode } of this.processes.filter(({ end }) => end !== undefined)) {
+    const ended = this.processes.filter(({ end }) => end !== undefined);
+    for (const { host, isNode } of ended) {
       this.#started += 1;
       const name = `${host.replace(/\..*/, '')}.${this.#started}`;
-      this.journal.step(`${name} starts`);
+      this.journal.note(`${name} starts`);
       this.#processes.delete(host);
-      if (isNode) starts.push(this.cluster.restart(host));
+      if (isNode) this.start(host);
       const newHost = this.#add(isNode ? host : name, name);
       if (this.#hostsOfRoles.includes(host)) this.#hostsOfRoles[this.#hostsOfRoles.indexOf(host)] = newHost;
     }
     // A node is not ready if the others close meanwhile.
-    await Promise.allSettled(starts);
+    const started = ended.filter(({ isNode }) => isNode).map(({ host }) => host);
+    if (started.length > 0) await this.until(() => this.areReady(started), 30_000);
   }
 
   startCrasher(): Process {
     this.#started += 1;
     const name = `worker.${this.#started}`;
-    this.crasher = new Process(this.cluster, name, name, this.#threads);
+    this.crasher = new Process(this, name, name, this.#threads);
     return this.crasher;
   }
 
@@ -182,8 +161,13 @@ export class World {
     if (crasher === undefined) return;
     crasher.end = 'killed';
     crasher.thread?.application.kill();
-    this.probe.clientClocks.get(crasher.host)?.kill();
+    this.hosts.clock(crasher.host).kill();
     this.crasher = undefined;
+  }
+
+  override close(): Promise<void> {
+    for (const process of this.processes) process.resume();
+    return super.close();
   }
 
   /** Runs `give`, which gives callbacks to the library, in an async context of this name. */
@@ -200,10 +184,10 @@ export class World {
   }
 
   #add(host: string, name: string): string {
-    const process = new Process(this.cluster, host, name, this.#threads);
+    const process = new Process(this, host, name, this.#threads);
     const { thread } = process;
     if (thread !== undefined) {
-      this.journal.step(`${name} has a thread, and maxEventLoopBlock ${thread.blockMsMax}`);
+      this.journal.note(`${name} has a thread, and maxEventLoopBlock ${thread.blockMsMax}`);
       thread.onKeptAlive = () => this.journal.count('heartbeat of a thread');
     }
     this.#processes.set(host, process);
@@ -215,7 +199,7 @@ export class World {
 
   /** The leader first. */
   #nodesByPart(): string[] {
-    const { leader, nodeIds } = this.cluster;
+    const [leader, { nodeIds }] = [this.leader(), this];
     return [...nodeIds.filter((id) => id === leader), ...nodeIds.filter((id) => id !== leader)];
   }
 }
@@ -234,16 +218,5 @@ function lowerBounds(simulation: SimulatedCluster, backlogs: BacklogWatch, count
     countBacklogEvents(runtime, count);
     backlogs.watch(runtime, simulation.time);
     return runtime;
-  };
-}
-
-/** Without a network delay, a process that repeats a request without a rest would keep the run from ever ending. */
-function failIfStuck(time: VirtualTime): void {
-  const step = time.step.bind(time);
-  let since = { now: time.now, steps: time.steps };
-  time.step = (): boolean => {
-    if (time.now > since.now) since = { now: time.now, steps: time.steps };
-    if (time.steps - since.steps > 10_000) throw new Error('events follow each other without end, and no time passes');
-    return step();
   };
 }

@@ -1,4 +1,4 @@
-import type { Layer, SeedOptions } from './layer.ts';
+import type { Layer, SeedOptions } from '../sim/layer.ts';
 
 /** Returns the options of a shorter run that violates the same rule: with fewer parts, without clients, and with an earlier end. */
 export async function shrink(
