@@ -71,3 +71,21 @@ it.each<readonly [string, readonly Step[], string | undefined]>([
 
   expect(oracle.violations()[0]?.split(':')[0]).toBe(expected);
 });
+
+it.each([
+  { kind: 'tryAcquire', id: 'bob', token: 6, expected: undefined },
+  { kind: 'extend', id: 'bob', token: 4, expected: undefined },
+  { kind: 'tryAcquire', id: 'bob', token: 4, expected: 'a lease has a token that was superseded' },
+  { kind: 'extend', id: 'bob', token: 5, expected: 'a token was granted twice' },
+] as const)(
+  'the oracle of leases judges $kind with token $token in another cluster than a lease with 5',
+  ({ kind, id, token, expected }) => {
+    const oracle = new LeaseOracle();
+    oracle.resolved(oracle.begin({ kind: 'tryAcquire', name: 'x', id: 'ann', from: 0 }), 1, term(5));
+    const later = oracle.begin({ kind, name: 'x', id, from: 50 });
+    later.clusterId = 'restored';
+    oracle.resolved(later, 51, term(token));
+
+    expect(oracle.violations()[0]?.split(':')[0]).toBe(expected);
+  },
+);

@@ -1,10 +1,17 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 
+export const fleetLeaseEvents: readonly string[] = [
+  'a change of members',
+  'a damaged or lost disk',
+  'a new founding',
+].flatMap((incident) => [`leases that met ${incident}`, `extended holds that met ${incident}`]);
+
 /** Features and rare branches that a search must reach. Otherwise it tests less than it should. */
 export const expectedFleetEvents = [
   'grants',
   'grants to remote clients',
   ...absenceEvents,
+  ...fleetLeaseEvents,
   'grants by a crowded node',
   'views with other messages',
   'streams that a crowded node ends',

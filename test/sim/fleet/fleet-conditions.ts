@@ -1,6 +1,7 @@
 import { fleetTtlMsMax } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { isCrowdedSeed } from '../crowd.ts';
+import { levelPlanOf } from '../level-plan.ts';
 import type { FleetOptions, FleetSimulation } from './fleet-simulation.ts';
 
 /** What a platform does to a healthy fleet. */
@@ -45,6 +46,7 @@ const independentShares = { sicknesses: 0.4, suspends: 0.2, resets: 0.2, connect
 export const independentFaults: readonly string[] = [
   ...Object.keys(independentShares),
   'threads',
+  'leases',
   'crowd',
   'disconnects',
   'machines',
@@ -95,7 +97,9 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   const hasFaults = !hasOperations || stream.chance(0.15);
   const drawnOperations = Array.from({ length: hasOperations ? stream.int(2, 4) : 0 }, () => stream.pick(operations));
   const drawnFaults: string[] = faults.filter((fault) => stream.chance(faultShares[fault]) && hasFaults);
-  const shares = { ...(hasFaults ? independentShares : {}), threads: 0.4, disconnects: 0.5 };
+  // Leases raise the feature level.
+  const leases = levelPlanOf(seed) === 'never' ? 0 : 0.7;
+  const shares = { ...(hasFaults ? independentShares : {}), threads: 0.4, disconnects: 0.5, leases };
   for (const [fault, share] of Object.entries(shares))
     if (new RandomStream(seed, fault).chance(share)) drawnFaults.push(fault);
   const machines = new RandomStream(seed, 'machines');

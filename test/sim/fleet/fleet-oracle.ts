@@ -58,6 +58,10 @@ export class FleetOracle {
     this.#journal.count('exceptions of the guarantees', `${one.slice(0, 4)} and ${other.slice(0, 4)}: ${why}`);
   }
 
+  areUnrelated(one: string, other: string): boolean {
+    return this.#excusedPairs.has(pairOf(one, other));
+  }
+
   granted(user: LockUser, hold: Hold, now: number): void {
     this.grants += 1;
     this.#journal.count('grants');
@@ -120,7 +124,7 @@ export class FleetOracle {
   }
 
   #isExcused(one: Holder, other: Holder): boolean {
-    return this.#excusedPairs.has(pairOf(one.clusterId, other.clusterId));
+    return this.areUnrelated(one.clusterId, other.clusterId);
   }
 
   #isFounder({ id }: Member): boolean {

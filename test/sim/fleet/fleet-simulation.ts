@@ -3,6 +3,7 @@ import type { NodeLimits, Observer, Timings } from '../../../src/node/index.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { World } from '../world/world.ts';
 import { ClusterHistory, describe, type HistoryListener, shortId } from './cluster-history.ts';
+import { dialOf } from './fleet-dial.ts';
 import { FleetDisks } from './fleet-disks.ts';
 import { FleetOracle } from './fleet-oracle.ts';
 import { closeTimeoutMs, FleetProcess } from './fleet-process.ts';
@@ -48,7 +49,7 @@ export class FleetSimulation extends World {
   readonly founders: Readonly<Record<string, string>>;
   /** All clusters of the fleet, in the order in which they were formed. */
   readonly histories: ClusterHistory[] = [];
-  readonly listeners: HistoryListener[] = [];
+  readonly listeners: HistoryListener[] = [{ changed: () => this.announce('a change of members') }];
   /** When a disk was last taken away from its name, or a name from the fleet, in virtual milliseconds. */
   lostAt = 0;
   /** Whether processes that start get the option `founded`. */
@@ -75,6 +76,8 @@ export class FleetSimulation extends World {
     this.#optionStream = new RandomStream(seed, 'options of processes');
     this.nodeIds = names;
     this.#nameCount = processes;
+    const { route } = this;
+    this.route = (name) => ({ ...route(name), through: (_, clock) => dialOf(this.cluster, name, clock) });
     this.faults.keepaliveMs = keepaliveMs;
     this.disks = new FleetDisks(this.cluster);
     this.oracle = new FleetOracle(nodeIds, this.journal);
@@ -181,6 +184,7 @@ export class FleetSimulation extends World {
 
   wipe(name: string): void {
     this.lostAt = this.now;
+    if (this.disks.clusterOf(name) !== undefined) this.announce('a damaged or lost disk');
     this.cluster.disks.get(name)?.wipe();
   }
 
@@ -284,7 +288,7 @@ export class FleetSimulation extends World {
 
   #formed(name: string, status: CoreStatus): ClusterHistory {
     const history = new ClusterHistory(this.disks.clusterOf(name) ?? '', status, this.listeners);
-    this.histories.push(history);
+    if (this.histories.push(history) > 1) this.announce('a new founding');
     this.journal.note(`${name} forms cluster ${history.clusterId.slice(0, 4)}: ${describe(status.configuration)}`);
     return history;
   }

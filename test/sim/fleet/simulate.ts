@@ -1,9 +1,12 @@
+import { membersOf } from '../../../raft/index.ts';
+import { leasesLevel } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { crowdedSpreadMsPerClient } from '../crowd.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { followLevelPlan } from '../level-plan.ts';
 import { assertRule, Violation } from '../violation.ts';
+import { startLeasesAndExtensions } from '../workloads/extensions.ts';
 import { runWorld } from '../world/run-world.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
 import { ClusterWatch } from './cluster-watch.ts';
@@ -61,6 +64,10 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
     withinMs: conditions.faultsMs,
     count: (event) => fleet.journal.count(event),
   });
+  const leases = startLeasesAndExtensions(fleet, {
+    ttlMsMax: 40_000,
+    areUnrelated: (one, other) => fleet.oracle.areUnrelated(one, other),
+  });
   if (conditions.operations.length > 0) await new Platform(fleet, conditions).operate();
   const disruptions = new Disruptions(fleet);
   for (const disruption of conditions.disruptions) await disruptions.perform(disruption);
@@ -70,6 +77,9 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   fleet.faults.end();
   if (fleet.has('bare-majority')) await serveWithBareMajority(fleet);
   await recover(fleet, clients);
+  leases?.stop();
+  if (canHaveLeases(fleet)) await leases?.expectEnds();
+  leases?.check();
   if (fleet.has('disconnects')) disconnectFirstWaiter(fleet);
 }
 
@@ -79,4 +89,15 @@ async function startAll(fleet: FleetSimulation): Promise<void> {
     await fleet.pass(stream.exponential(300));
     fleet.start(name);
   }
+}
+
+/** The feature level cannot rise while a member is gone for good. */
+function canHaveLeases(fleet: FleetSimulation): boolean {
+  const hasLevel = fleet.names.some(
+    (name) => fleet.cluster.isAlive(name) && fleet.cluster.runtime(name).level >= leasesLevel,
+  );
+  return (
+    hasLevel ||
+    fleet.mountedClusters.every(({ committed }) => membersOf(committed).every(({ id }) => fleet.isIntact(id)))
+  );
 }

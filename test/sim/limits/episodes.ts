@@ -151,7 +151,7 @@ export async function runBurst(world: LimitWorld): Promise<void> {
   await world.sleep(world.stream('burst').between(0, world.conditions.faultsMs));
   world.distant.add(host);
   world.count('bursts of flights', host);
-  const client = world.hosts.client(host);
+  const client = world.startClient(host).provider;
   const maxHold = Math.max(1_400, world.conditions.ttlMs / 5);
   for (let key = 0; key < 250; key += 1) {
     world.spawn(() =>

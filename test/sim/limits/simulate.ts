@@ -1,5 +1,7 @@
 import type { Coverage } from '../coverage.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
+import { ClientPair } from '../workloads/client-pair.ts';
+import { Leases } from '../workloads/leases.ts';
 import { catalogue } from '../world/catalogue.ts';
 import {
   between,
@@ -14,7 +16,6 @@ import { runWorld } from '../world/run-world.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { drawLimitConditions, limitFaults } from './conditions.ts';
 import { Episode, fates, holdKinds, rivalHost, runBurst } from './episodes.ts';
-import { Leases } from './leases.ts';
 import { LimitWorld } from './limit-world.ts';
 import { Workers } from './workers.ts';
 
@@ -54,26 +55,31 @@ export function simulateLimits(seed: number, options: SeedOptions = {}): Promise
 }
 
 async function run(world: LimitWorld): Promise<void> {
-  const { hosts, nodeIds, faults, conditions } = world;
+  const { nodeIds, faults, conditions } = world;
   const watch = new ClusterWatch(world);
   world.count(`nodes: ${nodeIds.length}`);
   faults.endAt = conditions.faultsMs;
   await world.found();
-  const [rival, workers] = [hosts.client(rivalHost), new Workers(world)];
+  const [rival, workers] = [world.startClient(rivalHost).provider, new Workers(world)];
   for (let number = 1; number <= episodeCount; number += 1)
     world.spawn(() => new Episode(world, watch, number).run(rival));
-  const leases = new Leases(world);
+  // Some runs have none, so that the log is quiet while other limits run.
+  const leases = world.stream('leases').chance(0.7)
+    ? new Leases(world, new ClientPair(world), { ttlMsMax: conditions.limitMsMax })
+    : undefined;
+  world.spawn(async () => leases?.race(world.commitMs));
   if (world.has('bursts')) world.spawn(() => runBurst(world));
   followPlan(world, planOf(world));
   await world.advance(faults.endAt - world.now);
   await awaitRest(world);
   if (world.has('old-level')) await upgrade(world);
   faults.heal();
+  leases?.stop();
   await world.expectNone('T7', recoveryMs, () => workers.defects);
   workers.stop();
   // A call can wait for a dead session, a hold and its delay, and then leave a result.
   await world.expectNone('T6', 4 * conditions.limitMsMax, () => [...new Set(world.openCalls), ...watch.open]);
-  for (const text of leases.oracle.violations()) world.journal.violate('T8', text);
+  leases?.check();
 }
 
 /** Each fault keeps a rhythm, and is over before it comes again. */

@@ -76,7 +76,7 @@ export const faults = {
   'max-hold': () => ({ cause: 'maxHold' }),
 
   operator: ({ world: { cluster }, stream }) => {
-    const { gateway, clock } = cluster.connect('operator', 1, { pingIntervalMs: 200 });
+    const { gateway, clock } = cluster.connect('operator');
     const pool = new SessionPool({ gateway, clock, random: cluster.random, ttlMs: 10_000, label: 'o', isHome: false });
     const by = { actor: 'ann', reason: 'it hangs' };
     const order = (body: OperatorRequestBody): void => void pool.run(operatorRequestOf(body), () => undefined);

@@ -102,6 +102,7 @@ export class Disasters {
     cluster.isSealed = true;
     for (const id of nodeIds) simulation.start(id);
     this.#cutOffClients();
+    simulation.announce('a restore');
     this.#restore(backup);
   }
 

@@ -42,7 +42,8 @@ export class DiskDamage {
     const simulation = this.#simulation;
     const disk = simulation.cluster.disks.get(nodeId);
     if (disk === undefined) return;
-    simulation.count('damaged disks');
+    simulation.count('damaged disks', nodeId);
+    simulation.announce('a damaged or lost disk');
     simulation.machines.markDamaged(nodeId);
     simulation.kill(nodeId);
     const how = stream.pick(['rotten', 'lost', 'wiped', 'rolled back', 'restored'] as const);

@@ -81,10 +81,20 @@ export const expectedEvents: readonly string[] = [
   'queries that wait for a slice',
 ];
 
+export const nodeLeaseEvents: readonly string[] = [
+  ...['a change of members', 'a damaged or lost disk', 'a restore'].flatMap((incident) => [
+    `leases that met ${incident}`,
+    `extended holds that met ${incident}`,
+  ]),
+  'leases extended after a restore',
+  'extensions by workers',
+];
+
 /** Events that must occur at least once in a search of 1,000 seeds. */
 export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
+  ...nodeLeaseEvents,
   'transfers for sickness',
   'moves for sickness',
   'refusals by one node behind a balancer',

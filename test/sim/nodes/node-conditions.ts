@@ -37,6 +37,7 @@ const separateFaults = [
   'disconnects',
   // No faults, but they change a run as faults do.
   'single-flight',
+  'leases',
   'small-bounds',
   ...memberFaults,
 ] as const;
@@ -71,6 +72,7 @@ export type NodeFault = (typeof nodeFaults)[number];
 /** The share of seeds that have a fault, where it is not 40 %. */
 const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   compaction: 0.6,
+  leases: 0.5,
   'small-bounds': 0.35,
   administration: 0.25,
   'change-points': 0.7,
@@ -169,7 +171,7 @@ export interface NodeOverrides extends SeedOptions {
 
 /** Draws the conditions of `seed`. Faults in `without` are off, and everything else stays the same. */
 export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}): NodeConditions {
-  const drawn = withWaitingClients(drawWithFirstMembers(seed, overrides), overrides);
+  const drawn = withPossibleLeases(withWaitingClients(drawWithFirstMembers(seed, overrides), overrides));
   if (!drawn.faults.includes('administration')) return drawn;
   const hasLongTimeouts = drawn.faults.includes('long-timeouts');
   const conditions = hasLongTimeouts ? withLongTimeouts(drawn, overrides) : drawn;
@@ -178,6 +180,12 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   const administration = drawAdministration(seed, { nodes, electionTimeoutMs, hasLongTimeouts });
   // More machines have more workers, which must not make the run much slower.
   return { ...conditions, nodes, administration, think: conditions.think * 2 };
+}
+
+/** Leases raise the feature level, and promise nothing beyond the bound of clock rates. */
+function withPossibleLeases(drawn: NodeConditions): NodeConditions {
+  const arePossible = levelPlanOf(drawn.seed) !== 'never' && drawn.clockSpread <= clockSpreadMax;
+  return { ...drawn, faults: drawn.faults.filter((fault) => arePossible || fault !== 'leases') };
 }
 
 /** A waiter is only passed over at the highest level and at a suitable lock, and only returns if its session lives on. */

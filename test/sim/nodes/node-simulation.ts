@@ -300,7 +300,10 @@ export class NodeSimulation extends World {
         this.checkAfterTurn(() => check(runtime.status()));
       },
       proposed: (leader, configuration) => this.onChangePoint(leader, configuration),
-      committed: (configuration) => this.trace('members', 'are committed', configuration),
+      committed: (configuration) => {
+        this.trace('members', 'are committed', configuration);
+        this.announce('a change of members');
+      },
     });
   }
 
@@ -344,6 +347,7 @@ export class NodeSimulation extends World {
   #wire(): void {
     const { cluster } = this;
     const { electionTimeoutMs } = this.conditions.timings;
+    this.route = () => ({ pingIntervalMs: this.conditions.pingIntervalMs });
     this.stopMs = 2 * electionTimeoutMs;
     this.pace = { askMs: electionTimeoutMs / 10, inspectMs: electionTimeoutMs / 10 };
     cluster.arrivals = (from, to, packet) => this.links.arrivalsOf(from, to, packet);

@@ -1,4 +1,5 @@
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
+import { startLeasesAndExtensions } from '../workloads/extensions.ts';
 import { runWorld } from '../world/run-world.ts';
 import { Administrator } from './administrator.ts';
 import { BareMajority } from './bare-majority.ts';
@@ -25,6 +26,10 @@ export function simulateNodes(seed: number, options: SeedOptions = {}): Promise<
   return runWorld(simulation, { layer: 'nodes', options, conditions }, async () => {
     const nemesis = new NodeNemesis(simulation);
     const disasters = new Disasters(simulation);
+    const leases = startLeasesAndExtensions(simulation, {
+      ttlMsMax: 10 * conditions.timings.electionTimeoutMs,
+      wasForced: (token) => simulation.lockChecker.wasForced(token),
+    });
     nemesis.start();
     disasters.start();
     new Administrator(simulation, nemesis).start();
@@ -33,6 +38,7 @@ export function simulateNodes(seed: number, options: SeedOptions = {}): Promise<
     nemesis.stop();
     simulation.endWork();
     if (!disasters.isRestoring) await new BareMajority(simulation, nemesis).check();
-    await new Recovery(simulation, nemesis).check();
+    await new Recovery(simulation, nemesis).check(leases);
+    leases?.check();
   });
 }

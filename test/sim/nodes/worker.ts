@@ -1,4 +1,5 @@
 import { decodeLock, decodeLocks } from '../../../src/api/queries/views.ts';
+import { leasesLevel } from '../../../src/commands/index.ts';
 import { DeadlockError, type LockLostError, QueueFullError } from '../../../src/errors.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
@@ -199,6 +200,7 @@ export class Worker implements HolderProcess {
         this.#connection.clock.after(holdMs, () => this.release(claims, () => this.#pauseThenAct()));
       else this.#acquireNested(nested, claims, holdMs);
       for (const claim of claims) this.#change(claim, holdMs);
+      if (this.#simulation.has('leases')) for (const claim of claims) this.#extend(claim);
       this.#registerWorker.holds(claims, holdMs);
       this.#resultWorker.holds(claims, holdMs);
     });
@@ -301,6 +303,19 @@ export class Worker implements HolderProcess {
         if (outcome.kind !== 'granted') return;
         this.#simulation.count(change === 'upgrade' ? 'upgrades' : 'downgrades');
         if (change === 'upgrade') this.#simulation.check(() => this.#simulation.lockChecker.upgraded(hold, moment));
+      });
+    });
+  }
+
+  /** Extends a hold with `maxHold` at any moment of its time, whatever else is done to it. */
+  #extend({ hold }: Claim): void {
+    if (!hold.isBounded) return;
+    this.clock.after(this.#stream.between(0, 1_000), () => {
+      if (this.#simulation.isOver || this.#connection.gateway.level < leasesLevel) return;
+      const settle = this.#ask(`extend ${hold.name}`);
+      hold.extend(this.#stream.int(1_000, 4_000), (error) => {
+        settle();
+        if (error === undefined) this.#simulation.count('extensions by workers');
       });
     });
   }

@@ -13,6 +13,8 @@ export interface LeaseCall {
   token: number;
   /** Until when its `remaining()` was above zero. */
   reliedUntil: number;
+  /** The cluster that has answered, if a run can have several. */
+  clusterId?: string | undefined;
 }
 
 /** What a call has resolved to. */
@@ -46,33 +48,58 @@ export class LeaseOracle {
     if (outcome === 'not-applied' || call.kind === 'release') call.until = now;
   }
 
-  violations(): readonly string[] {
+  /** The tokens of the leases on which a caller may rely at this time. */
+  reliedOn(now: number): ReadonlySet<number> {
+    const terms = this.#calls.filter((call) => call.kind !== 'lock' && call.reliedUntil > now);
+    return new Set(terms.filter((term) => sureUntilOf(term, this.#calls) > now).map(({ token }) => token));
+  }
+
+  /** `areUnrelated`: whether an exception of the guarantees applies to the tokens of two clusters. */
+  violations(areUnrelated: (one: string, other: string) => boolean = () => false): readonly string[] {
     return [...new Set(this.#calls.map(({ name }) => name))].flatMap((name) => {
       const calls = this.#calls.filter((call) => call.name === name);
-      return calls.flatMap((call) => (call.token === 0 || call.kind === 'lock' ? [] : violationsOf(call, calls)));
+      return calls.flatMap((call) =>
+        call.token === 0 || call.kind === 'lock'
+          ? []
+          : violationsOf(
+              call,
+              calls.filter((other) => !areUnrelated(call.clusterId ?? '', other.clusterId ?? '')),
+            ),
+      );
     });
   }
 }
 
 function violationsOf(term: LeaseCall, calls: readonly LeaseCall[]): readonly string[] {
-  const endings = calls.filter(
-    ({ kind, id, outcome, until }) =>
-      (kind === 'force' || (kind === 'release' && id === term.id)) &&
-      (outcome === 'done' || outcome === 'unknown') &&
-      until >= term.from,
-  );
-  const sureUntil = Math.min(term.reliedUntil, ...endings.map(({ from }) => from));
+  const sureUntil = sureUntilOf(term, calls);
   return calls.flatMap((other) => {
     const why = other === term ? undefined : contradiction(term, other, sureUntil);
     return why === undefined ? [] : [`${why}: ${JSON.stringify(term)} and ${JSON.stringify(other)}`];
   });
 }
 
+function sureUntilOf(term: LeaseCall, calls: readonly LeaseCall[]): number {
+  const endings = calls.filter(
+    ({ kind, name, id, outcome, until }) =>
+      name === term.name &&
+      (kind === 'force' || (kind === 'release' && id === term.id)) &&
+      (outcome === 'done' || outcome === 'unknown') &&
+      until >= term.from,
+  );
+  return Math.min(term.reliedUntil, ...endings.map(({ from }) => from));
+}
+
+/** G21 protects a lease only within its cluster, and a restored or returning cluster can extend one with an old token. */
 function contradiction(term: LeaseCall, other: LeaseCall, sureUntil: number): string | undefined {
-  if (other.token > term.token && other.until < sureUntil) return 'a lock was granted during a lease';
-  if (other.token > term.token && other.until < term.from) return 'a lease has a token that was superseded';
+  const isOneCluster = other.clusterId === term.clusterId;
+  if (isOneCluster && other.token > term.token && other.until < sureUntil) return 'a lock was granted during a lease';
+  const mustBeNewest = isOneCluster || term.kind === 'tryAcquire';
+  if (mustBeNewest && other.token > term.token && other.until < term.from)
+    return 'a lease has a token that was superseded';
   const isTakenTwice = term.kind === 'tryAcquire' && other.kind === 'tryAcquire';
   if (other.token === term.token && (other.id !== term.id || isTakenTwice)) return 'a token was granted twice';
   const isDenied = other.outcome === 'refused' && other.kind !== 'tryAcquire' && other.id === term.id;
-  return isDenied && other.from > term.until && other.until < sureUntil ? 'a lease ended early' : undefined;
+  return isOneCluster && isDenied && other.from > term.until && other.until < sureUntil
+    ? 'a lease ended early'
+    : undefined;
 }

@@ -1,3 +1,4 @@
+import type { RemoteGateway } from '../../../src/client/index.ts';
 import { LockError } from '../../../src/errors.ts';
 import type { HoldfastClient, HoldfastProvider } from '../../../src/index.ts';
 import {
@@ -27,14 +28,18 @@ export interface WorldOptions extends SimulatedClusterOptions {
   /** Stand between each provider and its node or connection. */
   readonly wrappers?: HostWrappers;
   /** False: providers have no logger, so they emit process warnings. */
-readonly hasLoggers?: boolean;
-/** More events than `steps` within `ms` are a storm of messages, or an endless loop. */
+  readonly hasLoggers?: boolean;
+  /** More events than `steps` within `ms` are a storm of messages, or an endless loop. */
   readonly storm?: { readonly steps: number; readonly ms: number };
 }
+
+/** What changes the members or the data of a cluster. */
+export type Incident = 'a change of members' | 'a damaged or lost disk' | 'a restore' | 'a new founding';
 
 /** A remote client with the public interface. */
 export interface Client extends Application {
   readonly provider: HoldfastClient;
+  readonly gateway: RemoteGateway;
   isAlive: boolean;
 }
 
@@ -54,18 +59,22 @@ export class World implements FaultTarget {
   readonly hosts: TestHosts;
   /** The latest of each host. */
   readonly applications: Map<string, Application> = new Map();
+  /** Workloads count here what their features have met. */
+  readonly onIncident: ((incident: Incident) => void)[] = [];
   /** The machines for nodes, whether those run or not. */
   nodeIds: readonly string[];
   /** How long a write takes without a stall. */
   writeMs: (nodeId: string) => number = (nodeId) => this.cluster.diskMs.get(nodeId) ?? 1;
   /** How long a graceful stop may take. */
   stopMs = 5_000;
-  /** That of clients for which no other is given. */
+  /** That of the clients of `startClient`. */
   protected route: (name: string) => ClientRoute = () => ({ pingIntervalMs: Math.min(1_000, this.ttlMs / 10) });
   /** How often `run` and `pass` ask their condition by default, and the longest time between two inspections. */
   protected pace = { askMs: 100, inspectMs: 250 };
   readonly #options: WorldOptions;
   readonly #calls = new Set<{ readonly host: string; readonly what: string }>();
+  /** Those of the clients of `startClient`; undefined while one starts. */
+  readonly #gateways = new Map<string, RemoteGateway | undefined>();
   #calm = { now: 0, steps: 0 };
   #isClosed = false;
 
@@ -81,12 +90,23 @@ export class World implements FaultTarget {
     this.journal = new Journal(this.time);
     this.proxy = new ResettingProxy(cluster);
     this.faults = new Faults(this);
-    const settings = { ...checkTestClusterOptions({ logger: options.hasLoggers === false ? undefined : this.journal.loggerOf('provider') }), nodeIds, sessionTtl: ttlMs };
+    const settings = {
+      ...checkTestClusterOptions({
+        logger: options.hasLoggers === false ? undefined : this.journal.loggerOf('provider'),
+      }),
+      nodeIds,
+      sessionTtl: ttlMs,
+    };
     this.hosts = new TestHosts(cluster, { ...settings, ...(wrappers && { wrappers }) });
     cluster.logged = (who, text, context) => this.journal.logged(who, text, context);
     cluster.writeMs = (nodeId) => this.writeMs(nodeId) + this.faults.stallMsOf(nodeId);
     const connectOn = cluster.connectOn.bind(cluster);
-    cluster.connectOn = (clock, name, route) => connectOn(clock, name, { ...this.route(name), ...route });
+    cluster.connectOn = (clock, name, route) => {
+      if (!this.#gateways.has(name)) return connectOn(clock, name, route);
+      const gateway = connectOn(clock, name, { ...this.route(name), ...route });
+      this.#gateways.set(name, gateway);
+      return gateway;
+    };
   }
 
   get now(): number {
@@ -119,6 +139,10 @@ export class World implements FaultTarget {
 
   count(event: string, detail?: string): void {
     this.journal.count(event, detail);
+  }
+
+  announce(incident: Incident): void {
+    for (const listener of this.onIncident) listener(incident);
   }
 
   leader(): string | undefined {
@@ -155,8 +179,11 @@ export class World implements FaultTarget {
   }
 
   startClient(name: string): Client {
+    this.#gateways.set(name, undefined);
     const provider = this.hosts.client(name);
-    const client = { name, provider, clock: this.hosts.clock(name), isAlive: true, isRemote: true };
+    const gateway = this.#gateways.get(name);
+    if (gateway === undefined) throw new Error(`${name} has no connection`);
+    const client = { name, provider, gateway, clock: this.hosts.clock(name), isAlive: true, isRemote: true };
     this.applications.set(name, client);
     return client;
   }

@@ -1,0 +1,127 @@
+import { leaseLimitMs } from '../../../src/commands/index.ts';
+import type { RandomStream } from '../../../src/testing/index.ts';
+import type { World } from '../world/world.ts';
+import type { ClientPair } from './client-pair.ts';
+import { type LeaseCall, LeaseOracle, type LeaseResult } from './lease-oracle.ts';
+
+export interface LeaseSetting {
+  readonly ttlMsMax: number;
+  /** Whether an exception of the guarantees applies to these two clusters. */
+  readonly areUnrelated?: (one: string, other: string) => boolean;
+}
+
+type Kind = Exclude<LeaseCall['kind'], 'force'>;
+
+const names = ['lease/1', 'lease/2'];
+
+/** One that is listed twice is twice as likely. */
+const kinds: readonly Kind[] = [
+  'tryAcquire',
+  'tryAcquire',
+  'tryAcquire',
+  'extend',
+  'extend',
+  'extend',
+  'release',
+  'lock',
+];
+
+/** Two clients take, extend and release the same leases, and compete with them as ordinary holders. It checks E1 and E3. */
+export class Leases {
+  readonly #oracle = new LeaseOracle();
+  readonly #world: World;
+  readonly #clients: ClientPair;
+  readonly #setting: LeaseSetting;
+  readonly #stream: RandomStream;
+  /** By token: the cluster that has granted it. */
+  readonly #origins = new Map<number, string | undefined>();
+  #isOver = false;
+
+  constructor(world: World, clients: ClientPair, setting: LeaseSetting) {
+    this.#world = world;
+    this.#clients = clients;
+    this.#setting = setting;
+    this.#stream = world.stream('leases');
+    for (const name of names) world.spawn(() => this.#use(name));
+    const counted = new Set<string>();
+    world.onIncident.push((incident) => {
+      for (const token of this.#oracle.reliedOn(world.now)) {
+        if (!counted.has(`${token} ${incident}`)) world.count(`leases that met ${incident}`);
+        counted.add(`${token} ${incident}`);
+      }
+    });
+  }
+
+  /** Keeps extending a further lease just when the leader is about to end it. */
+  async race(commitMs: number): Promise<void> {
+    let isHeld = false;
+    while (!this.#isOver) {
+      const ttl = this.#stream.int(100, 600);
+      isHeld = (await this.#call(isHeld ? 'extend' : 'tryAcquire', 'lease/short', 'racer', ttl)) === 'done';
+      await this.#world.sleep(leaseLimitMs(ttl) + this.#stream.between(-2 * commitMs, 60));
+    }
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  /** In a healthy cluster, all calls settle, and each lease runs out, so that another id gets it. */
+  async expectEnds(): Promise<void> {
+    const [world, left] = [this.#world, new Set(names)];
+    this.stop();
+    for (const name of names) {
+      world.spawn(async () => {
+        // A lease that is still there after all faults must have its token.
+        while (!['done', 'refused'].includes(await this.#call('extend', name, 'ann', 100))) await world.sleep(1_000);
+        while ((await this.#call('tryAcquire', name, 'last', 100)) !== 'done') await world.sleep(1_000);
+        left.delete(name);
+      });
+    }
+    const withinMs = 60_000 + 6 * world.ttlMs + 2 * this.#setting.ttlMsMax;
+    await world.expectNone('E3', withinMs, () => [
+      ...[...left].map((name) => `nobody gets ${name}`),
+      ...world.openCalls,
+    ]);
+  }
+
+  /** Judges all calls so far. */
+  check(): void {
+    for (const text of this.#oracle.violations(this.#setting.areUnrelated)) this.#world.journal.violate('E1', text);
+  }
+
+  async #use(name: string): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    while (!this.#isOver) {
+      const ttl = Math.round(stream.logUniform(500, this.#setting.ttlMsMax));
+      world.spawn(() => this.#call(stream.pick(kinds), name, stream.pick(['ann', 'ann', 'bob']), ttl));
+      await world.sleep(stream.logUniform(100, ttl));
+    }
+  }
+
+  async #call(kind: Kind, name: string, id: string, ttl: number): Promise<LeaseCall['outcome']> {
+    const [world, oracle] = [this.#world, this.#oracle];
+    const { name: host, provider, gateway, clock } = await this.#clients.running(this.#stream.pick([0, 1] as const));
+    const call = oracle.begin({ kind, name, id: kind === 'lock' ? undefined : id, from: world.now });
+    const calledAt = clock.now();
+    const resolved = (result: LeaseResult): void => {
+      oracle.resolved(call, world.now, result);
+      call.clusterId = gateway.clusterId;
+      // No clock shows the time for which a machine was stopped with all of them (G8).
+      call.reliedUntil -= clock.frozenSince(calledAt - 0.001);
+      if (!this.#origins.has(call.token)) this.#origins.set(call.token, call.clusterId);
+      if (call.token > 0 && this.#origins.get(call.token) !== call.clusterId)
+        world.count('leases extended after a restore');
+    };
+    const start = async (): Promise<void> => {
+      if (kind === 'lock') return await provider.createLock(name).use(resolved);
+      const lease = provider.createLease(name, id);
+      resolved(await (kind === 'release' ? lease.release() : lease[kind]({ ttl })));
+    };
+    await world.call(host, `${kind} of ${name}`, start());
+    if (call.outcome === 'unknown') oracle.rejected(call, world.now, 'unknown');
+    world.count(`lease: ${kind} ${call.outcome}`);
+    world.journal.logged(host, `has called with ttl ${ttl}`, call);
+    return call.outcome;
+  }
+}
