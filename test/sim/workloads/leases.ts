@@ -12,7 +12,8 @@ export interface LeaseSetting {
 
 type Kind = Exclude<LeaseCall['kind'], 'force'>;
 
-const names = ['lease/1', 'lease/2'];
+const [kept, used] = ['lease/kept', ['lease/1', 'lease/2']] as const;
+const names: readonly string[] = [kept, ...used];
 
 /** One that is listed twice is twice as likely. */
 const kinds: readonly Kind[] = [
@@ -42,7 +43,8 @@ export class Leases {
     this.#clients = clients;
     this.#setting = setting;
     this.#stream = world.stream('leases');
-    for (const name of names) world.spawn(() => this.#use(name));
+    for (const name of used) world.spawn(() => this.#use(name));
+    world.spawn(() => this.#keep());
     const counted = new Set<string>();
     world.onIncident.push((incident) => {
       for (const token of this.#oracle.reliedOn(world.now)) {
@@ -88,6 +90,19 @@ export class Leases {
   /** Judges all calls so far. */
   check(): void {
     for (const text of this.#oracle.violations(this.#setting.areUnrelated)) this.#world.journal.violate('E1', text);
+  }
+
+  /** One id renews a long lease and never releases it, so that rare faults meet one. Another id keeps trying to get it. */
+  async #keep(): Promise<void> {
+    const { ttlMsMax } = this.#setting;
+    while (!this.#isOver) {
+      const isTaken = (await this.#call('tryAcquire', kept, 'ann', ttlMsMax)) === 'done';
+      if (!isTaken && (await this.#call('extend', kept, 'ann', ttlMsMax)) !== 'done') await this.#world.sleep(500);
+      else {
+        await this.#world.sleep(ttlMsMax * this.#stream.between(0.1, 0.6));
+        await this.#call('tryAcquire', kept, 'bob', 100);
+      }
+    }
   }
 
   async #use(name: string): Promise<void> {

@@ -225,6 +225,6 @@ function transfer({ world: { cluster, nodeIds, faults }, stream, victim }: Strik
   const at = victim();
   const to = stream.chance(0.5) ? stream.pick(nodeIds) : undefined;
   if (at === undefined || !cluster.isAlive(at) || cluster.clock(at).isStopped) return;
-  const { leader } = cluster.runtime(at).status();
-  if (leader !== undefined && leader !== to) faults.transfer(at, to);
+  const { leader, term } = cluster.runtime(at).status();
+  if (leader !== undefined && leader !== to) faults.transfer(at, to, term);
 }

@@ -174,12 +174,12 @@ export class Faults {
   }
 
   /** Asks a node for a transfer of leadership, to anybody if `to` is undefined. */
-  transfer(nodeId: string, to: string | undefined): void {
+  transfer(nodeId: string, to: string | undefined, term?: number): void {
     const { cluster, journal } = this.#world;
     const runtime = cluster.runtime(nodeId);
     journal.note(nodeId, `is asked to transfer leadership to ${to ?? 'anybody'}`);
     cluster.clock(nodeId).deliver(() =>
-      runtime.administer({ kind: 'transfer', term: runtime.status().term, to }, (outcome) => {
+      runtime.administer({ kind: 'transfer', term: term ?? runtime.status().term, to }, (outcome) => {
         if (outcome.ok) journal.count('leader transfers');
         else if (outcome.failure.code !== 'CONNECTION') journal.count('refused leader transfers', outcome.failure.text);
       }),
