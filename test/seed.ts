@@ -11,4 +11,4 @@ if (!Number.isSafeInteger(testSeed)) {
 }
 
 // Vitest runs this before each test file.
-fc.configureGlobal({ seed: testSeed });
+fc.configureGlobal({ seed: testSeed, endOnFailure: process.env['HOLDFAST_TEST_SHRINK'] === 'no' });

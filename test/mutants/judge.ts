@@ -120,7 +120,8 @@ export class Judge {
   }
 }
 
-const env = { HOLDFAST_TEST_RUNS: '3' };
+/** Otherwise the tests run as in CI, so that a recorded killer finds its bug there too. */
+const env = { HOLDFAST_TEST_SHRINK: 'no' };
 
 /** The messages of Vitest, of the product and of the tests' own waits. */
 const timeout = /timed? ?out|in time|within|deadline|waited|too long/i;

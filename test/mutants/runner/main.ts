@@ -4,13 +4,28 @@
  */
 
 import { relative } from 'node:path';
-import { createVitest, type TestCase } from 'vitest/node';
+import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from 'vitest/node';
 import type { FailedTest, RunRequest, TestRun } from './messages.ts';
 
-// With one file at a time, the sources are loaded once, and nothing else is under way when a test fails.
-const starting = createVitest('test', { watch: false, bail: 1, fileParallelism: false, reporters: [{}] }).then(
-  (vitest) => vitest.standalone().then(() => vitest),
-);
+/** The longest time that the tests of each file have taken. */
+const durationsMs = new Map<string, number>();
+
+/** The first test that fails is recorded as the killer, so it should be a quick one. */
+class QuickFilesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const durationOf = ({ moduleId }: TestSpecification): number => durationsMs.get(moduleId) ?? 0;
+    return files.toSorted((a, b) => durationOf(a) - durationOf(b));
+  }
+}
+
+const starting = createVitest('test', {
+  watch: false,
+  bail: 1,
+  // With one file at a time, the sources are loaded once, and nothing else is under way when a test fails.
+  fileParallelism: false,
+  sequence: { sequencer: QuickFilesFirst },
+  reporters: [{}],
+}).then((vitest) => vitest.standalone().then(() => vitest));
 const firstEnv = { ...process.env };
 
 async function run({ paths, only, env, changed }: RunRequest): Promise<TestRun> {
@@ -21,6 +36,9 @@ async function run({ paths, only, env, changed }: RunRequest): Promise<TestRun> 
   const files = await vitest.globTestSpecifications([...paths]);
   vitest.state.filesMap.clear();
   const { testModules } = await vitest.runTestSpecifications(files);
+  for (const module of testModules) {
+    durationsMs.set(module.moduleId, Math.max(durationsMs.get(module.moduleId) ?? 0, module.diagnostic().duration));
+  }
   const tests = testModules.flatMap(({ children }) => [...children.allTests()]);
   return {
     passed: tests.filter((test) => test.result().state === 'passed').length,
