@@ -5,7 +5,7 @@ import { mixedScenarios } from './commands.ts';
 import { checkHistory, describeVerdict } from './index.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
 
-/** The beginnings of outcomes that must occur. `scenarios/simulated-mixed.test.ts` requires the rare ones too. */
+/** The beginnings of outcomes that must occur. `scenarios/simulated-mixed.long.test.ts` requires the rare ones too. */
 const calls: readonly string[] = ['acquireAll granted', 'upgrade', 'downgrade', 'acquire w of an owner', 'setLimit'];
 
 /** Each of these calls occurs in more than a tenth of the runs, so about a dozen runs usually suffice. */

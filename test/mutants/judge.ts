@@ -107,7 +107,7 @@ export class Judge {
       HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds',
     };
     const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
-    const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.test.ts'], selection);
+    const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.long.test.ts'], selection);
     if (failed === undefined) return undefined;
     const violation = /seed \d+: \w+/.exec(failed.message)?.[0];
     if (violation === undefined) throw new Error(`no seed violates a rule, but: ${failed.name} ${failed.message}`);

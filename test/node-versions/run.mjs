@@ -12,17 +12,18 @@ const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
 const platform = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`;
 const majors = process.argv.length > 2 ? process.argv.slice(2) : ['20', '22', '24', '26'];
 
+const otherFolders = ['e2e', 'api-surface', 'runtimes', 'repo', 'package', 'bench', 'chaos'];
 const unitTestFolders = readdirSync(join(root, 'test'), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory() && entry.name !== 'e2e')
+  .filter((entry) => entry.isDirectory() && !otherFolders.includes(entry.name))
   .map(({ name }) => `test/${name}/`);
 
 const reports = majors.map((major) => {
   const node = binaryOf(major);
   const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
   const parts = [
-    ['unit tests', ['--project', 'short-*', ...unitTestFolders]],
+    ['unit tests', ['--exclude', '**/scenarios/**', ...unitTestFolders]],
     ['interface', ['test/api-surface']],
-    ['cluster', ['test/e2e/cluster.test.ts']],
+    ['cluster', ['test/e2e/cluster.real.test.ts']],
   ];
   const results = parts.map(([name, args]) => ({ name, ...resultOf(node, args) }));
   return { version, results: [...results, { name: 'types', ...typesResult(major) }] };

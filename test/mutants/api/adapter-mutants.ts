@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
-const fastify = { tests: ['test/adapters/fastify-answers.test.ts'] };
-const nest = { tests: ['test/adapters/nestjs-locks.test.ts'] };
+const fastify = { tests: ['test/adapters/fastify-answers.real.test.ts'] };
+const nest = { tests: ['test/adapters/nestjs-locks.real.test.ts'] };
 
 /** Bugs of the adapters for frameworks. */
 export const adapterMutants: readonly Mutant[] = [

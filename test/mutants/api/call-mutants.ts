@@ -1,10 +1,10 @@
 import type { Mutant } from '../mutant.ts';
 
 const losses = { tests: ['test/api/locks/reported-losses.test.ts'] };
-const waiting = { tests: ['test/api/provider/waiting-calls.test.ts'] };
-const context = { tests: ['test/api/async-context.test.ts'] };
+const waiting = { tests: ['test/api/provider/waiting-calls.long.test.ts'] };
+const context = { tests: ['test/api/async-context.real.test.ts'] };
 const accepted = { tests: ['test/api/accepted-arguments.test.ts'] };
-const gateway = { tests: ['test/client/remote-gateway.test.ts'] };
+const gateway = { tests: ['test/client/remote-gateway.long.test.ts'] };
 
 /** Bugs of public calls that hide a loss, mix up callers, go on after their end, or cost a connection. */
 export const callMutants: readonly Mutant[] = [

@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const lockArguments = { in: 'splitWords', killer: { tests: ['test/e2e/cli/lock-arguments.test.ts'] } };
-const scopes = { tests: ['test/testing/hazards.test.ts', 'test/api/locks/composite.test.ts'] };
+const scopes = { tests: ['test/testing/hazards.long.test.ts', 'test/api/locks/composite.test.ts'] };
 
 /** Bugs of the program, and of what runs while something is held. */
 export const cliMutants: readonly Mutant[] = [
@@ -47,7 +47,7 @@ export const cliMutants: readonly Mutant[] = [
     in: 'ForeignGroup',
     find: 'return this.#recent;',
     plant: 'return this.#recent.slice(0, 0);',
-    killer: { tests: ['test/e2e/cli/scenarios/lock-command-on-terminal.test.ts'] },
+    killer: { tests: ['test/e2e/cli/scenarios/lock-command-on-terminal.real.test.ts'] },
   },
   {
     id: 'cli-terminal-unguarded',
@@ -55,7 +55,7 @@ export const cliMutants: readonly Mutant[] = [
     in: 'Watchdog',
     find: 'new ForeignGroup(message,',
     plant: "new ForeignGroup({ pid: 0, job: '-' },",
-    killer: { tests: ['test/e2e/cli/scenarios/lock-command-on-terminal.test.ts'] },
+    killer: { tests: ['test/e2e/cli/scenarios/lock-command-on-terminal.real.test.ts'] },
   },
   {
     id: 'use-hides-loss',

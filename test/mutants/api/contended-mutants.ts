@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const watches = { tests: ['test/node/requests/contention-watches.test.ts'] };
 const nodes = { tests: ['test/node/requests/contended.test.ts'] };
 const handles = { tests: ['test/api/locks/contended.test.ts'] };
-const clients = { tests: ['test/client/remote-gateway.test.ts'] };
+const clients = { tests: ['test/client/remote-gateway.long.test.ts'] };
 
 /** Bugs of the event `contended`. */
 export const contendedMutants: readonly Mutant[] = [

@@ -1,9 +1,9 @@
 import type { Mutant } from '../mutant.ts';
 
-const signals = { tests: ['test/api/signals.test.ts'] };
+const signals = { tests: ['test/api/signals.long.test.ts'] };
 const inherited = { tests: ['test/api/inherited-options.test.ts'] };
 const callbacks = { tests: ['test/api/callbacks.test.ts'] };
-const unreachable = { tests: ['test/api/provider/unreachable.test.ts'] };
+const unreachable = { tests: ['test/api/provider/unreachable.long.test.ts'] };
 const position = { tests: ['test/api/queries/event-position.test.ts'] };
 
 /** Bugs of errors that hide their cause, and of options and signals that users hand in. */

@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const history = { tests: ['test/node/events/event-buffer.test.ts'] };
 const recorder = { tests: ['test/node/events/event-recorder.test.ts'] };
 const reading = {
-  tests: ['test/node/events/events.test.ts', 'test/testing/events.test.ts', 'test/api/queries/events.test.ts'],
+  tests: ['test/node/events/events.test.ts', 'test/testing/events.long.test.ts', 'test/api/queries/events.test.ts'],
 };
 const growth = { tests: ['test/client/client-queries.test.ts'] };
 const polls = { tests: ['test/node/events/event-polls.test.ts'] };
@@ -216,7 +216,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'RemoteQueries',
     find: 'Math.floor(share * longPollMs)',
     plant: 'longPollMs',
-    killer: { tests: ['test/client/many-readers.test.ts'] },
+    killer: { tests: ['test/client/many-readers.long.test.ts'] },
   },
   {
     id: 'long-page-without-limit',

@@ -1,8 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
-const lost = { tests: ['test/api/locks/lost-grants.test.ts'] };
+const lost = { tests: ['test/api/locks/lost-grants.long.test.ts'] };
 const changes = { tests: ['test/session/state-changes.test.ts'] };
-const entries = { tests: ['test/node/scenarios/reentrant-max-hold.test.ts'] };
+const entries = { tests: ['test/node/scenarios/reentrant-max-hold.long.test.ts'] };
 
 /** The grants of a session: how they end, and what the cluster is told. */
 export const grantMutants: readonly Mutant[] = [

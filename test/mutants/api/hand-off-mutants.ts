@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const queues = { tests: ['test/session/hand-off/local-hand-off.test.ts'] };
-const options = { tests: ['test/session/hand-off/local-hand-off-options.test.ts'] };
+const options = { tests: ['test/session/hand-off/local-hand-off-options.long.test.ts'] };
 const fences = { tests: ['test/fencing/fence.test.ts'] };
 
 /** Bugs of callers in one process that hand a lock to each other. */

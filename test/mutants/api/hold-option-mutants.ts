@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const table = { tests: ['test/table'] };
 const everywhere = { ...table, seeds: 100 };
-const api = { tests: ['test/api/conformance/conformance.test.ts'] };
+const api = { tests: ['test/api/conformance/conformance.real.test.ts'] };
 
 /** Bugs of hold options and queue limits. */
 const asked: readonly Mutant[] = [
@@ -89,7 +89,7 @@ const asked: readonly Mutant[] = [
 ];
 
 const ofTable = {
-  tests: ['test/table/hold-options.test.ts', 'test/table/rows.test.ts', 'test/table/model/model.test.ts'],
+  tests: ['test/table/hold-options.test.ts', 'test/table/rows.test.ts', 'test/table/model/model.long.test.ts'],
 };
 const ofHolder = { tests: ['test/api/locks/max-hold.test.ts'] };
 
@@ -133,7 +133,7 @@ const bounded: readonly Mutant[] = [
     in: 'Grant',
     find: 'this.#bounded === 0 && !Number.isFinite(this.#holdMsMax)',
     plant: 'this.#bounded === 0',
-    killer: { tests: ['test/node/scenarios/reentrant-max-hold.test.ts'] },
+    killer: { tests: ['test/node/scenarios/reentrant-max-hold.long.test.ts'] },
   },
   {
     id: 'bound-outlives-release',

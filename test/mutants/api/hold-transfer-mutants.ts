@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const table = { tests: ['test/table'] };
 const pool = { tests: ['test/api/locks/attach-lock.test.ts'] };
 const protocol = { tests: ['test/server/family-protocol.test.ts'] };
-const provider = { tests: ['test/api/conformance/conformance.test.ts'] };
+const provider = { tests: ['test/api/conformance/conformance.real.test.ts'] };
 
 /** Bugs of holds that outlive their sessions, or change hands. */
 export const holdTransferMutants: readonly Mutant[] = [

@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const fencing = { tests: ['test/fencing'] };
 const facades = { tests: ['test/facades'] };
-const testing = { tests: ['test/testing/faults.test.ts', 'test/testing/test-cluster.test.ts'] };
+const testing = { tests: ['test/testing/faults.long.test.ts', 'test/testing/test-cluster.real.test.ts'] };
 
 /** Bugs of the other package entries: fencing, facades and test clusters. */
 export const packageEntryMutants: readonly Mutant[] = [

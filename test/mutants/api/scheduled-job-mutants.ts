@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
-const ticks = { tests: ['test/testing/ticks.test.ts'] };
-const simulated = { tests: ['test/sim/fleet/scenarios/shared-jobs.test.ts'] };
+const ticks = { tests: ['test/testing/ticks.long.test.ts'] };
+const simulated = { tests: ['test/sim/fleet/scenarios/shared-jobs.long.test.ts'] };
 
 /** Bugs of scheduled jobs. */
 export const scheduledJobMutants: readonly Mutant[] = [

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const queue = { tests: ['test/session/sending/send-queue.test.ts'] };
+const queue = { tests: ['test/session/sending/send-queue.long.test.ts'] };
 const lead = { tests: ['test/session/sending/early-withdrawal.test.ts'] };
 
 /** Bugs of requests that wait in their process, or are withdrawn early. */

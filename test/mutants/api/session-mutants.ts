@@ -1,10 +1,10 @@
 import type { Mutant } from '../mutant.ts';
 
-const learnedBySnapshot = { tests: ['test/node/snapshots/learned-by-snapshot.test.ts'] };
+const learnedBySnapshot = { tests: ['test/node/snapshots/learned-by-snapshot.long.test.ts'] };
 const lateStreams = { tests: ['test/node/late-streams.test.ts'] };
-const clients = { tests: ['test/node/clients.test.ts'] };
-const replaced = { tests: ['test/node/bootstrap/replaced-cluster.test.ts'] };
-const pool = { tests: ['test/session/session-pool.test.ts'] };
+const clients = { tests: ['test/node/clients.long.test.ts'] };
+const replaced = { tests: ['test/node/bootstrap/replaced-cluster.long.test.ts'] };
+const pool = { tests: ['test/session/session-pool.long.test.ts'] };
 
 /** Bugs on the way of a session's requests and answers, from its process through a stream to the node that serves it. */
 export const sessionMutants: readonly Mutant[] = [
@@ -158,6 +158,6 @@ export const sessionMutants: readonly Mutant[] = [
     in: 'ClusterReplacement',
     find: "code === 'UNAUTHENTICATED' ? untrusted(reason)",
     plant: "code === 'PROTOCOL' ? untrusted(reason)",
-    killer: { tests: ['test/security/withdrawn-token.test.ts'] },
+    killer: { tests: ['test/security/withdrawn-token.real.test.ts'] },
   },
 ];

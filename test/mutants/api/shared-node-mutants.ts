@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const sharing = { tests: ['test/host/shared/shared-node.test.ts'] };
+const sharing = { tests: ['test/host/shared/shared-node.real.test.ts'] };
 const moving = { tests: ['test/client/moving.test.ts'] };
 
 /** Bugs of nodes that several processes share. */
@@ -11,7 +11,7 @@ export const sharedNodeMutants: readonly Mutant[] = [
     in: 'emptyLock',
     find: "name !== 'LOCK'",
     plant: "name !== ''",
-    killer: { tests: ['test/storage/directory/directory.test.ts'] },
+    killer: { tests: ['test/storage/directory/directory.real.test.ts'] },
   },
   {
     id: 'sharing-original-of-copy',
@@ -35,7 +35,7 @@ export const sharedNodeMutants: readonly Mutant[] = [
     in: 'SharedNode',
     find: 'if (hasServed) this.#ended(failure);',
     plant: 'if (!hasServed) this.#ended(failure);',
-    killer: { tests: ['test/host/conformance.test.ts'] },
+    killer: { tests: ['test/host/conformance.real.test.ts'] },
   },
   {
     id: 'sharing-network-disk',

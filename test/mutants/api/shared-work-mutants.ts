@@ -2,8 +2,8 @@ import type { Mutant } from '../mutant.ts';
 
 const table = { tests: ['test/table/results.test.ts'] };
 const flight = { tests: ['test/api/single-flight/single-flight.test.ts'] };
-const partitions = { tests: ['test/api/partitions/partitions.test.ts'] };
-const badWorkers = { tests: ['test/api/partitions/bad-workers.test.ts'] };
+const partitions = { tests: ['test/api/partitions/partitions.long.test.ts'] };
+const badWorkers = { tests: ['test/api/partitions/bad-workers.long.test.ts'] };
 const plan = { tests: ['test/api/partitions/plan.test.ts'] };
 
 /** Bugs of single flight and partitions. */
@@ -62,7 +62,7 @@ export const sharedWorkMutants: readonly Mutant[] = [
     in: 'Flight',
     find: 'this.#withdrawal?.abort();\n    this.#isNextReadUrgent',
     plant: 'this.#isNextReadUrgent',
-    killer: { tests: ['test/api/single-flight/distant-client.test.ts'] },
+    killer: { tests: ['test/api/single-flight/distant-client.long.test.ts'] },
   },
   {
     id: 'flight-no-read-under-the-lock',

@@ -1,8 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
-const grace = { tests: ['test/testing/grace-period.test.ts'] };
-const finished = { tests: ['test/testing/finished-work.test.ts'] };
-const harmless = { tests: ['test/sim/losses/losses.test.ts'] };
+const grace = { tests: ['test/testing/grace-period.long.test.ts'] };
+const finished = { tests: ['test/testing/finished-work.long.test.ts'] };
+const harmless = { tests: ['test/sim/losses/losses.long.test.ts'] };
 
 /** Bugs by which a stop or a short pause breaks work off, costs a lock, or hides a loss. */
 export const stopMutants: readonly Mutant[] = [
@@ -108,7 +108,7 @@ export const stopMutants: readonly Mutant[] = [
     in: 'RevocationIndexes',
     find: 'event.by !== undefined',
     plant: 'event.reason === undefined',
-    killer: { tests: ['test/node/forwarding/missed-revocations.test.ts'] },
+    killer: { tests: ['test/node/forwarding/missed-revocations.long.test.ts'] },
   },
   {
     id: 'dead-voters-may-elect',
@@ -124,7 +124,7 @@ export const stopMutants: readonly Mutant[] = [
     in: 'VoterKeeper',
     find: 'setVoters(voters, silent)',
     plant: 'setVoters(voters)',
-    killer: { tests: ['test/node/membership/spare-voters.test.ts'] },
+    killer: { tests: ['test/node/membership/spare-voters.long.test.ts'] },
   },
   {
     id: 'other-cluster-hides-loss',
@@ -132,6 +132,6 @@ export const stopMutants: readonly Mutant[] = [
     in: 'Session',
     find: " && stop.code !== 'WRONG_CLUSTER'",
     plant: '',
-    killer: { tests: ['test/node/balancers.test.ts'] },
+    killer: { tests: ['test/node/balancers.long.test.ts'] },
   },
 ];

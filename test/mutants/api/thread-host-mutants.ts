@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const directory = { tests: ['test/host/thread/directory-locks.test.ts'] };
+const directory = { tests: ['test/host/thread/directory-locks.real.test.ts'] };
 const order = { tests: ['test/host/thread/remote-calls.test.ts'] };
 
 /** Bugs around the data directory of a node in a worker thread. */

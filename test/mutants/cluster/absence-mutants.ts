@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const killer = { tests: ['test/node/presence/absences.test.ts'] };
+const killer = { tests: ['test/node/presence/absences.long.test.ts'] };
 
 /** Bugs that cost a live waiter its turn, or let a dead one hold up the others. */
 export const absenceMutants: readonly Mutant[] = [

@@ -1,10 +1,10 @@
 import type { Mutant } from '../mutant.ts';
 
 const raft = { tests: ['test/raft/address-change.test.ts'] };
-const nodes = { tests: ['test/node/peers/addresses.test.ts'] };
+const nodes = { tests: ['test/node/peers/addresses.long.test.ts'] };
 const members = { tests: ['test/node/peers/peer-registry.test.ts'] };
 const links = { tests: ['test/transport/peers/alternatives.test.ts'] };
-const origins = { tests: ['test/transport/peers/origin.test.ts'] };
+const origins = { tests: ['test/transport/peers/origin.real.test.ts'] };
 
 /** Guards around addresses that change while their nodes stay members. */
 export const addressMutants: readonly Mutant[] = [

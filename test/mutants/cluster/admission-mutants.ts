@@ -16,7 +16,7 @@ export const admissionMutants: readonly Mutant[] = [
     in: 'OutboundStream',
     find: 'leader: leaderIn(headers),',
     plant: 'leader: leaderIn(headers) && undefined,',
-    killer: { tests: ['test/transport/refusal-contract.test.ts'] },
+    killer: { tests: ['test/transport/refusal-contract.real.test.ts'] },
   },
   {
     id: 'learner-retires-voter',

@@ -20,7 +20,7 @@ export const backupMutants: readonly Mutant[] = [
     in: 'copyUnchanged',
     find: 'JSON.stringify(await dataOf(directory)) !== JSON.stringify(before)',
     plant: '(await dataOf(directory)).length !== before.length',
-    killer: { tests: ['test/storage/scenarios/other-users.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/other-users.real.test.ts'] },
   },
   {
     id: 'versions-not-raised',
@@ -100,7 +100,7 @@ export const backupMutants: readonly Mutant[] = [
     in: 'Restorer',
     find: 'if (wait) await this.#wait(until, onWait);',
     plant: '',
-    killer: { tests: ['test/backup/waiting.test.ts'] },
+    killer: { tests: ['test/backup/waiting.long.test.ts'] },
   },
   {
     id: 'events-of-another-log',

@@ -1,8 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
-const verdicts = { tests: ['test/security/scenarios/verdicts.test.ts'] };
-const renewal = { tests: ['test/security/renewal.test.ts'] };
-const secrets = { tests: ['test/security/secrets.test.ts'] };
+const verdicts = { tests: ['test/security/scenarios/verdicts.real.test.ts'] };
+const renewal = { tests: ['test/security/renewal.real.test.ts'] };
+const secrets = { tests: ['test/security/secrets.real.test.ts'] };
 
 /** Bugs in the checks of certificates, and in the handling of secrets. */
 export const certificateMutants: readonly Mutant[] = [

@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 /** Nothing but the checker of histories looks, at what whole nodes tell under random commands and faults. */
-const byHistory = { tests: ['test/linearizability/scenarios/simulated-mixed.test.ts'] };
+const byHistory = { tests: ['test/linearizability/scenarios/simulated-mixed.long.test.ts'] };
 
 /** Bugs of conversions, composites, owners and limits that clients can see, without a look at the table. */
 export const conversionAndOwnerMutants: readonly Mutant[] = [

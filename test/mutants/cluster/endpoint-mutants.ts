@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
-const balancers = { tests: ['test/node/balancers.test.ts'] };
-const proxies = { tests: ['test/security/proxies.test.ts'] };
+const balancers = { tests: ['test/node/balancers.long.test.ts'] };
+const proxies = { tests: ['test/security/proxies.real.test.ts'] };
 
 /** Bugs of clients and peers behind balancers, proxies and long links. */
 export const endpointMutants: readonly Mutant[] = [

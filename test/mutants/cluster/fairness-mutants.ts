@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const lanes = { tests: ['test/node/requests/request-lanes.test.ts'] };
-const bursts = { tests: ['test/node/requests/bursts.test.ts'] };
+const bursts = { tests: ['test/node/requests/bursts.long.test.ts'] };
 
 /** Bugs of a node that lets requests and queries wait for their turn. */
 export const fairnessMutants: readonly Mutant[] = [

@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const levels = { tests: ['test/node/levels/levels.test.ts'] };
-const abandoning = { tests: ['test/node/requests/abandon.test.ts'] };
+const abandoning = { tests: ['test/node/requests/abandon.long.test.ts'] };
 
 /** Bugs of feature levels: something new is written or sent to somebody who does not know it. */
 export const featureLevelMutants: readonly Mutant[] = [

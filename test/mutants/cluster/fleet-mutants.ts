@@ -1,14 +1,14 @@
 import type { Mutant } from '../mutant.ts';
 
-const rules = { tests: ['test/node/scenarios/voter-rules.test.ts'] };
-const spare = { tests: ['test/node/membership/spare-voters.test.ts'] };
-const onlyFounders = { tests: ['test/node/membership/only-founders.test.ts'] };
-const leaving = { tests: ['test/node/membership/leaving.test.ts'] };
-const removed = { tests: ['test/node/membership/removed-nodes.test.ts'] };
-const unfinished = { tests: ['test/node/scenarios/unfinished-replacements.test.ts'] };
+const rules = { tests: ['test/node/scenarios/voter-rules.long.test.ts'] };
+const spare = { tests: ['test/node/membership/spare-voters.long.test.ts'] };
+const onlyFounders = { tests: ['test/node/membership/only-founders.long.test.ts'] };
+const leaving = { tests: ['test/node/membership/leaving.long.test.ts'] };
+const removed = { tests: ['test/node/membership/removed-nodes.long.test.ts'] };
+const unfinished = { tests: ['test/node/scenarios/unfinished-replacements.long.test.ts'] };
 const conversion = { tests: ['test/node/requests/conversion.test.ts'] };
-const platform = { tests: ['test/host/auto-join/scenarios/platform.test.ts'] };
-const host = { tests: ['test/host/auto-join/scenarios/host.test.ts'] };
+const platform = { tests: ['test/host/auto-join/scenarios/platform.long.test.ts'] };
+const host = { tests: ['test/host/auto-join/scenarios/host.real.test.ts'] };
 
 /** Bugs that let a fleet lose its majority, or keep it from healing, while its processes come and go. */
 export const fleetMutants: readonly Mutant[] = [
@@ -170,7 +170,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'Bootstrap',
     find: 'options.founders ?? table().founders ?? loggedFounders',
     plant: 'options.founders ?? (table() === undefined ? loggedFounders : undefined)',
-    killer: { tests: ['test/node/scenarios/returning-cluster.test.ts'] },
+    killer: { tests: ['test/node/scenarios/returning-cluster.long.test.ts'] },
   },
   {
     id: 'conversion-unknown-to-client',
@@ -234,7 +234,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'Health',
     find: "check('place', node.hasPlace",
     plant: "check('place', true",
-    killer: { tests: ['test/host/embedded/health.test.ts'] },
+    killer: { tests: ['test/host/embedded/health.real.test.ts'] },
   },
   {
     id: 'departure-not-repeated',
@@ -258,7 +258,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'Runtime',
     find: 'replica.admin.administer(request, answered)',
     plant: '(this.#lifecycle.isRefusedAsRemoved ? done({ ok: true }) : replica.admin.administer(request, answered))',
-    killer: { tests: ['test/node/membership/leaving.test.ts'] },
+    killer: { tests: ['test/node/membership/leaving.long.test.ts'] },
   },
   {
     id: 'departure-by-old-refusal',
@@ -266,7 +266,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'Admission',
     find: ' && this.#deps.now() - this.#unknownAt < this.#deps.graceMs',
     plant: ' && this.#deps.now() >= this.#unknownAt',
-    killer: { tests: ['test/node/membership/leaving.test.ts'] },
+    killer: { tests: ['test/node/membership/leaving.long.test.ts'] },
   },
   {
     id: 'removal-forgotten-by-restart',
@@ -330,7 +330,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'notLeader',
     find: 'this node does not lead: try again',
     plant: 'the leader changed: try again',
-    killer: { tests: ['test/node/scenarios/returning-cluster.test.ts'] },
+    killer: { tests: ['test/node/scenarios/returning-cluster.long.test.ts'] },
   },
   {
     id: 'founded-founds-again',

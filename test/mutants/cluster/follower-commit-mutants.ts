@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const raft = { tests: ['test/raft/durable-notice.test.ts'] };
 const nodes = { tests: ['test/node/driver/follower-commit.test.ts'] };
-const missed = { tests: ['test/node/forwarding/missed-revocations.test.ts'] };
+const missed = { tests: ['test/node/forwarding/missed-revocations.long.test.ts'] };
 
 /** Bugs of followers that commit by themselves. */
 export const followerCommitMutants: readonly Mutant[] = [
@@ -108,7 +108,7 @@ export const followerCommitMutants: readonly Mutant[] = [
     in: 'ClientStream',
     find: 'isLocal ? this.#deps.node.finalAnswerTo(request) : undefined',
     plant: 'undefined',
-    killer: { tests: ['test/node/forwarding/missed-revocations.test.ts'] },
+    killer: { tests: ['test/node/forwarding/missed-revocations.long.test.ts'] },
   },
   {
     id: 'revocations-before-checkpoint-forgotten',

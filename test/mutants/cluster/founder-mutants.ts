@@ -1,9 +1,9 @@
 import type { Mutant } from '../mutant.ts';
 
-const node = { tests: ['test/node/membership/automatic-members.test.ts'] };
-const fleet = { tests: ['test/sim/fleet/fleet.test.ts'] };
-const two = { tests: ['test/sim/fleet/scenarios/two-clusters.test.ts'] };
-const returning = { tests: ['test/node/scenarios/returning-cluster.test.ts'] };
+const node = { tests: ['test/node/membership/automatic-members.long.test.ts'] };
+const fleet = { tests: ['test/sim/fleet/fleet.long.test.ts'] };
+const two = { tests: ['test/sim/fleet/scenarios/two-clusters.long.test.ts'] };
+const returning = { tests: ['test/node/scenarios/returning-cluster.long.test.ts'] };
 const wait = { tests: ['test/node/bootstrap/return-wait.test.ts'] };
 const data = { tests: ['test/host/auto-join/own-data.test.ts'] };
 
@@ -47,7 +47,7 @@ export const founderMutants: readonly Mutant[] = [
     in: 'Sessions',
     find: 'command.ttlMs > (founders?.ttlMax ?? Number.POSITIVE_INFINITY)',
     plant: 'command.ttlMs < 0',
-    killer: { tests: ['test/table/model/model.test.ts'] },
+    killer: { tests: ['test/table/model/model.long.test.ts'] },
   },
   {
     id: 'place-for-everybody',
@@ -136,7 +136,7 @@ export const founderMutants: readonly Mutant[] = [
     in: 'JoiningProcess',
     find: ' || this.#starts !== starts) return;',
     plant: ' || starts < 0) return;',
-    killer: { tests: ['test/sim/fleet/late-answer.test.ts'] },
+    killer: { tests: ['test/sim/fleet/late-answer.long.test.ts'] },
   },
   {
     id: 'blank-quarantine-stays',
@@ -280,6 +280,6 @@ export const founderMutants: readonly Mutant[] = [
     in: 'starterOf',
     find: 'if (node.stoppedBy !== undefined) failed(node.stoppedBy);',
     plant: '',
-    killer: { tests: ['test/api/provider/early-open.test.ts'] },
+    killer: { tests: ['test/api/provider/early-open.real.test.ts'] },
   },
 ];

@@ -60,7 +60,7 @@ export const guardedRequestMutants: readonly Mutant[] = [
     in: 'ownNames',
     find: 'return 1 + namesPerValue;',
     plant: 'return 1;',
-    killer: { tests: ['test/node/forwarding/forwarder.test.ts'] },
+    killer: { tests: ['test/node/forwarding/forwarder.long.test.ts'] },
   },
   {
     id: 'guard-past-a-full-node',
@@ -108,7 +108,7 @@ export const guardedRequestMutants: readonly Mutant[] = [
     in: 'Registers',
     find: 'changes.floors.put(registers.floor);',
     plant: '',
-    killer: { tests: ['test/table/model/model.test.ts'] },
+    killer: { tests: ['test/table/model/model.long.test.ts'] },
   },
   {
     id: 'register-not-written-down',

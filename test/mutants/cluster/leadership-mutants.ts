@@ -1,8 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
-const leadership = { tests: ['test/node/leader/leadership.test.ts'] };
-const oneWay = { tests: ['test/node/peers/one-way-peers.test.ts'] };
-const early = { tests: ['test/api/provider/early-calls.test.ts'] };
+const leadership = { tests: ['test/node/leader/leadership.long.test.ts'] };
+const oneWay = { tests: ['test/node/peers/one-way-peers.long.test.ts'] };
+const early = { tests: ['test/api/provider/early-calls.long.test.ts'] };
 
 /** Bugs of transfers of leadership, and of calls before a node has seen a leader. */
 export const leadershipMutants: readonly Mutant[] = [

@@ -135,7 +135,7 @@ const semaphores: readonly Mutant[] = [
     in: 'DistributedSemaphore',
     find: "parts: [{ name, mode: 'S', permits, limit: maxCount }],",
     plant: "parts: [{ name, mode: 'S', permits: Math.min(1, permits), limit: maxCount }],",
-    killer: { tests: ['test/api/conformance/conformance.test.ts'] },
+    killer: { tests: ['test/api/conformance/conformance.real.test.ts'] },
   },
 ];
 
@@ -215,7 +215,7 @@ const owners: readonly Mutant[] = [
     in: 'firstBlockedBy',
     find: 'return record.behind;',
     plant: 'return undefined;',
-    killer: { tests: ['test/table/deadlock-search.test.ts'] },
+    killer: { tests: ['test/table/deadlock-search.long.test.ts'] },
   },
   {
     id: 'backwards-without-other-parts',
@@ -223,7 +223,7 @@ const owners: readonly Mutant[] = [
     in: 'partyOf',
     find: 'yield* group;',
     plant: 'yield* group.filter((part) => part === waiter);',
-    killer: { tests: ['test/table/deadlock-search.test.ts'] },
+    killer: { tests: ['test/table/deadlock-search.long.test.ts'] },
   },
   {
     id: 'backwards-without-other-waits',
@@ -231,7 +231,7 @@ const owners: readonly Mutant[] = [
     in: 'partyOf',
     find: 'yield* owners.get(owner)?.waits ?? []',
     plant: 'yield* [waiter]',
-    killer: { tests: ['test/table/deadlock-search.test.ts'] },
+    killer: { tests: ['test/table/deadlock-search.long.test.ts'] },
   },
   {
     id: 'deadlock-without-end',
@@ -303,7 +303,7 @@ const owners: readonly Mutant[] = [
     in: 'SessionPool',
     find: 'return this.#enteredBy(body) ?? this.#usable();',
     plant: 'return this.#usable() ?? this.#enteredBy(body);',
-    killer: { tests: ['test/session/session-turnover.test.ts'] },
+    killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },
   {
     id: 'owner-not-passed',
@@ -311,7 +311,7 @@ const owners: readonly Mutant[] = [
     in: 'acquire',
     find: 'owner = scope.owner, reentrant,',
     plant: 'owner = scope.owner && undefined, reentrant,',
-    killer: { tests: ['test/api/conformance/conformance.test.ts'] },
+    killer: { tests: ['test/api/conformance/conformance.real.test.ts'] },
   },
 ];
 

@@ -1,9 +1,9 @@
 import type { Mutant } from '../mutant.ts';
 
 const core = { tests: ['test/raft/voter-changes.test.ts'] };
-const node = { tests: ['test/node/scenarios/members.test.ts'] };
+const node = { tests: ['test/node/scenarios/members.long.test.ts'] };
 const repeats = { tests: ['test/node/membership/replacements.test.ts'] };
-const table = { tests: ['test/table/model/model.test.ts'] };
+const table = { tests: ['test/table/model/model.long.test.ts'] };
 
 /** Bugs of changes of members. */
 export const memberMutants: readonly Mutant[] = [

@@ -1,10 +1,10 @@
 import type { Mutant } from '../mutant.ts';
 
-const blankCopies = { tests: ['test/node/peers/blank-copies.test.ts'] };
+const blankCopies = { tests: ['test/node/peers/blank-copies.long.test.ts'] };
 const nodes = { tests: ['test/node'] };
 const sessions = {
   tests: [
-    'test/session/session-pool.test.ts',
+    'test/session/session-pool.long.test.ts',
     'test/session/termination-cause.test.ts',
     'test/api/locks/handle.test.ts',
   ],
@@ -18,7 +18,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'ClientStream',
     find: '(isFree || node.isKnown(session, sequence))',
     plant: 'isFree',
-    killer: { tests: ['test/node/clients.test.ts'] },
+    killer: { tests: ['test/node/clients.long.test.ts'] },
   },
   {
     id: 'busy-leaders-for-ever',
@@ -26,7 +26,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'Fitness',
     find: 'slowness.ms < fasterBy * this.#relieved.ms',
     plant: 'slowness.ms < 0',
-    killer: { tests: ['test/node/fitness/fitness.test.ts'] },
+    killer: { tests: ['test/node/fitness/fitness.long.test.ts'] },
   },
   {
     id: 'urgent-turn-after-pause',
@@ -50,7 +50,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'Driver',
     find: 'applyMax -= effects.apply.length;',
     plant: 'applyMax -= 0;',
-    killer: { tests: ['test/node/leader/late-loop.test.ts'] },
+    killer: { tests: ['test/node/leader/late-loop.long.test.ts'] },
   },
   {
     id: 'void-acknowledgement',
@@ -178,7 +178,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'Applier',
     find: '    this.#configuration = head.configuration;\n    this.#entriesSinceCheckpoint = 0;\n',
     plant: '    this.#entriesSinceCheckpoint = 0;\n',
-    killer: { tests: ['test/node/snapshots/learned-by-snapshot.test.ts'] },
+    killer: { tests: ['test/node/snapshots/learned-by-snapshot.long.test.ts'] },
   },
   {
     id: 'questions-forgotten',
@@ -218,7 +218,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'Driver',
     find: 'const isStalled = this.#logWriter.busyMs > this.#deps.timings.diskStallTimeoutMs;',
     plant: 'const isStalled = this.#logWriter.busyMs < 0;',
-    killer: { tests: ['test/node/driver/stalls.test.ts'] },
+    killer: { tests: ['test/node/driver/stalls.long.test.ts'] },
   },
   {
     id: 'jump-unnoticed',
@@ -258,7 +258,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'SequenceTracker',
     find: '    while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;\n',
     plant: '    this.#mark = Math.max(this.#mark, sequence);\n',
-    killer: { tests: ['test/node/clients.test.ts'] },
+    killer: { tests: ['test/node/clients.long.test.ts'] },
   },
   {
     id: 'queued-is-settled',
@@ -266,7 +266,7 @@ export const nodeMutants: readonly Mutant[] = [
     in: 'Session',
     find: "    if (answer.kind === 'queued') return this",
     plant: "    this.#sequences.settle(sequence);\n    if (answer.kind === 'queued') return this",
-    killer: { tests: ['test/session/session-turnover.test.ts'] },
+    killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },
   {
     id: 'blank-copy-admitted',

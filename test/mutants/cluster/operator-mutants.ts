@@ -140,7 +140,7 @@ export const operatorMutants: readonly Mutant[] = [
     in: 'ownNames',
     find: 'return 1 + adminNameCount;',
     plant: 'return 1;',
-    killer: { tests: ['test/node/forwarding/forwarder.test.ts'] },
+    killer: { tests: ['test/node/forwarding/forwarder.long.test.ts'] },
   },
   {
     id: 'operator-session-lives-on',

@@ -1,8 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
 const queue = { tests: ['test/server/client-reads.test.ts'] };
-const jobs = { tests: ['test/client/job-reads.test.ts'] };
-const faults = { tests: ['test/client/narrow-link.property.test.ts'] };
+const jobs = { tests: ['test/client/job-reads.long.test.ts'] };
+const faults = { tests: ['test/client/narrow-link.property.long.test.ts'] };
 
 /** Bugs of reads that have no round to the quorum of their own. */
 export const readMutants: readonly Mutant[] = [
@@ -36,7 +36,7 @@ export const readMutants: readonly Mutant[] = [
     in: 'ClientQueries',
     find: 'this.#answerLimits.set(id, answerBytesMax)',
     plant: 'this.#answerLimits.set(id, resultBytesMax)',
-    killer: { tests: ['test/client/narrow-link.test.ts'] },
+    killer: { tests: ['test/client/narrow-link.long.test.ts'] },
   },
   {
     id: 'read-of-follower-without-quorum',

@@ -1,9 +1,9 @@
 import type { Mutant } from '../mutant.ts';
 
 const frames = { tests: ['test/storage/log/frame.test.ts'] };
-const segmentLog = { tests: ['test/storage/log/segment-log.test.ts'] };
-const segments = { tests: ['test/storage/consistency/segments.test.ts'] };
-const migration = { tests: ['test/storage/consistency/migration.test.ts'] };
+const segmentLog = { tests: ['test/storage/log/segment-log.real.test.ts'] };
+const segments = { tests: ['test/storage/consistency/segments.long.test.ts'] };
+const migration = { tests: ['test/storage/consistency/migration.real.test.ts'] };
 
 /** Bugs of the log in segments, and of the move into it. */
 export const segmentMutants: readonly Mutant[] = [
@@ -53,7 +53,7 @@ export const segmentMutants: readonly Mutant[] = [
     in: 'createZeroFilled',
     find: '    }\n    await file.sync();',
     plant: '    }',
-    killer: { tests: ['test/storage/consistency/migration.test.ts'] },
+    killer: { tests: ['test/storage/consistency/migration.real.test.ts'] },
   },
   {
     id: 'segment-filled-slowly',

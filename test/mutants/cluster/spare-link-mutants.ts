@@ -1,11 +1,11 @@
 import type { Mutant } from '../mutant.ts';
 
 const move = { tests: ['test/client/move.test.ts'] };
-const sick = { tests: ['test/client/sick-node.test.ts'] };
-const spare = { tests: ['test/client/spare-link.test.ts'] };
-const gateway = { tests: ['test/client/remote-gateway.test.ts'] };
-const crowd = { tests: ['test/server/crowded-node.test.ts'] };
-const rolling = { tests: ['test/server/scenarios/rolling-update.test.ts'] };
+const sick = { tests: ['test/client/sick-node.long.test.ts'] };
+const spare = { tests: ['test/client/spare-link.long.test.ts'] };
+const gateway = { tests: ['test/client/remote-gateway.long.test.ts'] };
+const crowd = { tests: ['test/server/crowded-node.long.test.ts'] };
+const rolling = { tests: ['test/server/scenarios/rolling-update.long.test.ts'] };
 const overload = { tests: ['test/server/overload.test.ts'] };
 
 /** Bugs of clients with two links, and of nodes with many clients. */

@@ -10,7 +10,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'preflight',
     find: 'if (!damage.isTail) throw error;',
     plant: 'if (!damage.isTail && damage.offset < 0) throw error;',
-    killer: { tests: ['test/storage/damage.test.ts'] },
+    killer: { tests: ['test/storage/damage.long.test.ts'] },
   },
   {
     id: 'watermark-ignored',
@@ -34,7 +34,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'verifyEntries',
     find: 'if (entry.chain !== chainOf(before.chain, entry))',
     plant: 'if (chainOf(before.chain, entry) < 0)',
-    killer: { tests: ['test/storage/damage.test.ts'] },
+    killer: { tests: ['test/storage/damage.long.test.ts'] },
   },
   {
     id: 'row-count-ignored',
@@ -50,7 +50,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'readRowsInThread',
     find: 'hasStarted = true',
     plant: 'hasStarted = false',
-    killer: { tests: ['test/storage/table/row-thread.test.ts'] },
+    killer: { tests: ['test/storage/table/row-thread.real.test.ts'] },
   },
   {
     id: 'empty-under-old-data',
@@ -82,7 +82,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LevelDbStore',
     find: '    if (this.#failure === undefined) return true;\n',
     plant: '    if (this.#failure === undefined || !isClosing(this.#failure)) return true;\n',
-    killer: { tests: ['test/storage/directory/directory.test.ts'] },
+    killer: { tests: ['test/storage/directory/directory.real.test.ts'] },
   },
   {
     id: 'install-merges-rows',
@@ -98,7 +98,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LevelDbSnapshotReceiver',
     find: 'await table.checkpoint({ head: unfinished(this.head), rows: decodeChunk(own) });',
     plant: 'await table.checkpoint({ head: this.head, rows: decodeChunk(own) });',
-    killer: { tests: ['test/storage/crash.test.ts'] },
+    killer: { tests: ['test/storage/crash.real.test.ts'] },
   },
   {
     id: 'torn-evidence-dropped',
@@ -106,7 +106,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'preflightDatabase',
     find: "=== 'torn' ? [await copyEvidence(layout, directory)] : [];",
     plant: "=== 'torn' ? [] : [];",
-    killer: { tests: ['test/storage/damage.test.ts'] },
+    killer: { tests: ['test/storage/damage.long.test.ts'] },
   },
   {
     id: 'blank-over-used-log',
@@ -122,7 +122,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'sequenceAfter',
     find: '    if (!fits) {',
     plant: '    if (!fits && sequence < 0) {',
-    killer: { tests: ['test/storage/damage.test.ts'] },
+    killer: { tests: ['test/storage/damage.long.test.ts'] },
   },
   {
     id: 'log-file-missing',
@@ -130,7 +130,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'preflight',
     find: 'if (manifest.logNumber > 0 && logs[0]?.number !== manifest.logNumber) {',
     plant: 'if (manifest.logNumber < 0) {',
-    killer: { tests: ['test/storage/damage.test.ts'] },
+    killer: { tests: ['test/storage/damage.long.test.ts'] },
   },
   {
     id: 'later-log-ignored',
@@ -138,7 +138,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'preflight',
     find: 'if (torn !== undefined && records.length > 0) throw torn;',
     plant: 'if (torn !== undefined && records.length < 0) throw torn;',
-    killer: { tests: ['test/storage/damage.test.ts'] },
+    killer: { tests: ['test/storage/damage.long.test.ts'] },
   },
   {
     id: 'table-files-believed',
@@ -146,7 +146,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'preflight',
     find: '    checkTableFile(await readFile(path), path);\n',
     plant: '',
-    killer: { tests: ['test/storage/leveldb/table-damage.test.ts'] },
+    killer: { tests: ['test/storage/leveldb/table-damage.long.test.ts'] },
   },
   {
     id: 'vote-mark-skipped',
@@ -154,7 +154,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LevelDbStore',
     find: 'if (hardState.term !== before.term || hardState.votedFor !== before.votedFor) {',
     plant: 'if (hardState.term < before.term) {',
-    killer: { tests: ['test/storage/crash.test.ts'] },
+    killer: { tests: ['test/storage/crash.real.test.ts'] },
   },
   {
     id: 'mark-not-lowered',
@@ -162,7 +162,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LevelDbStore',
     find: 'beforeTruncation: (from) => member.watermark.lower(from - 1)',
     plant: 'beforeTruncation: async () => undefined',
-    killer: { tests: ['test/storage/crash.test.ts'] },
+    killer: { tests: ['test/storage/crash.real.test.ts'] },
   },
   {
     id: 'mark-chain-ignored',
@@ -170,7 +170,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'compareWithMark',
     find: 'if (mark.chain !== undefined && at !== undefined && at.chain !== mark.chain) {',
     plant: 'if (mark.chain !== undefined && at !== undefined && at.chain < 0) {',
-    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.long.test.ts'] },
   },
   {
     id: 'unsynced-write',
@@ -178,7 +178,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LogDatabase',
     find: 'await batch.write({ sync: true });\n    this.#bounds = bounds;',
     plant: 'await batch.write({ sync: false });\n    this.#bounds = bounds;',
-    killer: { tests: ['test/storage/synced.test.ts'] },
+    killer: { tests: ['test/storage/synced.long.test.ts'] },
   },
   {
     id: 'table-behind-base',
@@ -186,7 +186,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'compareWithTable',
     find: 'if (position.index < base.index)',
     plant: 'if (position.index < base.index - 1_000_000)',
-    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.long.test.ts'] },
   },
   {
     id: 'seal-ignored',
@@ -194,7 +194,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'unwrapRecord',
     find: 'if (record.readUInt32BE(1) !== tag || record.readUInt32BE(5) !== checksumOf(key, tag, body)) {',
     plant: 'if (record.readUInt32BE(1) + checksumOf(key, tag, body) < 0) {',
-    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.long.test.ts'] },
   },
   {
     id: 'identity-believed',
@@ -210,7 +210,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'verifyEntries',
     find: 'if (before.index !== last.index) throw',
     plant: 'if (before.index > last.index) throw',
-    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.long.test.ts'] },
   },
   {
     id: 'descriptor-taken-for-damage',
@@ -218,7 +218,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'toStorageError',
     find: "if (codes.includes('LEVEL_CORRUPTION') || handleOutsideFile.test(text))",
     plant: 'if (codes.length > 0 || handleOutsideFile.test(text))',
-    killer: { tests: ['test/storage/consistency/full-disk.test.ts'] },
+    killer: { tests: ['test/storage/consistency/full-disk.real.test.ts'] },
   },
   {
     id: 'second-thread-unnoticed',
@@ -226,7 +226,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'claimInProcess',
     find: 'if (other === undefined) return claim;',
     plant: 'if (round > 0) return claim;',
-    killer: { tests: ['test/storage/scenarios/second-open.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/second-open.real.test.ts'] },
   },
   {
     id: 'space-in-transfer-sizes',
@@ -250,7 +250,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'WatermarkFile',
     find: "if (process.platform === 'darwin') await",
     plant: "if (process.platform === 'aix') await",
-    killer: { tests: ['test/storage/platforms.test.ts'] },
+    killer: { tests: ['test/storage/platforms.real.test.ts'] },
   },
   {
     id: 'newer-rows-condemned',
@@ -274,6 +274,6 @@ export const storageMutants: readonly Mutant[] = [
     in: 'Fitness',
     find: 'this.reachesLeader && this.stall === undefined;',
     plant: 'this.reachesLeader;',
-    killer: { tests: ['test/node/driver/stalls.test.ts'] },
+    killer: { tests: ['test/node/driver/stalls.long.test.ts'] },
   },
 ];

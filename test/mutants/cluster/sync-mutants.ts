@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
-const randomCrashes = { tests: ['test/storage/simulation/power-loss.test.ts'] };
-const rareCrashes = { tests: ['test/storage/scenarios/rare-crashes.test.ts'] };
+const randomCrashes = { tests: ['test/storage/simulation/power-loss.long.test.ts'] };
+const rareCrashes = { tests: ['test/storage/scenarios/rare-crashes.long.test.ts'] };
 
 /** Missing syncs of the store. The simulated power losses must find each by its consequences. */
 export const syncMutants: readonly Mutant[] = [
@@ -131,7 +131,7 @@ export const syncMutants: readonly Mutant[] = [
     in: 'ifDisabled',
     find: "codeOf(error) === 'ERR_ACCESS_DENIED' ? syncByHandle()",
     plant: 'codeOf(error) !== undefined ? syncByHandle()',
-    killer: { tests: ['test/storage/platforms.test.ts'] },
+    killer: { tests: ['test/storage/platforms.real.test.ts'] },
   },
   {
     id: 'no-sync-watermark',

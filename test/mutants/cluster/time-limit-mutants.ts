@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const killer = { tests: ['test/node/leader/limit-deadlines.test.ts', 'test/table/model/model.test.ts'] };
+const killer = { tests: ['test/node/leader/limit-deadlines.long.test.ts', 'test/table/model/model.long.test.ts'] };
 
 /** Bugs in counting `maxHold`, lock delays and `keepFor`. */
 export const timeLimitMutants: readonly Mutant[] = [

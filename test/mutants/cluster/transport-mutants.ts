@@ -1,13 +1,13 @@
 import type { Mutant } from '../mutant.ts';
 
 const names = { in: 'DnsCache', killer: { tests: ['test/transport/dial/dns-cache.test.ts'] } };
-const workers = { tests: ['test/e2e/cluster-workers.test.ts'] };
-const hung = { tests: ['test/node/hung-node.test.ts', 'test/client/remote-gateway.test.ts'] };
+const workers = { tests: ['test/e2e/cluster-workers.real.test.ts'] };
+const hung = { tests: ['test/node/hung-node.test.ts', 'test/client/remote-gateway.long.test.ts'] };
 const compact = { tests: ['test/transport/bulk/compact-frames.test.ts'] };
-const bulk = { tests: ['test/transport/bulk/bulk.test.ts'] };
+const bulk = { tests: ['test/transport/bulk/bulk.real.test.ts'] };
 const stalls = { tests: ['test/transport/bulk/bulk-stalls.test.ts'] };
 const descriptors = { tests: ['test/transport/listen/descriptors.test.ts'] };
-const windows = { tests: ['test/transport/streams/receive-windows.test.ts'] };
+const windows = { tests: ['test/transport/streams/receive-windows.real.test.ts'] };
 
 /** Bugs on the way between nodes, and from clients to nodes. */
 export const transportMutants: readonly Mutant[] = [
@@ -31,7 +31,7 @@ export const transportMutants: readonly Mutant[] = [
     in: 'Race',
     find: 'if (this.#left.length > 0) this.#headStart',
     plant: 'if (this.#left.length > 99) this.#headStart',
-    killer: { tests: ['test/transport/dial/probe.test.ts'] },
+    killer: { tests: ['test/transport/dial/probe.real.test.ts'] },
   },
   {
     id: 'network-accepted-window',
@@ -87,7 +87,7 @@ export const transportMutants: readonly Mutant[] = [
     in: 'limitConnections',
     find: 'const [oldest = socket] = sockets;',
     plant: 'const oldest = socket;',
-    killer: { tests: ['test/host/embedded/health.test.ts'] },
+    killer: { tests: ['test/host/embedded/health.real.test.ts'] },
   },
   {
     id: 'network-descriptors-for-clients',
@@ -167,7 +167,7 @@ export const transportMutants: readonly Mutant[] = [
     in: 'OutboundBulk',
     find: '      rejectUnauthorized: true,\n',
     plant: '',
-    killer: { tests: ['test/security/scenarios/tls.test.ts'] },
+    killer: { tests: ['test/security/scenarios/tls.real.test.ts'] },
   },
   {
     id: 'bulk-foreign-name',
@@ -344,6 +344,6 @@ export const transportMutants: readonly Mutant[] = [
     find: '    if (rejection !== undefined) this.report(rejection);',
     plant:
       '    if (rejection !== undefined && this.#redialPause.ms < this.#context.timing.redialMsMax) this.report(rejection);',
-    killer: { tests: ['test/transport/refusal-contract.test.ts'] },
+    killer: { tests: ['test/transport/refusal-contract.real.test.ts'] },
   },
 ];

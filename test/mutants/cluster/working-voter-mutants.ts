@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const killer = { tests: ['test/node/voters/working-voters.test.ts'] };
+const killer = { tests: ['test/node/voters/working-voters.long.test.ts'] };
 
 /** Bugs in judging which voters work, and whether one can stop. */
 export const workingVoterMutants: readonly Mutant[] = [

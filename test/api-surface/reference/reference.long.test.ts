@@ -10,7 +10,7 @@ import { type Described, describedIn, kinds } from './model.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** The exported names of each entry. `api-surface.test.ts` keeps them current, without TypeDoc. */
+/** The exported names of each entry. `api-surface.long.test.ts` keeps them current, without TypeDoc. */
 const { entries }: Surface = JSON.parse(textAt('test/api-surface/released.txt'));
 
 const folder = temporaryDirectory({ removedBy: afterAll }).path;

@@ -7,8 +7,8 @@ import { type Ending, runToEnd } from '../support/subprocess.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /**
- * `no-deadlock.test.ts` and `joining.test.ts` in `test/e2e/scenarios` run the first two, among those that take their time,
- * and `test/fencing/example.test.ts` the others, with a database.
+ * `no-deadlock.real.test.ts` and `joining.heavy.test.ts` in `test/e2e/scenarios` run the first two, among those that take their time,
+ * and `test/fencing/example.real.test.ts` the others, with a database.
  */
 const elsewhere: readonly string[] = [
   'no-deadlock.mjs',
