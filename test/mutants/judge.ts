@@ -19,7 +19,7 @@ export type TestedCopy = Pick<Copy, 'path' | 'with' | 'withBuild'> & { readonly 
 export const needsBuild = (root: string, { killer }: Mutant): boolean =>
   killer.tests.some(
     (path) =>
-      path.startsWith('test/e2e/') ||
+      /^test\/e2e\/.*\.(real|heavy)\./.test(path) ||
       (path.endsWith('.ts') && /dist\/unbundled|\.\/threads\.ts/.test(readFileSync(join(root, path), 'utf8'))),
   );
 
