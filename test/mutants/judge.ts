@@ -19,7 +19,7 @@ export type TestedCopy = Pick<Copy, 'path' | 'with' | 'withBuild'> & { readonly 
 export const needsBuild = (root: string, { killer }: Mutant): boolean =>
   killer.tests.some(
     (path) =>
-      path.startsWith('test/e2e/') ||
+      /^test\/e2e\/.*\.(real|heavy)\./.test(path) ||
       (path.endsWith('.ts') && /dist\/unbundled|\.\/threads\.ts/.test(readFileSync(join(root, path), 'utf8'))),
   );
 
@@ -107,7 +107,7 @@ export class Judge {
       HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds',
     };
     const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
-    const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.test.ts'], selection);
+    const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.long.test.ts'], selection);
     if (failed === undefined) return undefined;
     const violation = /seed \d+: \w+/.exec(failed.message)?.[0];
     if (violation === undefined) throw new Error(`no seed violates a rule, but: ${failed.name} ${failed.message}`);
@@ -120,7 +120,8 @@ export class Judge {
   }
 }
 
-const env = { HOLDFAST_TEST_RUNS: '3' };
+/** Otherwise the tests run as in CI, so that a recorded killer finds its bug there too. */
+const env = { HOLDFAST_TEST_SHRINK: 'no' };
 
 /** The messages of Vitest, of the product and of the tests' own waits. */
 const timeout = /timed? ?out|in time|within|deadline|waited|too long/i;
