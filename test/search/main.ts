@@ -66,8 +66,11 @@ async function run(): Promise<number> {
   // Workers are killed when their time ends, and so cannot remove their files.
   using directory = temporaryDirectory({ parent: copiesRoot });
   process.env['TMPDIR'] = directory.path;
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => interruption.abort());
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+  const interrupt = (): void => interruption.abort();
+  for (const signal of signals) process.on(signal, interrupt);
   await (isFixed ? runFixedSeeds() : search());
+  for (const signal of signals) process.off(signal, interrupt);
   console.log([...tables, '', ...summaries, ...failures].join('\n'));
   console.log(`${failures.length} failed in ${(performance.now() / 1_000).toFixed(0)} s, from seed ${firstSeed}`);
   if (layer !== undefined && failedSeed !== undefined) await runOne(layer, failedSeed);

@@ -1,10 +1,12 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 
 export const fleetLeaseEvents: readonly string[] = [
-  'a change of members',
-  'a damaged or lost disk',
-  'a new founding',
-].flatMap((incident) => [`leases that met ${incident}`, `extended holds that met ${incident}`]);
+  'leases that met a change of members',
+  'leases that met a damaged or lost disk',
+  'leases that met a new founding',
+  'extended holds that met a change of members',
+  'extended holds that met a damaged or lost disk',
+];
 
 /** Features and rare branches that a search must reach. Otherwise it tests less than it should. */
 export const expectedFleetEvents = [

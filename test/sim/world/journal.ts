@@ -71,10 +71,11 @@ export class Journal {
   }
 
   loggerOf(name: string): Logger {
-const log = (context: object, text: string): void => this.logged(name, text, context);
-return { debug: log, info: log, warn: log, error: log }; }
+    const log = (context: object, text: string): void => this.logged(name, text, context);
+    return { debug: log, info: log, warn: log, error: log };
+  }
 
-/** With `detail`, the event is also a line of the story. */
+  /** With `detail`, the event is also a line of the story. */
   count(event: string, detail?: string): void {
     if (!this.#isClosed) this.counts.set(event, this.countOf(event) + 1);
     if (detail !== undefined) this.note(`${event}: ${detail}`);
@@ -107,7 +108,7 @@ return { debug: log, info: log, warn: log, error: log }; }
 
   #add(text: string, isLog: boolean): void {
     this.#lines.push({ at: this.#time.now, text, isLog });
-    this.trace.foldAll([this.#time.now, text]);
+    this.trace.foldAll([this.#time.now, isLog ? '' : text]);
   }
 }
 
