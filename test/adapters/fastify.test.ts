@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished
 import { type HoldfastPluginOptions, holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { FleetProvider, Holdfast, type JoiningOptions } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
-import { quick } from '../api/real-cluster.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {

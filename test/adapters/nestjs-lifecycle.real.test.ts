@@ -7,8 +7,8 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { latch } from '../../src/adapters/lazy-result.ts';
 import { HOLDFAST, HoldfastModule, OncePerTick, OnLeader, WithLock } from '../../src/adapters/nestjs/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { quick } from '../api/real-cluster.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 import { decorate, moduleOf, recordingLogger } from './nestjs-application.ts';
 
 afterEach(() => void vi.useRealTimers());

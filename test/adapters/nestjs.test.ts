@@ -7,8 +7,8 @@ import { scheduledTimeOf } from '../../src/adapters/nestjs/cron-slot.ts';
 import { currentLock, HOLDFAST, HoldfastModule, OncePerTick, WithLock } from '../../src/adapters/nestjs/index.ts';
 import { parameterNames } from '../../src/adapters/nestjs/parameter-names.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { quick } from '../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 import { decorate } from './nestjs-application.ts';
 
 let directory: TemporaryDirectory;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 import { needsLinux } from '../systems.ts';
-import { quick } from './real-cluster.ts';
 
 let directory: TemporaryDirectory;
 beforeAll(() => {

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
-import { quick } from '../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 import { pollMsMax } from '../support/waiting.ts';
 import { collected } from './collected.ts';
 

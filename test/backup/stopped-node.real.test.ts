@@ -7,9 +7,9 @@ import { resetDataDir } from '../../src/host/embedded/index.ts';
 import { backupOfStoppedNode } from '../../src/host/embedded/stopped-node.ts';
 import { Holdfast } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
-import { quick } from '../api/real-cluster.ts';
 import { DirectoriesCopy, levelOf, recorded, releases } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 
 /** The hashes of all files of a node but those of its lock. */
 const filesOf = (dataDir: string): readonly string[] =>

@@ -1,13 +1,12 @@
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
-import { builtRelease, commitOf } from '../e2e/released-build.ts';
-import { type ProcessCluster, within } from './process-cluster.ts';
+import { builtRelease, commitOf, entryUrlOf } from '../e2e/released-build.ts';
+import { within } from '../support/waiting.ts';
+import type { Hosts } from './hosts.ts';
 
 const stepMs = 30_000;
 
 /** Asks one node after the other to raise the feature level. Returns whether one has. */
-export async function raiseLevel({ nodes }: ProcessCluster): Promise<boolean> {
+export async function raiseLevel({ nodes }: Hosts): Promise<boolean> {
   for (const host of nodes) {
     if ((await within(stepMs, host.ask({ kind: 'raise-level' })))?.kind === 'done') return true;
   }
@@ -15,7 +14,7 @@ export async function raiseLevel({ nodes }: ProcessCluster): Promise<boolean> {
 }
 
 /** Begins after `afterMs`, and asks again while faults keep a member away. Returns whether it has succeeded before `signal`. */
-export async function raiseLevelLater(cluster: ProcessCluster, afterMs: number, signal: AbortSignal): Promise<boolean> {
+export async function raiseLevelLater(cluster: Hosts, afterMs: number, signal: AbortSignal): Promise<boolean> {
   for (let ms = afterMs; await pause(ms, true, { signal }).catch(() => false); ms = 500) {
     if (await raiseLevel(cluster)) return true;
   }
@@ -26,11 +25,11 @@ export async function raiseLevelLater(cluster: ProcessCluster, afterMs: number, 
  * Lets release 0.4.0 found the cluster, and stops its nodes again. Only so does a real cluster stay below the highest level.
  * Returns a line for the output.
  */
-export async function foundAtLevel5(cluster: ProcessCluster): Promise<string> {
+export async function foundAtLevel5(cluster: Hosts): Promise<string> {
   const released = await builtRelease(commitOf['0.4.0']);
   if ('missing' in released) return `no lower feature level, because ${released.missing}`;
   const { nodes } = cluster;
-  for (const host of nodes) host.start(pathToFileURL(join(released.root, 'dist/src/index.js')).href);
+  for (const host of nodes) host.start(entryUrlOf(released.root));
   await within(stepMs, Promise.all(nodes.map((host) => host.joined())));
   if (!(await raiseLevel(cluster))) throw new Error('the nodes of release 0.4.0 have founded no cluster');
   await Promise.all(nodes.map((host) => host.stop(stepMs)));

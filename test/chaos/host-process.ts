@@ -1,7 +1,8 @@
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Subprocess } from '../support/subprocess.ts';
+import { stateOf } from '../support/waiting.ts';
 import type { Answer, HostSettings, Order, Question, Report } from './messages.ts';
 
 /** The options to start a process. */
@@ -16,11 +17,9 @@ export interface LaunchOptions {
   readonly outputPath: string;
 }
 
-/** A process of the run, from its start to its end. */
-export class HostProcess {
-  readonly #subprocess: Subprocess;
+/** A process of the run, which answers questions. */
+export class HostProcess extends Subprocess {
   readonly #asked: Map<number, (answer: Answer | undefined) => void> = new Map();
-  readonly #exited: Promise<void>;
   #asks = 0;
 
   /** `hear` receives all messages that are not answers. */
@@ -28,32 +27,17 @@ export class HostProcess {
     const output = openSync(outputPath, 'a');
     const main = fileURLToPath(new URL('./child/main.js', import.meta.url));
     const [program = process.execPath, ...args] = [...commandPrefix, process.execPath, main, JSON.stringify(settings)];
-    this.#subprocess = new Subprocess(args, {
+    super(args, {
       program,
       stdio: ['ignore', output, output, 'ipc'],
       env: { ...process.env, ...environment },
     });
     closeSync(output);
-    this.#subprocess.child.on('message', (report: Report) => {
+    this.child.on('message', (report: Report) => {
       if (report.kind === 'answer') this.#answered(report.id, report.answer);
       else hear(report);
     });
-    this.#exited = this.#subprocess.end().then(() => this.#ended());
-  }
-
-  /** Resolves when the process has ended. */
-  get exited(): Promise<void> {
-    return this.#exited;
-  }
-
-  /** Describes how the process ended. */
-  get ending(): string {
-    const { ending } = this.#subprocess;
-    return typeof ending === 'string' ? `signal ${ending}` : `exit code ${ending}`;
-  }
-
-  get endedWell(): boolean {
-    return this.#subprocess.ending === 0;
+    void this.end().then(() => this.#ended());
   }
 
   /** The number of the next request. It also identifies a hold that the request acquires. */
@@ -68,43 +52,26 @@ export class HostProcess {
     if (!this.isRunning) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       this.#asked.set(id, resolve);
-      this.#send({ kind: 'ask', id, question });
+      this.send({ kind: 'ask', id, question } satisfies Order);
     });
-  }
-
-  async kill(): Promise<void> {
-    this.#subprocess.signal('SIGKILL');
-    await this.#exited;
   }
 
   /** Stops the process with SIGSTOP. Returns true when the system reports it as stopped. */
   async freeze(): Promise<boolean> {
-    this.#subprocess.signal('SIGSTOP');
+    this.signal('SIGSTOP');
     for (let polls = 0; polls < 50 && this.isRunning; polls += 1) {
-      if (stateOf(this.#subprocess.pid) === 'T') return true;
+      if (stateOf(this.pid) === 'T') return true;
       await pause(10);
     }
     return false;
   }
 
-  thaw(): void {
-    this.#subprocess.signal('SIGCONT');
-  }
-
   /** Asks the process to close, and kills it after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<void> {
-    this.#send({ kind: 'stop' });
-    const timer = setTimeout(() => this.#subprocess.signal('SIGKILL'), timeoutMs);
-    await this.#exited;
+    this.send({ kind: 'stop' } satisfies Order);
+    const timer = setTimeout(() => this.signal('SIGKILL'), timeoutMs);
+    await this.end();
     clearTimeout(timer);
-  }
-
-  get isRunning(): boolean {
-    return this.#subprocess.isRunning;
-  }
-
-  #send(order: Order): void {
-    this.#subprocess.send(order);
   }
 
   #answered(id: number, answer: Answer): void {
@@ -115,15 +82,5 @@ export class HostProcess {
   #ended(): void {
     for (const resolve of this.#asked.values()) resolve(undefined);
     this.#asked.clear();
-  }
-}
-
-/** The state of a process in `/proc`, for example `T` for stopped. */
-function stateOf(pid: number): string | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return stat.slice(stat.lastIndexOf(')') + 2).charAt(0);
-  } catch {
-    return undefined;
   }
 }

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import type { ProcessCluster } from '../support/process-cluster.ts';
 import { HostProcess, type LaunchOptions } from './host-process.ts';
 import type { Answer, Question } from './messages.ts';
 import type { DiskImage } from './power/disk-image.ts';
@@ -7,6 +8,7 @@ import type { FaultControl } from './shim.ts';
 
 /** The options that stay the same when the process is restarted. */
 export interface HostParts extends LaunchOptions {
+  readonly cluster: ProcessCluster;
   readonly name: string;
   readonly isNode: boolean;
   /** The number of its workers. */
@@ -26,7 +28,7 @@ export class Host {
   readonly disk: DiskImage | undefined;
   /** True while its disk fails, because its node has to stop then. */
   mayFail = false;
-  readonly #launch: LaunchOptions;
+  readonly #launch: HostParts;
   readonly #problems: Problems;
   #process: HostProcess | undefined;
   #isReady = false;
@@ -80,12 +82,15 @@ export class Host {
           report satisfies never;
       }
     });
-    this.#process = process;
-    void process.exited.then(() => {
+    this.#process = this.#launch.cluster.add(this.name, process);
+    void process.end().then((ending) => {
       // An expected exit has already cleared this field.
       if (this.#process !== process) return;
       this.#isReady = false;
-      this.#problems.add('a process ended by itself', `${this.name}: ${process.ending}`);
+      this.#problems.add(
+        'a process ended by itself',
+        `${this.name}: ${typeof ending === 'string' ? 'signal' : 'exit code'} ${ending}`,
+      );
     });
   }
 
@@ -102,7 +107,7 @@ export class Host {
 
   /** Kills the process with SIGKILL. Returns whether there was one. */
   async kill(): Promise<boolean> {
-    const process = this.#leave();
+    const process = this.expectEnd();
     await process?.kill();
     return process !== undefined;
   }
@@ -121,17 +126,18 @@ export class Host {
   }
 
   thaw(): void {
-    this.#process?.thaw();
+    this.#process?.signal('SIGCONT');
   }
 
   /** Closes the process. Returns whether it exited with code 0. */
   async stop(timeoutMs: number): Promise<boolean> {
-    const process = this.#leave();
+    const process = this.expectEnd();
     await process?.stop(timeoutMs);
-    return process?.endedWell ?? true;
+    return process === undefined || process.ending === 0;
   }
 
-  #leave(): HostProcess | undefined {
+  /** From now on, the end of its process is no problem. Returns that process. */
+  expectEnd(): HostProcess | undefined {
     const process = this.#process;
     this.#process = undefined;
     this.#isReady = false;

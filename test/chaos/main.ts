@@ -1,11 +1,11 @@
 import { killAllSubprocesses } from '../support/subprocess.ts';
 import { type FaultKind, faultKinds } from './faults/fault.ts';
+import { repository } from './hosts.ts';
 import { type MutantResult, MutantTests, mutantLine } from './mutant-tests.ts';
 import { type VisibleMutant, visibleMutants } from './mutants.ts';
 import { missingForNamespaces } from './namespaces/missing.ts';
 import { type ChaosOptions, parseOptions, usage } from './options.ts';
 import { missingForPowerLoss } from './power/missing.ts';
-import { repository } from './process-cluster.ts';
 import { run } from './run.ts';
 import type { RunOptions } from './run-result.ts';
 import { summaryOf, summaryText } from './summary.ts';

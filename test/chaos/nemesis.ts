@@ -9,8 +9,8 @@ import { partition } from './faults/partition.ts';
 import { pause as freeze } from './faults/pause.ts';
 import { power } from './faults/power.ts';
 import type { HistoryWriter } from './history-writer.ts';
+import type { Hosts } from './hosts.ts';
 import type { Problems } from './problems.ts';
-import type { ProcessCluster } from './process-cluster.ts';
 import type { Tally } from './tally.ts';
 
 const injectors: Readonly<Record<FaultKind, Injector>> = {
@@ -30,7 +30,7 @@ const lanes: readonly (readonly FaultKind[])[] = [
 ];
 
 export interface NemesisParts {
-  readonly cluster: ProcessCluster;
+  readonly cluster: Hosts;
   readonly history: HistoryWriter;
   readonly problems: Problems;
   readonly tally: Tally;

@@ -41,8 +41,8 @@ export interface Network {
   affected(): Promise<number>;
   /** Ends all faults. */
   heal(): Promise<void>;
-  /** Ends the network, and removes everything that it created. */
-  close(): Promise<void>;
+  /** Removes everything that it has created itself. */
+  close?(): Promise<void>;
 }
 
 /** The routes from each process to all nodes except itself. */

@@ -1,27 +1,20 @@
-import { TcpProxy } from '../support/proxy.ts';
-import { type Network, type NetworkAccess, type Route, routesBetween } from './network.ts';
+import type { Links } from '../support/links.ts';
+import type { TcpProxy } from '../support/proxy.ts';
+import type { Network, NetworkAccess, Route } from './network.ts';
 
 interface ProxyRoute extends Route {
   readonly link: TcpProxy;
 }
 
-/** A network on loopback with one proxy for each route. */
+/** The faults of a network on loopback, made with the links of a cluster. */
 export class ProxyNetwork implements Network {
   readonly members: Readonly<Record<string, string>>;
   readonly canDelay = true;
   readonly #routes: readonly ProxyRoute[];
 
-  private constructor(members: Readonly<Record<string, string>>, routes: readonly ProxyRoute[]) {
-    this.members = members;
-    this.#routes = routes;
-  }
-
-  /** `nodes` has the ports of the nodes. `others` are processes that do not listen. */
-  static async of(nodes: Readonly<Record<string, number>>, others: readonly string[]): Promise<ProxyNetwork> {
-    const members = Object.fromEntries(Object.entries(nodes).map(([id, port]) => [id, `127.0.0.1:${port}`]));
-    const routes = routesBetween(Object.keys(nodes), others);
-    const linked = routes.map(async (route) => ({ ...route, link: await TcpProxy.to(nodes[route.to] ?? 0) }));
-    return new ProxyNetwork(members, await Promise.all(linked));
+  constructor({ all }: Links) {
+    this.members = Object.fromEntries(all.map(({ to }) => [to.id, to.address]));
+    this.#routes = all.flatMap(({ from, to, proxy }) => (from === to.id ? [] : [{ from, to: to.id, link: proxy }]));
   }
 
   get routes(): readonly Route[] {
@@ -66,10 +59,6 @@ export class ProxyNetwork implements Network {
   /** Data that was held back is delivered now. */
   async heal(): Promise<void> {
     for (const { link } of this.#routes) link.heal();
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#routes.map(({ link }) => link.close()));
   }
 
   #linksOf(routes: readonly Route[]): readonly TcpProxy[] {

@@ -1,17 +1,19 @@
 import { setMaxListeners } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
 import { checkHistory, describeVerdict, parseHistory } from '../linearizability/index.ts';
 import { levelPlanOf } from '../sim/level-plan.ts';
+import { within } from '../support/waiting.ts';
 import { ContentionTracker } from './contention-tracker.ts';
 import { countDisconnectedWaiters } from './disconnected-waiters.ts';
 import type { FaultKind } from './faults/fault.ts';
 import { foundAtLevel5, raiseLevel, raiseLevelLater } from './feature-level.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
+import { closeHosts, type Hosts, homeOf, prepareHosts, repository, ttls } from './hosts.ts';
 import { LeaseWork } from './lease-work.ts';
 import { LockKindNames } from './lock-kind-names.ts';
 import { LockKindsWorker } from './lock-kinds-worker.ts';
@@ -20,7 +22,6 @@ import { LoopBlocks } from './loop-blocks.ts';
 import { Nemesis } from './nemesis.ts';
 import { compareJournals } from './node-journals.ts';
 import { Problems } from './problems.ts';
-import { homeOf, ProcessCluster, repository, ttls, within } from './process-cluster.ts';
 import { FaultCounts, type RunOptions, type RunResult } from './run-result.ts';
 import { SharedWork } from './shared-work.ts';
 import { Shim } from './shim.ts';
@@ -47,14 +48,13 @@ const closeMs = 10_000;
  */
 export async function run(options: RunOptions): Promise<RunResult> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-chaos-'));
-  mkdirSync(join(folder, 'data'));
   const problems = new Problems();
   const shim = await shimFor(options, folder);
   const kinds = options.kinds.filter((kind) => shim !== undefined || !needsShim(kind));
   const startedAt = performance.now();
   const { root, nodes, network } = options;
   const losesPower = kinds.includes('power');
-  const cluster = await ProcessCluster.of({
+  const cluster = await prepareHosts({
     folder,
     root,
     nodes,
@@ -69,7 +69,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   try {
     await phases.run();
   } finally {
-    await cluster.close();
+    await closeHosts(cluster);
     await phases.stopped();
     history.close();
   }
@@ -118,7 +118,7 @@ function checkHistoryFile(path: string, problems: Problems): HistoryResult {
 }
 
 interface RunParts {
-  readonly cluster: ProcessCluster;
+  readonly cluster: Hosts;
   readonly history: HistoryWriter;
   readonly problems: Problems;
   readonly folder: string;
@@ -179,7 +179,7 @@ class RunPhases {
     const { cluster, history, problems } = this.#parts;
     const plan = levelPlanOf(this.#options.seed);
     if (plan !== 'at the start') this.#options.say(await foundAtLevel5(cluster));
-    cluster.start();
+    for (const host of cluster.hosts) host.start();
     if (!(await this.#allJoin('at the start'))) return;
     // A new cluster is at the highest level only if all nodes were connected at its first election.
     if (plan === 'at the start' && !(await raiseLevel(cluster))) {

@@ -1,18 +1,19 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
 import { checkHistory, describeVerdict, parseHistory } from '../linearizability/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { within } from '../support/waiting.ts';
 import { ContentionTracker } from './contention-tracker.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
 import type { Host } from './host.ts';
+import { closeHosts, type Hosts, homeOf, prepareHosts, repository } from './hosts.ts';
 import { LockKindNames } from './lock-kind-names.ts';
 import { LockNames } from './lock-names.ts';
 import { compareJournals } from './node-journals.ts';
 import { Problems } from './problems.ts';
-import { homeOf, ProcessCluster, repository, within } from './process-cluster.ts';
 import { Tally } from './tally.ts';
 import { Worker } from './worker.ts';
 
@@ -57,9 +58,8 @@ const ttlMs = 2_000;
 /** Runs `scenario` on a new cluster. It leaves no process and no file behind. */
 export async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
   const { path: folder, remove } = temporaryDirectory();
-  mkdirSync(join(folder, 'data'));
   const problems = new Problems();
-  const cluster = await ProcessCluster.of({
+  const cluster = await prepareHosts({
     folder,
     root: repository,
     nodes: 3,
@@ -74,7 +74,7 @@ export async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
   try {
     await perform(scenario, { cluster, history, problems, tally });
   } finally {
-    await cluster.close();
+    await closeHosts(cluster);
     history.close();
   }
   const verdict = checkHistory(parseHistory(readFileSync(history.path, 'utf8')));
@@ -86,7 +86,7 @@ export async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
 }
 
 interface RunParts {
-  readonly cluster: ProcessCluster;
+  readonly cluster: Hosts;
   readonly history: HistoryWriter;
   readonly problems: Problems;
   readonly tally: Tally;
@@ -108,7 +108,7 @@ async function perform({ steps, faults }: Scenario, parts: RunParts): Promise<vo
     const home = homeOf(host.name, host.isNode, seat);
     return { host, worker: new Worker({ host, seat, home }, context, new RandomStream(1, home)) };
   });
-  cluster.start();
+  for (const host of cluster.hosts) host.start();
   if (!(await allJoin(cluster, problems))) return;
   const work = Promise.all(
     workers.map(async ({ host, worker }, at) => {
@@ -141,10 +141,7 @@ async function runStep(step: Step, worker: Worker, names: LockNames): Promise<vo
   }
 }
 
-async function inject(
-  { kind, node, after, ms }: ScenarioFault,
-  { nodes, network, hosts }: ProcessCluster,
-): Promise<void> {
+async function inject({ kind, node, after, ms }: ScenarioFault, { nodes, network, hosts }: Hosts): Promise<void> {
   await pause(after);
   const victim = nodes[node % nodes.length];
   if (victim === undefined) return;
@@ -169,13 +166,13 @@ async function inject(
 const namesExcept = (victim: Host, hosts: readonly Host[]): readonly string[] =>
   hosts.filter((host) => host !== victim).map(({ name }) => name);
 
-async function allJoin({ hosts }: ProcessCluster, problems: Problems): Promise<boolean> {
+async function allJoin({ hosts }: Hosts, problems: Problems): Promise<boolean> {
   const joined = await within(timeoutMs, Promise.all(hosts.map((host) => host.joined())));
   if (joined === undefined) problems.add('an operation never ended', 'not all processes have joined');
   return joined !== undefined;
 }
 
-async function stopAll({ hosts }: ProcessCluster, problems: Problems): Promise<void> {
+async function stopAll({ hosts }: Hosts, problems: Problems): Promise<void> {
   const stopped = await Promise.all(hosts.map(async (host) => ({ host, isWell: await host.stop(closeMs) })));
   for (const { host, isWell } of stopped) if (!isWell) problems.add('a process did not close', host.name);
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../support/waiting.ts';
 import type { Host } from './host.ts';
 import type { Problems } from './problems.ts';
-import { within } from './process-cluster.ts';
 import { checkSharedWork, type SharedWorkCounts } from './shared-work-checker.ts';
 import { flightKeys, machineNow, partitions, readEvents } from './shared-work-log.ts';
 

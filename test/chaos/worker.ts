@@ -6,12 +6,12 @@ import type { FencedResource } from './fenced-resource.ts';
 import type { Actor, HistoryWriter } from './history-writer.ts';
 import type { Host } from './host.ts';
 import type { HostProcess } from './host-process.ts';
+import { ttls } from './hosts.ts';
 import type { LockKindNames } from './lock-kind-names.ts';
 import { LockKindsWorker } from './lock-kinds-worker.ts';
 import type { LockNames } from './lock-names.ts';
 import type { LoopBlock, LoopBlocks } from './loop-blocks.ts';
 import type { Answer } from './messages.ts';
-import { ttls } from './process-cluster.ts';
 import type { Tally } from './tally.ts';
 
 /** The objects that all workers share. */

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { linesOfFile, writeBackupFile } from '../../src/cli/admin/backup-file.ts';
 import { Holdfast } from '../../src/index.ts';
-import { quick } from '../api/real-cluster.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 
 const folder = temporaryDirectory({ removedBy: afterAll }).path;
 

@@ -5,9 +5,9 @@ import { runDoctor } from '../../src/cli/inspect/doctor.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
-import { RealCluster } from '../api/real-cluster.ts';
 import { DirectoriesCopy } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 import { freePorts, portOf } from '../support/ports.ts';
 import { TcpProxy } from '../support/proxy.ts';
 import { pollMsMax } from '../support/waiting.ts';
@@ -208,9 +208,9 @@ it('an endpoint that hangs is an error after --connect-timeout', async () => {
 });
 
 describe('a cluster of three', () => {
-  let cluster: RealCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await RealCluster.start();
+    cluster = await InProcessCluster.start();
   });
   afterAll(() => cluster.stop());
 
@@ -228,7 +228,7 @@ describe('a cluster of three', () => {
   it('tells a client of a follower how far the members are behind', async () => {
     await vi.waitFor(async () => {
       const { nodeId } = cluster.follower.status();
-      await using client = await cluster.connect([cluster.members[nodeId] ?? ''], { requireLeader: false });
+      await using client = await cluster.connect({ endpoints: [cluster.addressOf(nodeId)], requireLeader: false });
 
       const members = await client.members();
 
@@ -255,7 +255,7 @@ describe('a cluster of three', () => {
 
   it('with rules at one member is warned of that, and counts it as running if it refuses the client', async () => {
     const running = cluster.nodes.map((node) => node.status().nodeId);
-    const id = Object.keys(cluster.members).find((each) => !running.includes(each)) ?? '';
+    const id = cluster.ids.find((each) => !running.includes(each)) ?? '';
     await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] } });
     await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'), polling);
 
@@ -268,11 +268,11 @@ describe('a cluster of three', () => {
 });
 
 it('a member that advertises a wrong port is a warning, unlike one with a second address that works', async () => {
-  const cluster = await RealCluster.start();
+  const cluster = await InProcessCluster.start();
   onTestFinished(() => cluster.stop());
   const polling = { timeout: pollMsMax, interval: 200 };
   const id = await cluster.close(await vi.waitFor(() => cluster.follower, polling));
-  const real = cluster.members[id] ?? '';
+  const real = cluster.addressOf(id);
   const [port] = await freePorts(1);
   const advertise = `127.0.0.1:${port}`;
   const links = async () => (await doctor(cluster.endpoints)).findings.filter(({ check }) => check === 'link');

@@ -4,7 +4,7 @@ import { EventContext } from '../../src/cli/inspect/event-context.ts';
 import { lossesOfLock, lossesText, mergeLosses } from '../../src/cli/inspect/lock-losses.ts';
 import { eventLine } from '../../src/cli/inspect/watch.ts';
 import { createTestCluster } from '../../src/testing/public.ts';
-import { RealCluster } from '../api/real-cluster.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 const loss = (token: number, texts = 'plain'): ExplainedLoss => {
   const holder = { session: 2, label: texts, node: null, ttlMs: 10_000 };
@@ -37,12 +37,12 @@ describe('the losses in holdfast locks NAME', () => {
   });
 
   it('come from the members that answer if the connected node has just started, unless --local is given', async () => {
-    const cluster = await RealCluster.start();
+    const cluster = await InProcessCluster.start();
     onTestFinished(() => cluster.stop());
-    await (await cluster.connect(cluster.endpoints, { label: 'worker' })).acquireLock('x');
+    await (await cluster.connect({ label: 'worker' })).acquireLock('x');
     await cluster.leader.forceRelease('x', { actor: 'ann', reason: 'stuck' });
     await cluster.close(cluster.follower);
-    const connected = await cluster.connect([cluster.members[cluster.leader.status().nodeId] ?? '']);
+    const connected = await cluster.connect({ endpoints: [cluster.addressOf(cluster.leader.status().nodeId)] });
     const client = { status: () => connected.status(), recentLosses: async () => list(Date.now()) };
     const flags = { connectTimeout: 5_000 };
 

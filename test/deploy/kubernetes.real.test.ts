@@ -1,23 +1,21 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { until } from '../support/waiting.ts';
-import { Manifest, Namespace, type Pod } from './pods.ts';
+import { holdfast, Manifest, type Pod, rollOut, startPod } from './pods.ts';
 import { at, listAt, textAt, type Yaml } from './yaml.ts';
-
-// Each test starts a cluster of processes.
-vi.setConfig({ testTimeout: 90_000 });
 
 it('deploy/kubernetes/holdfast.yaml starts all pods at once, because blank nodes become ready only together', async () => {
   const manifest = new Manifest('deploy/kubernetes/holdfast.yaml');
-  const set = manifest.object('StatefulSet', 'holdfast');
-  await using namespace = await Namespace.of(manifest);
-  const first = namespace.start(set, 'holdfast-0');
+  const set = manifest.workload('StatefulSet', 'holdfast');
+  await using cluster = await ProcessCluster.prepare();
+  const first = startPod(cluster, set, 'holdfast-0');
   await until('the first node', async () => (await first.probe('livenessProbe')) === 200);
   expect(await first.probe('readinessProbe')).toBe(503);
 
-  await namespace.rollOut(set);
+  await rollOut(cluster, set);
 
-  expect(await namespace.holdfast('lock', 'report', '--', 'echo', 'made')).toBe('made');
-  expect(await first.end('SIGTERM')).toBe(0);
+  expect(await holdfast(cluster, 'lock', 'report', '--', 'echo', 'made')).toBe('made');
+  expect(await first.kill('SIGTERM')).toBe(0);
 });
 
 describe.each(['holdfast.yaml', 'autoscaled/app.yaml'])('deploy/kubernetes/%s', (path) => {
@@ -58,17 +56,17 @@ it('opens the volume of the first node, as the same user, with deploy/kubernetes
 
 it('deploy/kubernetes/embedded handles requests under a lock, and keeps working when a pod is stopped', async () => {
   const manifest = new Manifest('deploy/kubernetes/embedded/app.yaml');
-  await using namespace = await Namespace.of(manifest);
-  const set = manifest.object('StatefulSet', 'shop');
-  const alone = namespace.start(set, 'shop-0');
+  await using cluster = await ProcessCluster.prepare();
+  const set = manifest.workload('StatefulSet', 'shop');
+  const alone = startPod(cluster, set, 'shop-0');
   await until('the application without a cluster', async () => (await alone.probe('readinessProbe')) === 200);
   expect(await alone.isReady()).toBe(false);
 
-  const [first, second] = await namespace.rollOut(set);
+  const [first, second] = await rollOut(cluster, set);
   const ask = async (pod: Pod | undefined): Promise<string | undefined> => await (await pod?.get('http', '/'))?.text();
   expect(await ask(first)).toMatch(/^shop-0 made the report with token \d+\n$/);
 
-  const end = first?.end('SIGTERM');
+  const end = first?.kill('SIGTERM');
   await until('an answer that sends requests elsewhere', async () => (await first?.probe('readinessProbe')) === 503);
   expect(await ask(first)).toMatch(/^shop-0 made the report/);
   expect(await end).toBe(0);

@@ -1,11 +1,11 @@
 import { randomInt } from 'node:crypto';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../support/cli.ts';
-import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
-import { type Ending, Subprocess } from '../support/subprocess.ts';
+import type { ProcessCluster } from '../support/process-cluster.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { until } from '../support/waiting.ts';
 import { at, documentsIn, listAt, textAt, type Yaml } from './yaml.ts';
 
@@ -13,6 +13,18 @@ const repository = fileURLToPath(new URL('../..', import.meta.url));
 const cli = join(repository, 'dist/src/cli/main.js');
 const podNetwork = new URL('pod-network.mjs', import.meta.url);
 const namespace = 'default';
+
+const [grpc, health, http] = await freePorts(3);
+/** The ports of this machine that stand for those of the manifests. */
+const ports: Readonly<Record<string, number | undefined>> = { 7400: grpc, 8400: health, 8080: http };
+const subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
+let podCount = 0;
+
+/** A StatefulSet or Deployment. */
+export interface Workload {
+  readonly manifest: Manifest;
+  readonly object: Yaml;
+}
 
 /** The objects of a manifest. */
 export class Manifest {
@@ -33,41 +45,36 @@ export class Manifest {
     if (found === undefined) throw new Error(`${this.path} has no ${kind} ${name}`);
     return found;
   }
-}
 
-interface PodParts {
-  readonly name: string;
-  /** Its StatefulSet or Deployment. */
-  readonly workload: Yaml;
-  readonly host: string;
-  /** The ports of this machine that stand for those of the manifest. */
-  readonly ports: ReadonlyMap<string, number>;
-}
-
-/** A process with the arguments and environment of a pod. */
-export class Pod {
-  readonly name: string;
-  readonly workload: Yaml;
-  readonly host: string;
-  readonly #ports: ReadonlyMap<string, number>;
-  readonly #subprocess: Subprocess;
-
-  constructor({ name, workload, host, ports }: PodParts, subprocess: Subprocess) {
-    this.name = name;
-    this.workload = workload;
-    this.host = host;
-    this.#ports = ports;
-    this.#subprocess = subprocess;
+  workload(kind: 'StatefulSet' | 'Deployment', name: string): Workload {
+    return { manifest: this, object: this.object(kind, name) };
   }
+}
 
-  get isRunning(): boolean {
-    return this.#subprocess.isRunning;
+/**
+ * A process with the arguments and environment of a pod. It has a new loopback address, and finds the others only by the
+ * names that the services of the manifest give them. Only the ports and the path of the volume differ from a real pod.
+ */
+export class Pod extends Subprocess {
+  readonly name: string;
+  readonly workload: Yaml;
+  readonly host: string;
+
+  constructor({ manifest, object }: Workload, name: string, host: string, env: NodeJS.ProcessEnv) {
+    super(argumentsOf(containerOf(object)), {
+      cwd: dirname(manifest.path),
+      env,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
+    this.name = name;
+    this.workload = object;
+    this.host = host;
   }
 
   /** Asks the port that has this name in the manifest. */
   get(port: string, path: string): Promise<Response> {
     const declared = listAt(containerOf(this.workload), 'ports').find((each) => at(each, 'name') === port);
-    return fetch(`http://${this.host}:${this.#ports.get(textAt(declared, 'containerPort'))}${path}`);
+    return fetch(`http://${this.host}:${ports[textAt(declared, 'containerPort')]}${path}`);
   }
 
   /** The status of the answer to a probe of the manifest; undefined if nothing answers. */
@@ -85,11 +92,6 @@ export class Pod {
     if (hasStartupProbe && (await this.probe('startupProbe')) !== 200) return false;
     return (await this.probe('readinessProbe')) === 200;
   }
-
-  /** Sends the signal, and waits for the end. */
-  end(signal: NodeJS.Signals): Promise<Ending> {
-    return this.#subprocess.kill(signal);
-  }
 }
 
 export const untilReady = (pods: readonly Pod[]): Promise<boolean> =>
@@ -97,115 +99,82 @@ export const untilReady = (pods: readonly Pod[]): Promise<boolean> =>
     (await Promise.all(pods.map((pod) => pod.isReady()))).every(Boolean),
   );
 
-/**
- * Runs the pods of a manifest as processes. Each has a new loopback address at each start, and finds the others only by
- * the names that the services of the manifest give them. Only the ports and the path of the volume differ from a real pod.
- */
-export class Namespace implements AsyncDisposable {
-  readonly #manifest: Manifest;
-  readonly #ports: ReadonlyMap<string, number>;
-  readonly #directory = temporaryDirectory();
-  readonly #folder: string = this.#directory.path;
-  readonly #subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
-  readonly #pods: Pod[] = [];
+/** Starts one pod. `changed` are variables that the manifest has got since the others were started. */
+export function startPod(
+  cluster: ProcessCluster,
+  workload: Workload,
+  name: string,
+  changed: NodeJS.ProcessEnv = {},
+): Pod {
+  const host = `${subnet}.${++podCount}`;
+  const variables = variablesOf(workload.object, name, host, cluster.dataDir(name));
+  const pod = cluster.add(
+    name,
+    new Pod(workload, name, host, { ...variables, ...changed, ...networkOf(cluster, host) }),
+  );
+  publishNames(cluster, workload.manifest);
+  return pod;
+}
 
-  private constructor(manifest: Manifest, ports: ReadonlyMap<string, number>) {
-    this.#manifest = manifest;
-    this.#ports = ports;
-    this.#publishNames();
+/** Starts the pods of a StatefulSet that do not run, as Kubernetes does. Returns all of them when they are ready. */
+export async function rollOut(cluster: ProcessCluster, set: Workload): Promise<readonly Pod[]> {
+  const pods: Pod[] = [];
+  for (let index = 0; index < Number(textAt(set.object, 'spec.replicas')); index += 1) {
+    const name = `${textAt(set.object, 'metadata.name')}-${index}`;
+    if (at(set.object, 'spec.podManagementPolicy') !== 'Parallel') await untilReady(pods);
+    pods.push(podsOf(cluster).find((pod) => pod.name === name) ?? startPod(cluster, set, name));
   }
+  await untilReady(pods);
+  return pods;
+}
 
-  static async of(manifest: Manifest): Promise<Namespace> {
-    const [grpc = 0, health = 0, http = 0] = await freePorts(3);
-    return new Namespace(manifest, new Map(Object.entries({ 7400: grpc, 8400: health, 8080: http })));
-  }
+/** Runs `holdfast` as a client of the service `holdfast`, and returns its output. Throws if it fails. */
+export async function holdfast(cluster: ProcessCluster, ...args: readonly string[]): Promise<string> {
+  const client = { HOLDFAST_ENDPOINTS: `holdfast:${grpc}`, HOLDFAST_INSECURE: 'true' };
+  const { code, out, stderr } = await run(args, { ...client, ...networkOf(cluster, '127.0.0.1') });
+  if (code !== 0) throw new Error(`holdfast ${args.join(' ')} ended with ${code}: ${stderr}`);
+  return out;
+}
 
-  /** Starts the pods of a StatefulSet that do not run, as Kubernetes does. Returns all of them when they are ready. */
-  async rollOut(set: Yaml): Promise<readonly Pod[]> {
-    const pods: Pod[] = [];
-    for (let index = 0; index < Number(textAt(set, 'spec.replicas')); index += 1) {
-      const name = `${textAt(set, 'metadata.name')}-${index}`;
-      if (at(set, 'spec.podManagementPolicy') !== 'Parallel') await untilReady(pods);
-      pods.push(this.#pods.find((pod) => pod.name === name && pod.isRunning) ?? this.start(set, name));
-    }
-    await untilReady(pods);
-    return pods;
-  }
+const podsOf = ({ running }: ProcessCluster): readonly Pod[] =>
+  [...running.values()].filter((each) => each instanceof Pod);
 
-  /** Starts one pod. `changed` are variables that the manifest has got since the others were started. */
-  start(workload: Yaml, name: string, changed: Readonly<Record<string, string>> = {}): Pod {
-    const parts = { name, workload, host: `${this.#subnet}.${this.#pods.length + 1}`, ports: this.#ports };
-    const subprocess = new Subprocess(argumentsOf(containerOf(workload)), {
-      cwd: dirname(this.#manifest.path),
-      env: { ...this.#variablesOf(parts), ...changed, ...this.#networkOf(parts.host) },
-      stdio: ['ignore', 'ignore', 'inherit'],
-    });
-    const pod = new Pod(parts, subprocess);
-    this.#pods.push(pod);
-    this.#publishNames();
-    return pod;
+/** The variables of the image and the container. */
+function variablesOf(workload: Yaml, name: string, host: string, volume: string): NodeJS.ProcessEnv {
+  const container = containerOf(workload);
+  const fields = new Map([
+    ['metadata.name', name],
+    ['metadata.namespace', namespace],
+    ['status.podIP', host],
+  ]);
+  // In a pod, the health port needs no setting, because it is that of the listener + 1000.
+  const variables: Record<string, string> = { ...imageVariables(), HOLDFAST_HEALTH_LISTEN: '0.0.0.0:8400' };
+  for (const variable of listAt(container, 'env')) {
+    const field = at(variable, 'valueFrom.fieldRef.fieldPath');
+    const given = field === undefined ? textAt(variable, 'value') : fields.get(String(field));
+    if (given === undefined) throw new Error(`no value for the field ${JSON.stringify(field)}`);
+    const value = given.replaceAll(/\$\((\w+)\)/g, (reference, other: string) => variables[other] ?? reference);
+    variables[textAt(variable, 'name')] = value;
   }
+  const moved = (value: string): string =>
+    value.replaceAll(/(?<=^|:)\d{4}\b/g, (port) => String(ports[port] ?? port)).replace(/^\/data/, volume);
+  return Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, moved(value)]));
+}
 
-  /** Runs `holdfast` as a client of the service `holdfast`, and returns its output. Throws if it fails. */
-  async holdfast(...args: readonly string[]): Promise<string> {
-    const client = { HOLDFAST_ENDPOINTS: `holdfast:${this.#ports.get('7400')}`, HOLDFAST_INSECURE: 'true' };
-    const { code, out, stderr } = await run(args, { ...client, ...this.#networkOf('127.0.0.1') });
-    if (code !== 0) throw new Error(`holdfast ${args.join(' ')} ended with ${code}: ${stderr}`);
-    return out;
-  }
+function networkOf(cluster: ProcessCluster, host: string): NodeJS.ProcessEnv {
+  return { NODE_OPTIONS: `--import ${podNetwork}`, TEST_POD_ADDRESS: host, TEST_POD_NAMES: namesFileOf(cluster) };
+}
 
-  /** Removes the data of a pod that has ended. */
-  loseVolume(name: string): void {
-    rmSync(join(this.#folder, name), { recursive: true });
-  }
+const namesFileOf = ({ folder }: ProcessCluster): string => join(folder, 'names.json');
 
-  /** The variables of the image and the container. */
-  #variablesOf({ name, workload, host }: PodParts): NodeJS.ProcessEnv {
-    const container = containerOf(workload);
-    const fields = new Map([
-      ['metadata.name', name],
-      ['metadata.namespace', namespace],
-      ['status.podIP', host],
-    ]);
-    // In a pod, the health port needs no setting, because it is that of the listener + 1000.
-    const variables: Record<string, string> = { ...imageVariables(), HOLDFAST_HEALTH_LISTEN: '0.0.0.0:8400' };
-    for (const variable of listAt(container, 'env')) {
-      const field = at(variable, 'valueFrom.fieldRef.fieldPath');
-      const given = field === undefined ? textAt(variable, 'value') : fields.get(String(field));
-      if (given === undefined) throw new Error(`no value for the field ${JSON.stringify(field)}`);
-      const value = given.replaceAll(/\$\((\w+)\)/g, (reference, other: string) => variables[other] ?? reference);
-      variables[textAt(variable, 'name')] = value;
-    }
-    const moved = (value: string): string =>
-      value
-        .replaceAll(/(?<=^|:)\d{4}\b/g, (port) => String(this.#ports.get(port) ?? port))
-        .replace(/^\/data/, join(this.#folder, name));
-    return Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, moved(value)]));
-  }
-
-  #networkOf(host: string): NodeJS.ProcessEnv {
-    return { NODE_OPTIONS: `--import ${podNetwork}`, TEST_POD_ADDRESS: host, TEST_POD_NAMES: this.#namesFile };
-  }
-
-  get #namesFile(): string {
-    return join(this.#folder, 'names.json');
-  }
-
-  #publishNames(): void {
-    const running = this.#pods.filter(({ isRunning }) => isRunning);
-    const names = this.#manifest.all('Service').flatMap((service) => namesOf(service, running));
-    const withDomains = names.flatMap(([name, hosts]) => [
-      [name, hosts],
-      [`${name}.${namespace}.svc`, hosts],
-    ]);
-    writeFileSync(`${this.#namesFile}.new`, JSON.stringify(Object.fromEntries(withDomains)));
-    renameSync(`${this.#namesFile}.new`, this.#namesFile);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#pods.map((pod) => pod.end('SIGKILL')));
-    this.#directory.remove();
-  }
+function publishNames(cluster: ProcessCluster, manifest: Manifest): void {
+  const names = manifest.all('Service').flatMap((service) => namesOf(service, podsOf(cluster)));
+  const withDomains = names.flatMap(([name, hosts]) => [
+    [name, hosts],
+    [`${name}.${namespace}.svc`, hosts],
+  ]);
+  writeFileSync(`${namesFileOf(cluster)}.new`, JSON.stringify(Object.fromEntries(withDomains)));
+  renameSync(`${namesFileOf(cluster)}.new`, namesFileOf(cluster));
 }
 
 const containerOf = (workload: Yaml): Yaml | undefined => at(workload, 'spec.template.spec.containers.0');

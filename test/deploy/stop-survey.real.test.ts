@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { checkHealth } from '../../src/cli/serve/health.ts';
-import { RealCluster } from '../api/real-cluster.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 import { freePorts } from '../support/ports.ts';
 
 /** Asks a health port whose `/can-stop` answers with this code, and whose routes all have this body. */
@@ -16,7 +16,7 @@ async function canStop(code: number, body: object, wait = 0): Promise<void> {
 }
 
 it('--can-stop asks the members itself if the node lacks the route or its leader cannot tell, and only then', async () => {
-  const cluster = await RealCluster.start();
+  const cluster = await InProcessCluster.start();
   onTestFinished(() => cluster.stop());
   onTestFinished(() => void vi.unstubAllEnvs());
   const endpoint = cluster.nodes[0]?.status().members.find(({ id }) => id === 'a')?.address;

@@ -4,14 +4,14 @@ import { afterAll, expect, it } from 'vitest';
 import type { LockDetails } from '../../src/dashboard/answers.ts';
 import { ask, closeAll, serve } from '../dashboard/site.ts';
 import { Cli, run } from '../support/cli.ts';
-import { Serving } from '../support/serving.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { until } from '../support/waiting.ts';
 
 afterAll(closeAll);
 
 it('a free lock whose only waiter was killed is shown, backed up, and loaded after a restart', async () => {
-  await using cluster = await Serving.of(['a']);
-  await using client = await cluster.connect(60_000);
+  await using cluster = await ProcessCluster.start(['a']);
+  await using client = await cluster.connect();
   const endpoints = ['--endpoints', cluster.addressOf('a')];
   const firstWaiter = async () => (await client.inspect('job')).queue[0];
   const handle = await client.acquireLock('job');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Cli, run } from '../support/cli.ts';
-import { Serving } from '../support/serving.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { monotonicNow, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -9,8 +9,8 @@ const three = ['a', 'b', 'c'] as const;
 describe('three nodes', () => {
   it('keep every acknowledged grant and release when all are killed, and free the locks of a dead client', async () => {
     needsPosix('holdfast lock');
-    await using serving = await Serving.of(three);
-    await using client = await serving.connect(30_000);
+    await using serving = await ProcessCluster.start(three);
+    await using client = await serving.connect();
     const kept = await Promise.all(['one', 'two', 'three'].map((name) => client.acquireLock(name)));
     const released = await client.acquireLock('four');
     await released.release();
@@ -61,8 +61,8 @@ describe('three nodes', () => {
   it('transfer leadership when the leader is asked to stop, without waiting for an election', async () => {
     needsPosix('SIGTERM');
     const electionTimeout = 4_000;
-    await using serving = await Serving.of(three, ['--election-timeout', `${electionTimeout}ms`]);
-    await using client = await serving.connect(60_000);
+    await using serving = await ProcessCluster.start(three, { flags: ['--election-timeout', `${electionTimeout}ms`] });
+    await using client = await serving.connect();
     const held = await client.acquireLock('kept');
     const leader = await serving.leader();
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { run } from '../support/cli.ts';
-import { Serving } from '../support/serving.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 
 describe('a data directory', () => {
   it('that another process has open, or that belongs to another node, is refused with 73', async () => {
-    await using serving = await Serving.of(['a']);
+    await using serving = await ProcessCluster.start(['a']);
     const serve = (id: string) =>
       run([
         'serve',

@@ -1,4 +1,4 @@
-import { monotonicNow } from '../support/waiting.ts';
+import { monotonicNow, until } from '../support/waiting.ts';
 
 /** A time in which a caller certainly had a lock, by `monotonicNow`. */
 interface Hold {
@@ -110,6 +110,24 @@ export class FleetRecord {
       default:
         line satisfies never;
     }
+  }
+
+  /** The running processes in this role. */
+  with(role: string): readonly string[] {
+    return [...this.roles.keys()].filter((name) => this.roles.get(name) === role).sort();
+  }
+
+  /** Waits until this many running processes are voters, and returns how long that took, in milliseconds. */
+  async untilVoters(count: number, withinMs?: number): Promise<number> {
+    const from = performance.now();
+    await until(`${count} voters`, () => this.with('voter').length >= count, withinMs);
+    return Math.round(performance.now() - from);
+  }
+
+  /** Waits for this many further grants. */
+  async untilGranted(count: number, withinMs?: number): Promise<void> {
+    const wanted = this.holds.length + count;
+    await until(`${count} grants`, () => this.holds.length >= wanted, withinMs);
   }
 
   /** The number of callers of a process that have got a lock after this time. */

@@ -6,8 +6,7 @@ import { expectKept } from '../api-surface/released.ts';
 import type { TypeSurface } from '../api-surface/surface.ts';
 import { Cli, run } from '../support/cli.ts';
 import { temporaryDirectory } from '../support/directory.ts';
-import { freePorts } from '../support/ports.ts';
-import { Serving } from '../support/serving.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { until } from '../support/waiting.ts';
 
 // The rule is that of `test/api-surface`: fields may be added, none may disappear or change its type.
@@ -19,11 +18,10 @@ const linesOf = (text: string): readonly object[] =>
     .map((line) => JSON.parse(line));
 
 it('prints the same JSON fields and sets the same variables as the release', async () => {
-  const [health = 0] = await freePorts(1);
-  const healthListen = `127.0.0.1:${health}`;
   const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   const journal = join(folder, 'journal');
-  await using serving = await Serving.of(['a'], ['--health-listen', healthListen, '--journal', journal]);
+  await using serving = await ProcessCluster.start(['a'], { health: true, flags: ['--journal', journal] });
+  const healthListen = serving.healthAddressOf('a');
   const printed = async (...args: readonly string[]): Promise<readonly object[]> => {
     const { out, stderr } = await run([...args], { HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
     return linesOf(`${out}\n${stderr}`);

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { Cli } from '../support/cli.ts';
-import { Serving } from '../support/serving.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 import { until } from '../support/waiting.ts';
 
 it('a lock goes past a waiter that was killed, while its session still exists', async () => {
-  await using cluster = await Serving.of(['a', 'b']);
-  await using client = await cluster.connect(60_000);
+  await using cluster = await ProcessCluster.start(['a', 'b']);
+  await using client = await cluster.connect();
   await client.raiseLevel();
   const held = await client.acquireLock('job');
   const first = async () => (await client.inspect('job')).queue[0];

@@ -1,19 +1,16 @@
 import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll } from 'vitest';
 import { Cli, run } from '../support/cli.ts';
-import { Serving } from '../support/serving.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
 
 /** Runs `holdfast lock` or `holdfast elect` with a cluster of one node, which lasts as long as the tests of a file. */
 export function withOneNode(command: 'lock' | 'elect') {
-  let serving: Serving;
+  let serving: ProcessCluster;
   let client: Promise<HoldfastClient> | undefined;
   beforeAll(async () => {
-    serving = await Serving.of(['a']);
+    serving = await ProcessCluster.start(['a']);
   });
-  afterAll(async () => {
-    await (await client)?.close();
-    await serving[Symbol.asyncDispose]();
-  });
+  afterAll(() => serving.stop());
   const environment = (): NodeJS.ProcessEnv => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
 
   return {

@@ -19,9 +19,11 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.5.0': 'd7e52cc7',
 };
 
+/** The URL of the main entry of a build, by default that of this repository. */
+export const entryUrlOf = (root: string = repository): string => pathToFileURL(join(root, 'dist/src/index.js')).href;
+
 /** The main entry of a build. Its type is that of this version, of which it has a part. */
-export const entryOf = (root: string): Promise<typeof import('holdfast')> =>
-  import(pathToFileURL(join(root, 'dist', 'src', 'index.js')).href);
+export const entryOf = (root: string): Promise<typeof import('holdfast')> => import(entryUrlOf(root));
 
 /**
  * The folder of a build of `commit`, made of the history of this clone and kept in the temporary folder for the next run.

@@ -4,10 +4,10 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
-import { quick } from '../api/real-cluster.ts';
 import { parseText } from '../metrics/parse-text.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { quick } from '../support/quick.ts';
 import { until } from '../support/waiting.ts';
 import { metricIn, recordingLogger, withFaults } from './thread/threads.ts';
 

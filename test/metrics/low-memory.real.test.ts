@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { quick } from '../api/real-cluster.ts';
 import { freshDirectory, metricIn, programOf } from '../host/thread/threads.ts';
+import { quick } from '../support/quick.ts';
 
 /** Keeps 48 MiB, and collects until the log says so. */
 const filling = `

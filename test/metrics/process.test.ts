@@ -5,9 +5,9 @@ import { getHeapStatistics } from 'node:v8';
 import { afterAll, expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { measureMemory } from '../../src/platform/index.ts';
-import { quick } from '../api/real-cluster.ts';
-import { Authority } from '../security/authority.ts';
+import { Authority } from '../support/authority.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
 import { parseText, totalOf } from './parse-text.ts';
 
 const authority = new Authority();

@@ -4,7 +4,7 @@ import { rootCertificates } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { alternativeNamesIn, purposesIn } from '../../src/transport/tls/certificate-extensions.ts';
 import { namesOf } from '../../src/transport/tls/certificate-names.ts';
-import { Authority } from './authority.ts';
+import { Authority } from '../support/authority.ts';
 
 it('the names and purposes that are read for Deno are those that Node.js reports', () => {
   const authority = new Authority();

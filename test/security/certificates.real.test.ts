@@ -6,7 +6,7 @@ import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
 import { clientName, isValidFor, shownNames } from '../../src/transport/tls/certificate-names.ts';
 import { nodeRefusal } from '../../src/transport/tls/node-identity.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
-import { Authority } from './authority.ts';
+import { Authority } from '../support/authority.ts';
 
 const authority = new Authority();
 const other = new Authority('Other authority');

@@ -4,7 +4,7 @@ import { afterAll, expect, it } from 'vitest';
 import { systemClock } from '../../src/platform/index.ts';
 import { probeTls, type TlsOutcome } from '../../src/transport/dial/tls-probe.ts';
 import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
-import { Authority } from './authority.ts';
+import { Authority } from '../support/authority.ts';
 
 const authority = new Authority();
 afterAll(() => authority.remove());

@@ -12,13 +12,13 @@ import {
   sourcesIn,
   type TlsSecurity,
 } from '../../src/transport/index.ts';
-import { quick } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
+import { Authority } from '../support/authority.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { TcpProxy } from '../support/proxy.ts';
+import { quick } from '../support/quick.ts';
 import { TestNode, Waitable } from '../transport/node.ts';
-import { Authority } from './authority.ts';
 
 const authority = new Authority();
 const closing: (() => unknown)[] = [];

@@ -1,19 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { RealCluster } from '../api/real-cluster.ts';
-import { Authority } from './authority.ts';
+import { Authority } from '../support/authority.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 describe('three nodes with TLS', () => {
   let authority: Authority;
-  let cluster: RealCluster;
+  let cluster: InProcessCluster;
 
   beforeAll(async () => {
     authority = new Authority();
-    cluster = await RealCluster.prepare();
-    const opening = Object.keys(cluster.members).map((id) => {
-      const { directory } = authority.issue(id, { names: [`URI:holdfast:node:${id}`, 'IP:127.0.0.1'] });
-      return { id, options: { tls: directory, readyTimeout: 60_000 } };
-    });
-    await Promise.all(opening.map(({ id, options }) => cluster.open(id, options)));
+    cluster = await InProcessCluster.start({ tls: authority });
   });
   afterAll(async () => {
     await cluster.stop();
@@ -22,7 +17,7 @@ describe('three nodes with TLS', () => {
 
   it('grant a lock to a client with a certificate of their authority, and all of them know its holder', async () => {
     const { directory } = authority.issue('billing', { purposes: 'clientAuth' });
-    const client = await cluster.connect(cluster.endpoints, { tls: directory, sessionTtl: 30_000 });
+    const client = await cluster.connect({ tls: directory });
 
     await using lock = await client.acquireLock('invoices');
 
@@ -30,7 +25,7 @@ describe('three nodes with TLS', () => {
   });
 
   it('refuse a client without TLS', async () => {
-    await expect(cluster.connect()).rejects.toMatchObject({
+    await expect(cluster.connect({ tls: undefined })).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',
       message: expect.stringContaining('accepts only encrypted connections'),
     });
@@ -41,7 +36,7 @@ describe('three nodes with TLS', () => {
     onTestFinished(() => other.remove());
     const { cert, key } = other.issue('billing');
 
-    await expect(cluster.connect(cluster.endpoints, { tls: { cert, key, ca: authority.ca } })).rejects.toMatchObject({
+    await expect(cluster.connect({ tls: { cert, key, ca: authority.ca } })).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',
       message: expect.stringContaining('its certificate is not trusted'),
     });

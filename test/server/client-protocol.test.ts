@@ -20,9 +20,9 @@ import {
   type PeerHandlers,
   type Value,
 } from '../../src/transport/index.ts';
-import { quick } from '../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { quick } from '../support/quick.ts';
 import { StreamHarness } from './stream-harness.ts';
 
 let directory: TemporaryDirectory;

@@ -1,11 +1,14 @@
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Ending, Subprocess } from './subprocess.ts';
 
-const main = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
+const repository = fileURLToPath(new URL('../..', import.meta.url));
 
 /** A running `holdfast`, whatever the command. It inherits no variable that configures Holdfast. */
 export class Cli extends Subprocess {
-  constructor(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+  /** `root`: the folder with the `dist` to run. */
+  constructor(args: readonly string[], environment: NodeJS.ProcessEnv = {}, root: string = repository) {
+    const main = join(root, 'dist/src/cli/main.js');
     const { PATH, HOME, TMPDIR } = process.env;
     super([main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH, HOME, TMPDIR, ...environment } });
   }

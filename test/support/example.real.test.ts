@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { Serving } from './serving.ts';
+import { ProcessCluster } from './process-cluster.ts';
 
 it('a leader that is cut off is replaced, and a lock that it granted stays held', async () => {
-  await using cluster = await Serving.withLinks(['a', 'b', 'c']);
-  await using client = await cluster.connect(60_000);
+  await using cluster = await ProcessCluster.start(['a', 'b', 'c'], { links: {} });
+  await using client = await cluster.connect();
   const handle = await client.acquireLock('job');
   const former = await cluster.leader();
   const others = cluster.ids.filter((id) => id !== former);

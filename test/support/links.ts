@@ -29,7 +29,7 @@ export interface LinksOptions {
   readonly roundTripMs?: ((from: string, to: string) => number) | undefined;
 }
 
-interface Link {
+export interface Link {
   readonly from: string;
   readonly to: LinkedNode;
   readonly proxy: TcpProxy;
@@ -38,10 +38,10 @@ interface Link {
 
 /** One proxy from each host to each node. A process uses those of a host if it has the variables `environmentOf` it. */
 export class Links implements AsyncDisposable {
-  readonly #links: readonly Link[];
+  readonly all: readonly Link[];
 
   private constructor(links: readonly Link[]) {
-    this.#links = links;
+    this.all = links;
   }
 
   static async between(nodes: readonly LinkedNode[], options: LinksOptions = {}): Promise<Links> {
@@ -78,16 +78,16 @@ export class Links implements AsyncDisposable {
 
   /** Ends all cuts, and delivers what was held back. */
   heal(): void {
-    for (const { proxy } of this.#links) proxy.resume();
+    for (const { proxy } of this.all) proxy.resume();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#links.map(({ proxy }) => proxy.close()));
+    await Promise.all(this.all.map(({ proxy }) => proxy.close()));
   }
 
   /** Throws if there is none, so that no test passes with a fault that has hit nothing. */
   #select(which: string, matches: (link: Link) => boolean): readonly Link[] {
-    const found = this.#links.filter(matches);
+    const found = this.all.filter(matches);
     if (found.length === 0) throw new Error(`there is no link ${which}`);
     return found;
   }

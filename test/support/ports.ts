@@ -1,6 +1,9 @@
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
+/** `host:port` by node id. */
+export type Addresses = Readonly<Record<string, string>>;
+
 /**
  * The blocks end below the ports that systems give to outgoing connections, which could take the port of a node while
  * it is down. They begin above the fixed ports of the golden data.
@@ -30,7 +33,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
 export const freeAddress = async (): Promise<string> => `127.0.0.1:${(await freePorts(1))[0]}`;
 
 /** Like `freePorts`, with an address for each id, as the option `members` takes them. */
-export async function freeAddresses(ids: readonly string[]): Promise<Readonly<Record<string, string>>> {
+export async function freeAddresses(ids: readonly string[]): Promise<Addresses> {
   const ports = await freePorts(ids.length);
   return Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
 }

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ProxyNetwork } from '../chaos/proxy-network.ts';
+import { Links } from './links.ts';
 import { TcpProxy } from './proxy.ts';
 import { until } from './waiting.ts';
 
@@ -232,7 +233,8 @@ describe('a network of proxies', () => {
   it('with a one-way cut stalls only the data in that direction', async () => {
     const other = new Far();
     const port = await other.listen();
-    const network = await ProxyNetwork.of({ a: proxy.port, b: port }, ['c']);
+    await using links = await Links.between([{ id: 'b', address: `127.0.0.1:${port}`, port }], { clients: ['a', 'c'] });
+    const network = new ProxyNetwork(links);
     const nears = ['a', 'c'].map((from) => new Near(network.accessOf(from).proxyPorts[`127.0.0.1:${port}`] ?? 0));
     dialled.push(...nears);
 
@@ -244,6 +246,5 @@ describe('a network of proxies', () => {
     await network.heal();
     await until('the byte of a', () => other.heard === '10');
     other.close();
-    await network.close();
   });
 });

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { ProcessGroup } from './process-group.ts';
+import { ProcessCluster } from './process-cluster.ts';
 import { runToEnd, Subprocess } from './subprocess.ts';
 
 const echo = ['-e', 'process.stdin.pipe(process.stdout)'];
@@ -32,11 +32,11 @@ it('a run to the end returns the exact output, and fails for a program that does
 });
 
 it('a group kills all its processes, also one whose name was taken, and removes its directory', async () => {
-  const group = new ProcessGroup();
+  const group = await ProcessCluster.prepare();
   const started = ['a', 'a'].map((name) => group.add(name, new Subprocess(echo)));
-  expect(group.get('a')).toBe(started[1]);
+  expect(group.node('a')).toBe(started[1]);
 
-  await group[Symbol.asyncDispose]();
+  await group.stop();
 
   expect(started.map(({ ending }) => ending)).toEqual(['SIGKILL', 'SIGKILL']);
   expect(existsSync(group.folder)).toBe(false);

@@ -26,15 +26,35 @@ export async function until<T>(
   }
 }
 
+/** Resolves with undefined if the promise takes longer than `ms`. */
+export async function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<undefined>((resolve) => {
+    timer = setTimeout(() => resolve(undefined), ms);
+  });
+  const first = await Promise.race([promise, late]);
+  clearTimeout(timer);
+  return first;
+}
+
 /** A process that ended counts as dead before its parent has waited for it. */
 export function isAlive(pid: number): boolean {
   try {
     if (process.platform === 'win32') return process.kill(pid, 0);
     if (process.platform !== 'linux') return !execFileSync('ps', ['-o', 'state=', '-p', String(pid)]).includes('Z');
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return !/^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2));
+    return !'ZX'.includes(stateOf(pid));
   } catch {
     return false;
+  }
+}
+
+/** The state of a process on Linux, for example `T` for stopped, and `X` if it is gone. */
+export function stateOf(pid: number): string {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    return stat.charAt(stat.lastIndexOf(')') + 2);
+  } catch {
+    return 'X';
   }
 }
 

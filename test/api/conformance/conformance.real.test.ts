@@ -2,20 +2,21 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
-import { quick, RealCluster } from '../real-cluster.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
+import { quick } from '../../support/quick.ts';
 import { conformance, gatewayConformance, sessionTtl } from './conformance.ts';
 
 describe('in a cluster of three', () => {
-  let cluster: RealCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await RealCluster.start({ sessionTtl });
+    cluster = await InProcessCluster.start({ node: { sessionTtl } });
   });
   afterAll(() => cluster.stop());
 
   gatewayConformance('the leader', async () => ({ subject: cluster.leader, other: cluster.follower }));
   conformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
   conformance('a remote client', async () => ({
-    subject: await cluster.connect(cluster.endpoints, { sessionTtl }),
+    subject: await cluster.connect({ sessionTtl }),
     other: cluster.follower,
   }));
 });

@@ -1,17 +1,17 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HoldfastClient } from '../../../src/index.ts';
-import { RealCluster } from '../real-cluster.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 
-let cluster: RealCluster;
+let cluster: InProcessCluster;
 
 beforeEach(async () => {
-  cluster = await RealCluster.prepare();
+  cluster = await InProcessCluster.prepare();
 });
 
 afterEach(() => cluster.stop());
 
 const asking = (requireLeader: boolean, readyTimeout = 5_000): Promise<HoldfastClient> =>
-  cluster.connect([cluster.members['a'] ?? ''], { requireLeader, readyTimeout });
+  cluster.connect({ endpoints: [cluster.addressOf('a')], requireLeader, readyTimeout });
 
 describe('a blank node', () => {
   it('reports its status to a client that requires no leader, and refuses other clients', async () => {

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../../src/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
-import { Authority } from '../../security/authority.ts';
+import { Authority } from '../../support/authority.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
-import { quick } from '../real-cluster.ts';
+import { quick } from '../../support/quick.ts';
 
 describe.each([false, true])('connect with waitForLeader: false, thread: %s', (thread) => {
   /** The node does not run before `startNode`. */

@@ -8,8 +8,8 @@ import { GrpcTransport } from '../../../src/transport/index.ts';
 import { LevelDbStore } from '../../../storage/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
+import { quick } from '../../support/quick.ts';
 import { pollMsMax } from '../../support/waiting.ts';
-import { quick } from '../real-cluster.ts';
 
 const modes = ['embedded', 'shared', 'join', 'auto'] as const;
 

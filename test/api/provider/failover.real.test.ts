@@ -1,13 +1,14 @@
 import { createServer, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { freePorts } from '../../support/ports.ts';
-import { quick, RealCluster } from '../real-cluster.ts';
+import { quick } from '../../support/quick.ts';
 
-let cluster: RealCluster;
+let cluster: InProcessCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.start();
+  cluster = await InProcessCluster.start();
 });
 
 afterEach(() => cluster.revive());
@@ -66,7 +67,7 @@ describe('a remote client', () => {
   });
 
   it('is served by the leader once it is busy, whichever node it contacted first', async () => {
-    const client = await cluster.connect([addressOf(cluster.follower)]);
+    const client = await cluster.connect({ endpoints: [addressOf(cluster.follower)] });
 
     await Promise.all(Array.from({ length: 20 }, (_, at) => client.acquireLock(`busy/${at}`)));
 

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { TcpProxy } from '../../support/proxy.ts';
-import { quick } from '../real-cluster.ts';
+import { quick } from '../../support/quick.ts';
 
 const closing: (() => Promise<void>)[] = [];
 afterEach(async () => {

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { freePorts } from '../../support/ports.ts';
 import { outcomeOf } from '../pair.ts';
-import { RealCluster } from '../real-cluster.ts';
 
-let cluster: RealCluster;
+let cluster: InProcessCluster;
 beforeEach(async () => {
-  cluster = await RealCluster.prepare();
+  cluster = await InProcessCluster.prepare();
 });
 afterEach(() => cluster.stop());
 

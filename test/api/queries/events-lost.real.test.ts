@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
+import { quick } from '../../support/quick.ts';
 import { freshName, outcomeOf } from '../pair.ts';
-import { quick } from '../real-cluster.ts';
 
 let directory: TemporaryDirectory;
 let node: HoldfastNode;

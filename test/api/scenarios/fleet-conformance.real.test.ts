@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
+import { quick } from '../../support/quick.ts';
 import { conformance, gatewayConformance, sessionTtl } from '../conformance/conformance.ts';
-import { quick } from '../real-cluster.ts';
 
 /** Runs all tests for the first of these providers, and those of the connection for the second, which has a thread. */
 function describeFleet(title: string, open: (folder: string) => Promise<readonly FleetProvider[]>): void {

@@ -1,17 +1,18 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
+import { quick } from '../../support/quick.ts';
 import { conformance, gatewayConformance, sessionTtl } from '../conformance/conformance.ts';
-import { quick, RealCluster } from '../real-cluster.ts';
 
 const thread = true;
 
 describe('in a cluster of three, with a thread', () => {
-  let cluster: RealCluster;
+  let cluster: InProcessCluster;
   let follower: HoldfastNode;
   let other: HoldfastNode;
   beforeAll(async () => {
-    cluster = await RealCluster.prepare();
+    cluster = await InProcessCluster.prepare();
     const opening = cluster.open('c', { thread, sessionTtl, avoidLeadership: true });
     [follower, other] = await Promise.all([
       opening,
@@ -24,7 +25,7 @@ describe('in a cluster of three, with a thread', () => {
   conformance('a follower', async () => ({ subject: follower, other }));
   // With this option each call leaves at once, and not at the end of its turn.
   gatewayConformance('a remote client with maxEventLoopBlock', async () => ({
-    subject: await cluster.connect(cluster.endpoints, { thread, sessionTtl, maxEventLoopBlock: 10_000 }),
+    subject: await cluster.connect({ thread, sessionTtl, maxEventLoopBlock: 10_000 }),
     other,
   }));
 });

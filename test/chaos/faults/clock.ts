@@ -1,5 +1,5 @@
+import { within } from '../../support/waiting.ts';
 import type { Host } from '../host.ts';
-import { within } from '../process-cluster.ts';
 import type { FaultContext, FaultResult } from './fault.ts';
 
 const steps = [

@@ -1,4 +1,5 @@
 import type { Host } from '../host.ts';
+import { leaderOf } from '../hosts.ts';
 import type { FaultControl } from '../shim.ts';
 import type { FaultContext, FaultResult } from './fault.ts';
 
@@ -12,7 +13,7 @@ const pollMs = 50;
 /** Makes the disk of a node slow, hanging, failing or full. A node that had to stop is restarted on a working disk. */
 export async function disk(context: FaultContext): Promise<FaultResult> {
   const { cluster, random, history } = context;
-  const host = (random.chance(0.5) ? await cluster.leader() : undefined) ?? random.pick(cluster.nodes);
+  const host = (random.chance(0.5) ? await leaderOf(cluster) : undefined) ?? random.pick(cluster.nodes);
   const { orders } = host;
   if (orders === undefined) return { what: 'disk: no shim', acted: false };
   const failure = random.pick(failures);

@@ -1,8 +1,8 @@
 import type { RandomStream } from '../../../src/testing/index.ts';
 import type { HistoryWriter } from '../history-writer.ts';
 import type { Host } from '../host.ts';
+import type { Hosts } from '../hosts.ts';
 import type { Problems } from '../problems.ts';
-import type { ProcessCluster } from '../process-cluster.ts';
 import type { Tally } from '../tally.ts';
 
 export const faultKinds = ['kill', 'pause', 'partition', 'disk', 'clock', 'members', 'power'] as const;
@@ -11,7 +11,7 @@ export type FaultKind = (typeof faultKinds)[number];
 
 /** The cluster, and the random stream of the fault. */
 export interface FaultContext {
-  readonly cluster: ProcessCluster;
+  readonly cluster: Hosts;
   readonly history: HistoryWriter;
   readonly problems: Problems;
   readonly tally: Tally;

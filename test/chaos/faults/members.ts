@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../support/waiting.ts';
 import type { Host } from '../host.ts';
 import type { Answer, Question } from '../messages.ts';
-import { within } from '../process-cluster.ts';
 import type { FaultContext, FaultResult } from './fault.ts';
 
 /** How long the cluster may take to remove or admit a node while others come back, in milliseconds. */

@@ -1,3 +1,4 @@
+import { leaderOf } from '../hosts.ts';
 import type { FaultContext, FaultResult } from './fault.ts';
 import { rotated } from './victims.ts';
 
@@ -42,7 +43,7 @@ async function inject(shape: Shape, context: FaultContext): Promise<void> {
       await network.separate([one], without(all, [one]));
       return await rest(seconds(context));
     case 'isolate-leader': {
-      const leader = (await cluster.leader())?.name ?? one;
+      const leader = (await leaderOf(cluster))?.name ?? one;
       // Its clients stay connected to it, so that they would notice wrong answers.
       await network.separate([leader], without(nodes, [leader]));
       return await rest(seconds(context));

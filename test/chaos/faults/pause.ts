@@ -1,4 +1,4 @@
-import { timings, ttls } from '../process-cluster.ts';
+import { timings, ttls } from '../hosts.ts';
 import { type FaultContext, type FaultResult, namesOf } from './fault.ts';
 import { victims } from './victims.ts';
 

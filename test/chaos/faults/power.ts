@@ -1,5 +1,6 @@
+import { within } from '../../support/waiting.ts';
+import { witnessSeat } from '../hosts.ts';
 import { Witness } from '../power/witness.ts';
-import { within, witnessSeat } from '../process-cluster.ts';
 import type { FaultContext, FaultResult } from './fault.ts';
 
 const what = 'power loss of all nodes';

@@ -1,4 +1,5 @@
 import type { Host } from '../host.ts';
+import { leaderOf } from '../hosts.ts';
 import type { FaultContext } from './fault.ts';
 
 /** The processes that a fault affects. */
@@ -16,11 +17,11 @@ export async function victims({ cluster, random }: FaultContext): Promise<Victim
   const { nodes, clients } = cluster;
   switch (who) {
     case 'the leader': {
-      const leader = await cluster.leader();
+      const leader = await leaderOf(cluster);
       return leader === undefined ? { who: 'a node', hosts: [random.pick(nodes)] } : { who, hosts: [leader] };
     }
     case 'a follower': {
-      const leader = await cluster.leader();
+      const leader = await leaderOf(cluster);
       return { who, hosts: [random.pick(nodes.filter((node) => node !== leader))] };
     }
     case 'a minority':

@@ -1,86 +1,66 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { type JobEvent, violationsOfJobs } from '../../sim/fleet/job-oracle.ts';
-import { freeAddresses } from '../../support/ports.ts';
-import { ProcessGroup } from '../../support/process-group.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
+import { autoJoinOptions, type Launch } from '../../support/program.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { monotonicNow, until } from '../../support/waiting.ts';
 
-const program = fileURLToPath(new URL('../child/fleet-jobs.mjs', import.meta.url));
+const script = fileURLToPath(new URL('../child/fleet-jobs.mjs', import.meta.url));
 
 /** See test/README.md. */
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
 const names = ['a', 'b', 'c', 'd'];
-const timeoutMs = 120_000;
 
 type Fault = 'kill' | 'pause' | 'empty disk' | 'kill all';
 
-/** Real processes that run the same scheduled jobs. */
-class Fleet implements AsyncDisposable {
-  readonly #processes = new ProcessGroup();
-  readonly #journal = this.#processes.pathOf('journal');
-  readonly #roles = new Map<Subprocess, unknown>();
-  /** Undefined if the processes share a node. */
-  readonly #founders: Readonly<Record<string, string>> | undefined;
+/** The role that each process has reported last. */
+const roles = new WeakMap<Subprocess, unknown>();
 
-  constructor(founders: Readonly<Record<string, string>> | undefined) {
-    this.#founders = founders;
-    writeFileSync(this.#journal, '');
-    for (const name of names) this.#start(name);
-  }
+const journalIn = (folder: string): string => join(folder, 'journal');
 
-  get events(): readonly (JobEvent & { readonly pid: number })[] {
-    const lines = readFileSync(this.#journal, 'utf8').split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line));
-  }
+/** A process that runs the same scheduled jobs as all others. Unless it joins, it shares their node. */
+function runJobs(launch: Launch, joins: boolean): Subprocess {
+  const folder = dirname(launch.dataDir);
+  const options = joins ? autoJoinOptions(launch) : { shared: true, dataDir: join(folder, 'shared') };
+  const args = [script, journalIn(folder), JSON.stringify(options)];
+  const subprocess = new Subprocess(args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  subprocess.child.on('message', (role) => roles.set(subprocess, role));
+  return subprocess;
+}
 
-  /** The processes whose nodes vote. */
-  get voters(): readonly string[] {
-    return names.filter((name) => ['host', 'voter'].includes(String(this.#roles.get(this.#processes.get(name)))));
-  }
+function eventsOf({ folder }: ProcessCluster): readonly (JobEvent & { readonly pid: number })[] {
+  const lines = readFileSync(journalIn(folder), 'utf8').split('\n').slice(0, -1);
+  return lines.map((line) => JSON.parse(line));
+}
 
-  /** Waits until all voters run, and each process has completed a call for a new slot. */
-  async recover(): Promise<void> {
-    await until('all voters', () => this.voters.length === (this.#founders === undefined ? 1 : 3), timeoutMs);
-    const from = Date.now();
-    const served = (): number =>
-      new Set(this.events.flatMap(({ kind, slot, pid }) => (kind === 'returned' && slot > from ? [pid] : []))).size;
-    await until('jobs in all processes', () => served() === names.length, timeoutMs);
-  }
+const votersOf = (fleet: ProcessCluster): readonly string[] =>
+  names.filter((name) => ['host', 'voter'].includes(String(roles.get(fleet.node(name)))));
 
-  async inject(fault: Fault, victim: string): Promise<void> {
-    await until('a job at work', () => this.events.at(-1)?.kind === 'began', timeoutMs);
-    if (fault === 'pause') {
-      const from = monotonicNow();
-      this.#processes.get(victim).signal('SIGSTOP');
-      await until('more than a session TTL', () => monotonicNow() - from > 3_000);
-      return this.#processes.get(victim).signal('SIGCONT');
-    }
-    const victims = fault === 'kill all' ? names : [victim];
-    await Promise.all(victims.map((name) => this.#processes.get(name).kill()));
-    if (fault === 'empty disk') rmSync(this.#processes.pathOf(victim), { recursive: true });
-    for (const name of victims) this.#start(name);
-  }
+/** Waits until all voters run, and each process has completed a call for a new slot. */
+async function recover(fleet: ProcessCluster, joins: boolean): Promise<void> {
+  await until('all voters', () => votersOf(fleet).length === (joins ? 3 : 1));
+  const from = Date.now();
+  const served = (): number =>
+    new Set(eventsOf(fleet).flatMap(({ kind, slot, pid }) => (kind === 'returned' && slot > from ? [pid] : []))).size;
+  await until('jobs in all processes', () => served() === names.length);
+}
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#processes[Symbol.asyncDispose]();
+async function inject(fleet: ProcessCluster, fault: Fault, victim: string): Promise<void> {
+  await until('a job at work', () => eventsOf(fleet).at(-1)?.kind === 'began');
+  if (fault === 'pause') {
+    const from = monotonicNow();
+    fleet.node(victim).signal('SIGSTOP');
+    await until('more than a session TTL', () => monotonicNow() - from > 3_000);
+    return fleet.node(victim).signal('SIGCONT');
   }
-
-  #start(nodeId: string): void {
-    const founders = this.#founders;
-    const dataDir = this.#processes.pathOf(founders === undefined ? 'shared' : nodeId);
-    const own = founders
-      ? { join: 'auto', nodeId, founders, listen: founders[nodeId] ?? '127.0.0.1:0' }
-      : { shared: true };
-    const args = [program, this.#journal, JSON.stringify({ ...own, dataDir })];
-    const subprocess = this.#processes.add(
-      nodeId,
-      new Subprocess(args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }),
-    );
-    subprocess.child.on('message', (role) => this.#roles.set(subprocess, role));
-  }
+  const victims = fault === 'kill all' ? names : [victim];
+  await Promise.all(victims.map((name) => fleet.node(name).kill()));
+  if (fault === 'empty disk') fleet.wipe(victim);
+  for (const name of victims) fleet.start(name);
 }
 
 it.each<[string, boolean, readonly Fault[]]>([
@@ -90,17 +70,19 @@ it.each<[string, boolean, readonly Fault[]]>([
   'jobs of processes that %s violate no invariant, and resume after each fault',
   async (title, joins, faults) => {
     const stream = new RandomStream(rounds, title);
-    const founders = await freeAddresses(names.slice(0, 3));
-    await using fleet = new Fleet(joins ? founders : undefined);
-    await fleet.recover();
+    const program = (launch: Launch): Subprocess => runJobs(launch, joins);
+    await using fleet = await ProcessCluster.prepare(names.slice(0, 3), { joining: names.slice(3), program });
+    writeFileSync(journalIn(fleet.folder), '');
+    for (const name of names) fleet.start(name);
+    await recover(fleet, joins);
     const drawn = Array.from({ length: (rounds - 1) * faults.length }, () => stream.pick(faults));
 
     for (const fault of [...faults, ...drawn]) {
-      await fleet.inject(fault, stream.pick(fleet.voters));
-      await fleet.recover();
+      await inject(fleet, fault, stream.pick(votersOf(fleet)));
+      await recover(fleet, joins);
     }
 
-    expect(violationsOfJobs(fleet.events)).toEqual([]);
+    expect(violationsOfJobs(eventsOf(fleet))).toEqual([]);
   },
   rounds * 300_000,
 );

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { RealCluster } from '../../api/real-cluster.ts';
 import { postgresql } from '../../fencing/databases.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { monotonicNow, until } from '../../support/waiting.ts';
 
@@ -26,8 +26,8 @@ interface Note {
 
 /** Three nodes in this process, and clients in processes of their own. */
 async function start(size: number, environment: Readonly<Record<string, string>> = {}) {
-  const cluster = await RealCluster.start();
-  const endpoints = cluster.leader.status().members.map(({ address }) => address);
+  const cluster = await InProcessCluster.start();
+  const { endpoints } = cluster;
   const notes: Note[] = [];
   const children = Array.from({ length: size }, () => {
     const from = new Subprocess([program, endpoints.join(), String(ttlMs), String(count)], {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { Cli, run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { isAlive, monotonicNow, until } from '../../support/waiting.ts';
 import { isLinux, isPosix } from '../../systems.ts';
 import { lastTickOf, processOf, tickingArgs } from '../locking.ts';
@@ -190,7 +190,7 @@ describe.runIf(isPosix)('the command of a holdfast lock that is killed', () => {
 
 describe.runIf(isPosix)('a cluster that is gone', () => {
   it('terminates the command in time, with exit code 76', async () => {
-    await using other = await Serving.of(['a']);
+    await using other = await ProcessCluster.start(['a']);
     const args = ['lock', 'x', '--ttl', '2s', '--endpoints', other.addressOf('a'), ...tickingArgs('SIGTERM')];
     await using holder = new Cli(args);
     await processOf(holder);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { Manifest, Namespace, type Pod, untilReady } from '../../deploy/pods.ts';
+import { holdfast, Manifest, type Pod, rollOut, startPod, untilReady } from '../../deploy/pods.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
 /** Asks a pod for a report until it makes one in one of these roles, and returns the token of its lock. */
@@ -12,28 +13,28 @@ const tokenOf = (pod: Pod, roles: readonly string[]): Promise<number> =>
 
 it('autoscaled pods become standbys and leave again, and the fleet survives the loss of a machine', async () => {
   const manifest = new Manifest('deploy/kubernetes/autoscaled/app.yaml');
-  const [founders, shop] = [manifest.object('StatefulSet', 'holdfast'), manifest.object('Deployment', 'shop')];
-  await using namespace = await Namespace.of(manifest);
-  const [one, two] = [namespace.start(shop, 'shop-7d9c5b-k2x8q'), namespace.start(shop, 'shop-7d9c5b-w4n6z')];
+  const [founders, shop] = [manifest.workload('StatefulSet', 'holdfast'), manifest.workload('Deployment', 'shop')];
+  await using cluster = await ProcessCluster.prepare();
+  const [one, two] = [startPod(cluster, shop, 'shop-7d9c5b-k2x8q'), startPod(cluster, shop, 'shop-7d9c5b-w4n6z')];
   await until('the application without a cluster', async () => (await one.probe('readinessProbe')) === 200);
   expect(await one.isReady()).toBe(false);
-  const [founder] = await namespace.rollOut(founders);
+  const [founder] = await rollOut(cluster, founders);
   await untilReady([one, two]);
   await tokenOf(two, ['standby']);
   const firstToken = await tokenOf(one, ['standby']);
-  await expect(namespace.holdfast('members', 'resize', '5')).rejects.toThrow('only the founders');
+  await expect(holdfast(cluster, 'members', 'resize', '5')).rejects.toThrow('only the founders');
 
-  expect(await two.end('SIGTERM')).toBe(0);
-  const three = namespace.start(shop, 'shop-7d9c5b-p7r3m');
+  expect(await two.kill('SIGTERM')).toBe(0);
+  const three = startPod(cluster, shop, 'shop-7d9c5b-p7r3m');
   await untilReady([three]);
   await tokenOf(three, ['standby']);
 
-  await Promise.all([founder?.end('SIGKILL'), one.end('SIGKILL')]);
-  namespace.loseVolume('holdfast-0');
+  await Promise.all([founder?.kill('SIGKILL'), one.kill('SIGKILL')]);
+  cluster.wipe('holdfast-0');
   expect(await tokenOf(three, ['standby'])).toBeGreaterThan(firstToken);
-  await untilReady([namespace.start(founders, 'holdfast-0', { HOLDFAST_FOUNDED: 'true' })]);
+  await untilReady([startPod(cluster, founders, 'holdfast-0', { HOLDFAST_FOUNDED: 'true' })]);
 
-  const members = (await namespace.holdfast('members')).match(/^(holdfast|shop)-\S+/gm) ?? [];
+  const members = (await holdfast(cluster, 'members')).match(/^(holdfast|shop)-\S+/gm) ?? [];
   const running = new Set(members.filter((name) => name !== one.name));
   expect(running).toEqual(new Set(['holdfast-0', 'holdfast-1', 'holdfast-2', three.name]));
 });

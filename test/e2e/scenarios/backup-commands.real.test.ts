@@ -2,15 +2,16 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Cli, run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
-const environmentOf = (serving: Serving) => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
+const environmentOf = (serving: ProcessCluster) => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
 
-const tryLock = (serving: Serving) => run(['lock', 'x', '--timeout', '1s', '--', 'true'], environmentOf(serving));
+const tryLock = (serving: ProcessCluster) =>
+  run(['lock', 'x', '--timeout', '1s', '--', 'true'], environmentOf(serving));
 
 /** Writes a backup of a cluster that has granted a lock, and returns its path. */
-async function backedUp(serving: Serving): Promise<string> {
+async function backedUp(serving: ProcessCluster): Promise<string> {
   const file = join(serving.folder, 'backup.jsonl');
   expect(await tryLock(serving)).toMatchObject({ code: 0 });
   expect(await run(['backup', file], environmentOf(serving))).toMatchObject({ code: 0, stderr: '' });
@@ -19,7 +20,7 @@ async function backedUp(serving: Serving): Promise<string> {
 
 describe('holdfast backup', () => {
   it('replaces a good backup only by a complete one, and leaves nothing else behind', async () => {
-    await using serving = await Serving.of(['a']);
+    await using serving = await ProcessCluster.start(['a']);
     const file = await backedUp(serving);
     const before = readFileSync(file, 'utf8');
     const names = readdirSync(serving.folder);
@@ -35,7 +36,7 @@ describe('holdfast backup', () => {
   });
 
   it('does not replace a device', async () => {
-    await using serving = await Serving.of(['a']);
+    await using serving = await ProcessCluster.start(['a']);
 
     expect(await run(['backup', '/dev/null'], environmentOf(serving))).toMatchObject({ code: 64 });
   });
@@ -43,9 +44,9 @@ describe('holdfast backup', () => {
 
 describe('holdfast restore', () => {
   it('that is killed leaves the cluster sealed, and can be run again', async () => {
-    await using lost = await Serving.of(['a']);
+    await using lost = await ProcessCluster.start(['a']);
     const file = await backedUp(lost);
-    await using serving = await Serving.of(['a'], ['--sealed']);
+    await using serving = await ProcessCluster.start(['a'], { flags: ['--sealed'] });
     const killed = new Cli(['restore', file], environmentOf(serving));
     await until('the wait for old holders', () => killed.stderr.includes('the cluster opens in'));
     await killed.kill();
@@ -62,10 +63,10 @@ describe('holdfast restore', () => {
   });
 
   it('names the line of a damaged file, and the cluster stays sealed', async () => {
-    await using lost = await Serving.of(['a']);
+    await using lost = await ProcessCluster.start(['a']);
     const file = await backedUp(lost);
     const lines = readFileSync(file, 'utf8').split('\n');
-    await using serving = await Serving.of(['a'], ['--sealed']);
+    await using serving = await ProcessCluster.start(['a'], { flags: ['--sealed'] });
     writeFileSync(file, lines.slice(0, 2).join('\n'));
 
     const refused = await run(['restore', file], environmentOf(serving));

@@ -1,8 +1,7 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { Cli, run } from '../../support/cli.ts';
-import { freePorts } from '../../support/ports.ts';
-import { Serving } from '../../support/serving.ts';
+import { run } from '../../support/cli.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
 /** Sends bytes and waits until the other side has had enough of us, or we of it. */
@@ -29,24 +28,22 @@ const garbage: readonly (readonly [string, Uint8Array])[] = [
 
 describe('a serving node', () => {
   it('survives garbage on both of its ports', async () => {
-    const [health = 0] = await freePorts(1);
-    await using serving = await Serving.of(['a'], ['--health-listen', `127.0.0.1:${health}`]);
+    await using serving = await ProcessCluster.start(['a'], { health: true });
+    const health = serving.healthAddressOf('a');
 
     await Promise.all(
-      garbage.flatMap(([, bytes]) =>
-        [serving.addressOf('a'), `127.0.0.1:${health}`].map((address) => throwAt(address, bytes)),
-      ),
+      garbage.flatMap(([, bytes]) => [serving.addressOf('a'), health].map((address) => throwAt(address, bytes))),
     );
 
     await using client = await serving.connect();
     expect((await client.acquireLock('after')).isHeld).toBe(true);
-    expect((await run(['health', '--address', `127.0.0.1:${health}`])).code).toBe(0);
-    expect((await run(['health', '--live', '--address', `127.0.0.1:${health}`])).code).toBe(0);
+    expect((await run(['health', '--address', health])).code).toBe(0);
+    expect((await run(['health', '--live', '--address', health])).code).toBe(0);
     expect((await run(['health', '--address', serving.addressOf('a')])).code).toBe(69);
   });
 
   it('exits with 69 when its port is taken, without affecting the other node', async () => {
-    await using serving = await Serving.of(['a']);
+    await using serving = await ProcessCluster.start(['a']);
     const args = ['serve', '--listen', serving.addressOf('a'), '--data-dir', serving.dataDir('other')];
 
     const second = await run([...args, '--health-listen', 'off']);
@@ -86,7 +83,7 @@ describe('a serving node', () => {
   });
 
   it('keeps running when the reader of its log exits', async () => {
-    await using serving = await Serving.of(['a'], ['--log-level', 'debug']);
+    await using serving = await ProcessCluster.start(['a'], { flags: ['--log-level', 'debug'] });
     const { child } = serving.node('a');
     child.stdout?.destroy();
 
@@ -101,11 +98,8 @@ describe('a serving node', () => {
   });
 
   it('exits at once and cleanly on a signal while it still looks for its peers', async () => {
-    await using serving = await Serving.of(['a']);
-    const [own = 0, other = 0] = await freePorts(2);
-    const members = `b=127.0.0.1:${own},c=127.0.0.1:${other}`;
-    const flags = ['--node-id', 'b', '--members', members, '--listen', `127.0.0.1:${own}`, '--health-listen', 'off'];
-    await using withoutQuorum = new Cli(['serve', ...flags, '--data-dir', serving.dataDir('b')]);
+    await using serving = await ProcessCluster.prepare(['b', 'c']);
+    const withoutQuorum = serving.start('b');
     await until('its first line', () => withoutQuorum.out.length > 0);
 
     expect(await withoutQuorum.kill('SIGTERM')).toBe(0);

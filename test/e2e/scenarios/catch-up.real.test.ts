@@ -1,7 +1,7 @@
 import type { HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
 /** `npm run test:long` asks for many more, with a node's own limits. */
@@ -13,8 +13,8 @@ const limits = asked === undefined ? ['--checkpoint-entries', '250', '--kept-ent
 it(`a follower that was stopped for ${entries} entries catches up by snapshot`, {
   timeout: 120_000 + entries * 20,
 }, async () => {
-  await using serving = await Serving.of(['a', 'b', 'c'], limits);
-  await using client = await serving.connect(60_000);
+  await using serving = await ProcessCluster.start(['a', 'b', 'c'], { flags: limits });
+  await using client = await serving.connect();
   const held = await client.acquireLock('held');
   const leader = await serving.leader();
   const [follower = 'none'] = serving.ids.filter((id) => id !== leader);
@@ -22,7 +22,7 @@ it(`a follower that was stopped for ${entries} entries catches up by snapshot`, 
   const before = (await serving.status(leader))?.commitIndex ?? Number.NaN;
 
   // Clients of their own: what one client asks at the same moment shares an entry.
-  const clients = await Promise.all(Array.from({ length: 6 }, async () => await serving.connect(60_000)));
+  const clients = await Promise.all(Array.from({ length: 6 }, async () => await serving.connect()));
   const work = async (each: HoldfastClient, at: number): Promise<void> => {
     for (let round = 0; round < 125; round += 1) await (await each.acquireLock(`work/${at}`)).release();
   };

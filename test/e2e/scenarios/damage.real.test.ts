@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Cli, run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
@@ -32,8 +32,8 @@ const isRejected = async (blank: Cli, peers: readonly string[]): Promise<unknown
 
 describe('a node with a flipped bit in its log', () => {
   it('refuses to serve and reports why, the others continue, and replace brings it back', async () => {
-    await using serving = await Serving.of(three);
-    await using client = await serving.connect(30_000);
+    await using serving = await ProcessCluster.start(three);
+    await using client = await serving.connect();
     const held = await client.acquireLock('held');
     for (let turn = 0; turn < 100; turn += 1) await (await client.acquireLock(`turn/${turn}`)).release();
     await serving.node('c').kill();
@@ -58,7 +58,7 @@ describe('a node with a flipped bit in its log', () => {
     expect(held.isHeld).toBe(true);
 
     // A replacement that does not finish is awaited for as long as asked, and no longer.
-    rmSync(serving.dataDir('b'), { recursive: true });
+    serving.wipe('b');
     const stopped = serving.start('b');
     await isRejected(stopped, ['a', 'c']);
     stopped.signal('SIGSTOP');

@@ -1,30 +1,36 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { describe, expect, it } from 'vitest';
+import { Authority } from '../../support/authority.ts';
+import { Cli } from '../../support/cli.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
-import { RoutedCluster, voters } from '../routed-cluster.ts';
 
 /** Longer than the default TTL of a session, so that a lock is kept only if heartbeats get through. */
 const holdSeconds = 12;
 
+const voters = ['a', 'b', 'c'];
+
 const roundTripMs = (from: string, to: string): number => (from !== to && [from, to].includes('far') ? 600 : 0);
 
 /** A client on the machine of this node. It cannot reach the others. */
-const clientAt = (cluster: RoutedCluster, nodeId: string): Promise<HoldfastClient> =>
-  Holdfast.connect({ endpoints: [`127.0.0.1:${cluster.portsOf(nodeId).listen}`], tls: cluster.clientTls });
+const clientAt = (cluster: ProcessCluster, nodeId: string): Promise<HoldfastClient> =>
+  Holdfast.connect({ endpoints: [cluster.addressOf(nodeId)], tls: cluster.clientTls });
 
 const msSince = (startedAt: number): number => Math.round(performance.now() - startedAt);
 
 describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS with a round trip of 600 ms', () => {
   it('a client with default settings connects, and keeps a lock', async () => {
-    await using cluster = new RoutedCluster({ hasTls: true, clients: ['far'], roundTripMs });
-    await cluster.open();
+    using tls = new Authority();
+    const options = { tls, hidden: true, links: { clients: ['far'], roundTripMs } };
+    await using cluster = await ProcessCluster.start(voters, options);
     await using witness = await clientAt(cluster, 'a');
-    const endpoints = voters.map((nodeId) => cluster.advertisedBy(nodeId)).join(',');
+    const endpoints = Object.values(cluster.members).join(',');
     const flags = ['--endpoints', endpoints, '--tls-dir', cluster.clientTls ?? ''];
     const startedAt = performance.now();
 
-    await using holder = cluster.command('far', ['lock', 'job', ...flags, '--', 'sleep', String(holdSeconds)]);
+    const args = ['lock', 'job', ...flags, '--', 'sleep', String(holdSeconds)];
+    await using holder = new Cli(args, cluster.links.environmentOf('far'));
     await until('the lock', async () => (await witness.list()).locks.length > 0 || holder.child.exitCode !== null);
     console.log(`the command has its lock ${msSince(startedAt)} ms after its start`);
 
@@ -33,8 +39,9 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS wi
   });
 
   it('an observer joins, stays connected, and serves a client that keeps a lock', async () => {
-    await using cluster = new RoutedCluster({ hasTls: true, joining: ['far'], roundTripMs });
-    await cluster.open();
+    using tls = new Authority();
+    const options = { tls, hidden: true, health: true, joining: ['far'], links: { roundTripMs } };
+    await using cluster = await ProcessCluster.start(voters, options);
     await using admin = await clientAt(cluster, 'a');
     const startedAt = performance.now();
 

@@ -6,11 +6,12 @@ import type { ClientFlags } from '../../../src/cli/common/connect.ts';
 import { doctor } from '../../cli/doctor-run.ts';
 import { Issuer, ofAuthority } from '../../security/issuer.ts';
 import { run } from '../../support/cli.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { pollMsMax } from '../../support/waiting.ts';
 import { needsLinux } from '../../systems.ts';
-import { MixedCluster } from '../mixed-cluster.ts';
+import { lockHoldingNode, untilHolding } from '../lock-holding-node.ts';
 import { builtRelease, commitOf } from '../released-build.ts';
 
 const issuer = new Issuer();
@@ -33,11 +34,6 @@ function flagsOfClient(name: string, days = 60): Partial<ClientFlags> {
   return { tlsCa: ca, tlsCert: issuer.write(`${name}.crt`, cert), tlsKey: issuer.write(`${name}.key`, key) };
 }
 
-async function addressesOf(ids: readonly string[]): Promise<Readonly<Record<string, string>>> {
-  const ports = await freePorts(ids.length);
-  return Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
-}
-
 async function closedAtEnd<T extends { close(): Promise<void> }>(opening: Promise<T>): Promise<T> {
   const opened = await opening;
   onTestFinished(() => opened.close());
@@ -45,7 +41,7 @@ async function closedAtEnd<T extends { close(): Promise<void> }>(opening: Promis
 }
 
 it('finds nothing in a cluster of three with TLS, permissions, threads and join', async () => {
-  const members = await addressesOf(three);
+  const members = await freeAddresses(three);
   const auth = { rules: [{ who: 'ops', inspect: ['*'], admin: true }] };
   const options = three.map((nodeId) => {
     const listen = `0.0.0.0:${members[nodeId]?.split(':')[1]}`;
@@ -68,7 +64,7 @@ it('finds nothing in a cluster of three with TLS, permissions, threads and join'
 });
 
 it('warns of a certificate near its end, and finds an error when that of a node or its own has expired', async () => {
-  const { a = '', b = '' } = await addressesOf(['a', 'b']);
+  const { a = '', b = '' } = await freeAddresses(['a', 'b']);
   const flags = flagsOfClient('ops');
   const open = (nodeId: string, listen: string, days: number): Promise<unknown> =>
     closedAtEnd(Holdfast.open({ nodeId, listen, dataDir: newDataDir(), tls: tlsOfNode(nodeId, days) }));
@@ -91,7 +87,7 @@ it('warns of a certificate near its end, and finds an error when that of a node 
 
 it('warns of little heap, few descriptors and a clock that is ahead', async () => {
   needsLinux('the count of descriptors');
-  const { a: listen = '' } = await addressesOf(['a']);
+  const { a: listen = '' } = await freeAddresses(['a']);
   const program = fileURLToPath(new URL('../programs/strained-node.mjs', import.meta.url));
   const options = JSON.stringify({ nodeId: 'a', listen, dataDir: newDataDir() });
   const words = [process.execPath, '--expose-gc', '--max-old-space-size=80', program, options, '80', '170'];
@@ -104,7 +100,7 @@ it('warns of little heap, few descriptors and a clock that is ahead', async () =
 });
 
 it('warns only the founders of a fleet that lack founded, and a shared node of nothing but its missing spare', async () => {
-  const { shared: listen = '', ...founders } = await addressesOf([...three, 'shared']);
+  const { shared: listen = '', ...founders } = await freeAddresses([...three, 'shared']);
   const open = (nodeId: string, dataDir: string, founded: boolean) =>
     closedAtEnd(Holdfast.open({ join: 'auto', nodeId, listen: founders[nodeId] ?? '', founders, dataDir, founded }));
   const dataDir = newDataDir();
@@ -128,13 +124,13 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
 it('calls unknown what nodes of release 0.3.0 do not report, and warns of mixed releases', async (context) => {
   const released = await builtRelease(commitOf['0.3.0']);
   if ('missing' in released) return context.skip(released.missing);
-  const members = await addressesOf(three);
-  await using cluster = new MixedCluster(members, released.root);
-  cluster.presentOptions.set('c', { thread: true });
-  await Promise.all(three.map((id) => cluster.start(id, id === 'c' ? 'present' : 'released')));
+  await using cluster = await ProcessCluster.prepare(three);
+  const former = { program: lockHoldingNode(), release: released.root };
+  const present = { program: lockHoldingNode({ thread: true }) };
+  await Promise.all(three.map((id) => untilHolding(cluster.start(id, id === 'c' ? present : former))));
 
   await vi.waitFor(async () => {
-    const { code, short } = await doctor(Object.values(members));
+    const { code, short } = await doctor(cluster.endpoints);
     expect(short.filter((finding) => !finding.startsWith('unknown'))).toEqual([
       'warning releases',
       'warning second-cluster c',

@@ -4,21 +4,23 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ConnectOptions, Holdfast, type HoldfastClient } from 'holdfast';
 import { describe, expect, it } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
+import { Authority } from '../../support/authority.ts';
+import { freeAddress, portOf } from '../../support/ports.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
-import { RoutedCluster, voters } from '../routed-cluster.ts';
 
 const shipped = readFileSync(new URL('../../../deploy/haproxy/haproxy.cfg', import.meta.url), 'utf8');
 
+const voters = ['a', 'b', 'c'];
 const clientCount = 20;
 
 /** Longer than the default TTL of a session, so that a client that does not find another node loses its lock. */
 const faultMs = 12_000;
 
 interface Fault {
-  begin(cluster: RoutedCluster, nodeId: string): unknown;
-  end(cluster: RoutedCluster, nodeId: string): unknown;
+  begin(cluster: ProcessCluster, nodeId: string): unknown;
+  end(cluster: ProcessCluster, nodeId: string): unknown;
 }
 
 const faults: Readonly<Record<string, Fault>> = {
@@ -36,18 +38,18 @@ const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** Runs HAProxy with the configuration that we ship, in which only the addresses are replaced. */
-async function startHaproxy(cluster: RoutedCluster): Promise<AsyncDisposable & { readonly endpoint: string }> {
-  const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
+/** Runs HAProxy with the configuration that we ship, in which only the addresses are replaced. Returns its address. */
+async function startHaproxy(cluster: ProcessCluster): Promise<string> {
+  const endpoint = await freeAddress();
   const local = shipped.replace('bind :7400', `bind ${endpoint}`).replace(/^ {2}server (\w+) .*$/gm, (line, nodeId) => {
-    const { listen, health } = cluster.portsOf(nodeId);
-    return line.replace('port 8400', `port ${health}`).replace(/\S+:7400/, `127.0.0.1:${listen}`);
+    const health = portOf(cluster.healthAddressOf(nodeId));
+    return line.replace('port 8400', `port ${health}`).replace(/\S+:7400/, cluster.addressOf(nodeId));
   });
   const path = join(cluster.folder, 'haproxy.cfg');
   writeFileSync(path, local);
   const haproxy = new Subprocess(['-db', '-q', '-f', path], { program: 'haproxy', stdio: 'inherit' });
-  await once(haproxy.child, 'spawn');
-  return { endpoint, [Symbol.asyncDispose]: () => haproxy[Symbol.asyncDispose]() };
+  await once(cluster.add('haproxy', haproxy).child, 'spawn');
+  return endpoint;
 }
 
 /** A client, and the node that serves it. Its log tells that, and asking for it again and again would add much load. */
@@ -88,10 +90,10 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProx
     ['without TLS', false],
     ['with TLS', true],
   ])('%s, twenty clients keep their locks while a node fails', { timeout: 290_000 }, async (title, hasTls) => {
-    await using cluster = new RoutedCluster({ hasTls });
-    await cluster.open();
-    await using haproxy = await startHaproxy(cluster);
-    const options = { endpoints: [haproxy.endpoint], tls: cluster.clientTls };
+    using tls = hasTls ? new Authority() : undefined;
+    await using cluster = await ProcessCluster.start(voters, { tls, health: true, links: {}, hidden: true });
+    await cluster.untilReady();
+    const options = { endpoints: [await startHaproxy(cluster)], tls: cluster.clientTls };
     const clients: WatchedClient[] = [];
     const closeAll = async (): Promise<void> => void (await Promise.all(clients.map(({ client }) => client.close())));
     await using _ = { [Symbol.asyncDispose]: closeAll };

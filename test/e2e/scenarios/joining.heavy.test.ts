@@ -4,12 +4,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { withoutSlowStarts } from '../../slow-starts.ts';
-import { Fleet, type FleetOptions } from '../fleet.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
+import { end, type FleetOptions, killAll, type RecordedFleet, startFleet } from '../fleet.ts';
 
 /** See test/README.md. */
 const size = Number(process.env['HOLDFAST_TEST_PROCESSES'] ?? 6);
 const isSizeGiven = process.env['HOLDFAST_TEST_PROCESSES'] !== undefined;
 const voters = Math.min(5, size);
+const withinMs = isSizeGiven ? 600_000 : pollMsMax;
 
 const options: FleetOptions = {
   size,
@@ -18,55 +20,54 @@ const options: FleetOptions = {
   sessionTtl: 2_000,
   // About twenty requests a second from all together, so that a large fleet does not use up the processors.
   work: { callers: 1, locks: 1, holdMs: 1, restMsMax: size * 100, probeRestMs: size * 200 },
-  timeoutMs: isSizeGiven ? 600_000 : 120_000,
 };
 
 /** Kills and restarts one process at a time, the next when the former is ready. */
-async function restartAll(fleet: Fleet, emptiesDisks: boolean): Promise<void> {
-  await fleet.untilGranted(10);
+async function restartAll(fleet: RecordedFleet, emptiesDisks: boolean): Promise<void> {
+  await fleet.record.untilGranted(10, withinMs);
   const from = performance.now();
-  for (const name of fleet.names) {
-    await fleet.end(name, 'SIGKILL');
-    if (emptiesDisks) await fleet.emptyDisk(name);
-    fleet.launch(name);
-    await fleet.untilReady(name);
+  for (const name of fleet.cluster.allIds) {
+    await end(fleet, name, 'SIGKILL');
+    if (emptiesDisks) fleet.cluster.wipe(name);
+    fleet.cluster.start(name);
+    await fleet.cluster.untilReady([name], withinMs);
   }
-  await fleet.untilVoters(voters);
-  await fleet.untilGranted(10);
+  await fleet.record.untilVoters(voters, withinMs);
+  await fleet.record.untilGranted(10, withinMs);
   const ms = Math.round(performance.now() - from);
   if (isSizeGiven) console.log(`restarted with ${emptiesDisks ? 'empty' : 'their'} disks in ${ms} ms`);
 }
 
 /** Prints the roles of a fleet that has settled, and how long it takes to replace two voters. */
-async function measure(fleet: Fleet, formedMs: number): Promise<void> {
-  await fleet.until('the standbys', () => fleet.with('standby').length >= Math.min(2, size - 5));
-  await fleet.until('all processes', () => fleet.record.roles.size === size);
+async function measure(fleet: RecordedFleet, formedMs: number): Promise<void> {
+  await until('the standbys', () => fleet.record.with('standby').length >= Math.min(2, size - 5), withinMs);
+  await until('all processes', () => fleet.record.roles.size === size, withinMs);
   // A process too many would have asked for a place by then.
   await pause(10_000);
-  const roles = ['voter', 'standby', 'client'].map((role) => `${fleet.with(role).length} ${role}s`);
+  const roles = ['voter', 'standby', 'client'].map((role) => `${fleet.record.with(role).length} ${role}s`);
   console.log(`${size} processes: ${roles.join(', ')}; five voters after ${formedMs} ms`);
-  const killed = fleet.with('voter').slice(0, 2);
-  for (const name of killed) await fleet.end(name, 'SIGKILL');
-  console.log(`two voters killed: five again after ${await fleet.untilVoters(5)} ms`);
-  for (const name of killed) fleet.launch(name);
-  for (const name of killed) await fleet.untilReady(name);
+  const killed = fleet.record.with('voter').slice(0, 2);
+  for (const name of killed) await end(fleet, name, 'SIGKILL');
+  console.log(`two voters killed: five again after ${await fleet.record.untilVoters(5, withinMs)} ms`);
+  for (const name of killed) fleet.cluster.start(name);
+  await fleet.cluster.untilReady(killed, withinMs);
 }
 
 it('processes with the same options become voters, standbys and clients of one cluster, also with new disks', async () => {
-  await using fleet = await Fleet.start(options);
-  const formedMs = await fleet.untilVoters(voters);
+  const fleet = await startFleet(options);
+  const formedMs = await fleet.record.untilVoters(voters, withinMs);
   if (isSizeGiven) {
     await measure(fleet, formedMs);
     await restartAll(fleet, false);
   }
 
   await restartAll(fleet, true);
-  await fleet.killAll();
+  await killAll(fleet);
 
-  const { overlaps, fallingTokens, clusterIds, longestIdleLock, log } = fleet.record;
+  const { overlaps, fallingTokens, clusterIds, longestIdleLock } = fleet.record;
   if (isSizeGiven) console.log(`at most ${longestIdleLock.ms} ms without a grant`);
-  expect([...overlaps, ...fallingTokens], log).toEqual([]);
-  expect(clusterIds.size, log).toBe(1);
+  expect([...overlaps, ...fallingTokens]).toEqual([]);
+  expect(clusterIds.size).toBe(1);
 }, 1_800_000);
 
 it('the example examples/joining.mjs works as described and exits by itself', async () => {

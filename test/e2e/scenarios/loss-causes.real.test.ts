@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cause, causesIn } from '../../sim/losses/named-causes.ts';
 import { Cli, run } from '../../support/cli.ts';
 import { routedBy } from '../../support/links.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { TcpProxy } from '../../support/proxy.ts';
-import { Serving } from '../../support/serving.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
 
@@ -42,11 +42,11 @@ async function hold(
   };
 }
 
-let serving: Serving;
+let serving: ProcessCluster;
 beforeAll(async () => {
-  serving = await Serving.of(['a', 'b', 'c'], ['--election-timeout', '500ms']);
+  serving = await ProcessCluster.start(['a', 'b', 'c'], { flags: ['--election-timeout', '500ms'] });
 });
-afterAll(() => serving[Symbol.asyncDispose]());
+afterAll(() => serving.stop());
 
 describe('a process in a healthy cluster names the cause of its loss:', () => {
   it.concurrent.each([

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
 it('members are added, made leader, removed and replaced while the cluster serves, with one command each', async () => {
-  await using serving = await Serving.of(['a', 'b', 'c']);
+  await using serving = await ProcessCluster.start(['a', 'b', 'c'], { joining: ['d'] });
   const [endpoint = ''] = serving.endpoints;
   const holdfast = async (...args: readonly string[]): Promise<void> =>
     expect(await run([...args, '--endpoints', endpoint])).toMatchObject({ code: 0, stderr: '' });
-  await using client = await serving.connect(30_000);
+  await using client = await serving.connect();
   const held = await client.acquireLock('held');
 
-  const joining = await serving.join('d');
+  const joining = serving.start('d');
   expect(await run(['members', 'add', 'd', '--endpoints', endpoint])).toMatchObject({
     code: 0,
     stderr: expect.stringContaining('warning: 4 voters survive no more failures than 3'),

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { type Cli, run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { run } from '../../support/cli.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 
@@ -11,10 +11,10 @@ const three = ['a', 'b', 'c'] as const;
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
 
 it('a cluster grows from one node to five and shrinks to three under load, one command per step, and loses no lock', async () => {
-  await using serving = await Serving.of(['a']);
-  const started: Cli[] = [];
-  for (const id of ['b', 'c', 'd', 'e']) started.push(await serving.join(id));
-  await using client = await serving.connect(30_000);
+  const joining = ['b', 'c', 'd', 'e'];
+  await using serving = await ProcessCluster.start(['a'], { joining });
+  const started = joining.map((id) => serving.start(id));
+  await using client = await serving.connect();
   const kept = await client.acquireLock('kept');
   const load = new Load(client, { callers: 64, locks: 32 });
   const members = async (...args: readonly string[]): Promise<number> => {
@@ -42,21 +42,20 @@ it('a cluster grows from one node to five and shrinks to three under load, one c
 });
 
 it('members that restart one second apart, with --replace-dead on, stay voters and keep a leader', async () => {
-  await using serving = await Serving.of(three);
-  const standby = await serving.join('d');
+  await using serving = await ProcessCluster.start(three, { joining: ['d'] });
+  const standby = serving.start('d');
   const members = async (...args: readonly string[]): Promise<void> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
     expect(done).toMatchObject({ code: 0, stderr: '' });
   };
   await members('add', 'd', '--standby');
   await members('policy', '--replace-dead', 'on', '--dead-after', '1m');
-  await using client = await serving.connect(30_000);
+  await using client = await serving.connect();
   const load = new Load(client, { callers: 8, locks: 4 });
 
   for (let round = 0; round < rounds; round += 1) {
     for (const id of three) {
-      await serving.node(id).kill('SIGTERM');
-      serving.start(id);
+      await serving.restart(id);
       // A slow machine needs longer than a second for a start, and two nodes that are down would end the quorum.
       await Promise.all([pause(1_000), until(`${id} to follow`, async () => (await serving.status(id))?.leader)]);
     }

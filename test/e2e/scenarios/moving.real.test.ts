@@ -2,27 +2,25 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient, NodeStatus } from 'holdfast';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
-import { until } from '../../support/waiting.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 
 type Members = readonly { readonly id: string; readonly address: string }[];
 
-/** What a process may take to start on a machine that has much else to do. */
-const busyMs = 60_000;
-
 const ids = ['a', 'b', 'c'] as const;
 
-const isRight = ({ addresses }: Serving, members: Members): boolean =>
-  members.length === ids.length && members.every(({ id, address }) => addresses[id] === address);
+const isRight = (cluster: ProcessCluster, members: Members): boolean =>
+  members.length === ids.length &&
+  members.every(({ id, address }) => cluster.ids.includes(id) && cluster.addressOf(id) === address);
 
 /** Whether every node names all addresses. */
-async function isKnownToAll(cluster: Serving): Promise<boolean> {
+async function isKnownToAll(cluster: ProcessCluster): Promise<boolean> {
   const answers = await Promise.all(ids.map((id) => cluster.status(id)));
   return answers.every((status) => isRight(cluster, status?.members ?? []));
 }
 
 /** Whether `holdfast status`, given only this node, finds all nodes, and each names all addresses. */
-async function isShownBy(cluster: Serving, id: string): Promise<boolean> {
+async function isShownBy(cluster: ProcessCluster, id: string): Promise<boolean> {
   const { out } = await run(['status', '--json', '--endpoints', cluster.addressOf(id)]);
   const { nodes }: { readonly nodes: readonly { readonly endpoint: string; readonly status?: NodeStatus }[] } =
     JSON.parse(out);
@@ -33,7 +31,7 @@ async function isShownBy(cluster: Serving, id: string): Promise<boolean> {
 /** Takes and releases a lock until `isOver`, and adds the token of each grant to `tokens`. */
 async function work(client: HoldfastClient, tokens: number[], isOver: () => boolean): Promise<void> {
   while (!isOver()) {
-    const handle = await client.acquireLock('busy', { timeout: busyMs });
+    const handle = await client.acquireLock('busy', { timeout: pollMsMax });
     tokens.push(handle.fencingToken);
     await handle.release();
     // At full speed it would take the processor from the nodes.
@@ -42,9 +40,9 @@ async function work(client: HoldfastClient, tokens: number[], isOver: () => bool
 }
 
 it('a cluster whose members all move, one after the other, keeps its locks and clients', async () => {
-  await using cluster = await Serving.prepare(ids);
+  await using cluster = await ProcessCluster.prepare(ids);
   for (const id of ids) cluster.start(id);
-  await using client = await cluster.connect(busyMs, { readyTimeout: busyMs });
+  await using client = await cluster.connect();
   const kept = await Promise.all(ids.map((id) => client.acquireLock(`kept/${id}`)));
   const tokens: number[] = [];
   let isOver = false;

@@ -1,20 +1,17 @@
 import { hostname } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cli, run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { refusal } from '../refusal.ts';
 
-let serving: Serving;
-let client: Awaited<ReturnType<Serving['connect']>>;
+let serving: ProcessCluster;
+let client: Awaited<ReturnType<ProcessCluster['connect']>>;
 beforeAll(async () => {
-  serving = await Serving.of(['a']);
+  serving = await ProcessCluster.start(['a']);
   client = await serving.connect();
 });
-afterAll(async () => {
-  await client.close();
-  await serving[Symbol.asyncDispose]();
-});
+afterAll(() => serving.stop());
 
 const environment = (): NodeJS.ProcessEnv => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
 

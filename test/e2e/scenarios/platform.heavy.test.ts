@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { monotonicNow } from '../../support/waiting.ts';
-import { Fleet, type Work } from '../fleet.ts';
+import { monotonicNow, until } from '../../support/waiting.ts';
+import { end, killAll, type RecordedFleet, recordedProcess, startFleet, type Work } from '../fleet.ts';
 
 /** See test/README.md. */
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
@@ -19,29 +19,30 @@ const clientWork: Work = { callers: 16, locks: 4, holdMs: 40, restMsMax: 0, prob
 const fleetWork: Work = { ...clientWork, callers: 2 };
 
 /** Starts a fleet with the default timings, takes the steps while all callers are at work, and checks what they saw. */
-async function drive(size: number, steps: (fleet: Fleet) => Promise<void>, title: string): Promise<void> {
-  await using fleet = await Fleet.start({ size, founders, work: fleetWork, timeoutMs: 90_000 });
-  for (const name of fleet.names) await fleet.untilReady(name);
-  await fleet.untilVoters(Math.min(5, size));
-  for (const name of clients) fleet.launchClient(name, clientWork);
+async function drive(size: number, steps: (fleet: RecordedFleet) => Promise<void>, title: string): Promise<void> {
+  const fleet = await startFleet({ size, founders, work: fleetWork });
+  await fleet.cluster.untilReady(fleet.cluster.allIds);
+  await fleet.record.untilVoters(Math.min(5, size));
+  const { endpoints } = fleet.cluster;
+  for (const name of clients) fleet.cluster.add(name, recordedProcess(fleet.record, name, { endpoints }, clientWork));
   await untilAllCallersGranted(fleet);
 
   const from = performance.now();
   await steps(fleet);
   await untilAllCallersGranted(fleet);
-  await fleet.killAll();
+  await killAll(fleet);
 
   expectNoHarm(fleet, `${title}, ${rounds} rounds in ${Math.round((performance.now() - from) / 1_000)} s`);
 }
 
-async function untilAllCallersGranted(fleet: Fleet): Promise<void> {
+async function untilAllCallersGranted(fleet: RecordedFleet): Promise<void> {
   const from = monotonicNow();
   const isAtWork = (name: string): boolean => fleet.record.callersSince(from, name) === clientWork.callers;
-  await fleet.until('a grant for each caller', () => clients.every(isAtWork));
+  await until('a grant for each caller', () => clients.every(isAtWork));
 }
 
-function expectNoHarm({ record, names }: Fleet, title: string): void {
-  const { holds, overlaps, fallingTokens, clusterIds, lostHandles, errors, log } = record;
+function expectNoHarm({ record, cluster }: RecordedFleet, title: string): void {
+  const { holds, overlaps, fallingTokens, clusterIds, lostHandles, errors } = record;
   const { longestOutage, longestIdleLock, longestStall, firstGrantMs } = record;
   const longestClose = (some: readonly string[]): number =>
     Math.max(0, ...record.closings.filter(({ name }) => some.includes(name)).map(({ ms }) => ms));
@@ -55,8 +56,8 @@ function expectNoHarm({ record, names }: Fleet, title: string): void {
       `cluster ids ${[...clusterIds].join(' and ')}`,
       `${lostHandles.length} lost handles`,
       `${errors.length} failed calls`,
-      `longest close() ${longestClose(names.slice(0, founders))} ms for founders`,
-      `${longestClose(names.slice(founders))} ms for others`,
+      `longest close() ${longestClose(cluster.ids)} ms for founders`,
+      `${longestClose(cluster.allIds.slice(founders))} ms for others`,
       `first grant after ${Math.round(firstGrantMs)} ms`,
     ];
     console.log(`${title}: ${figures.join(', ')}`);
@@ -73,53 +74,53 @@ function expectNoHarm({ record, names }: Fleet, title: string): void {
   for (const outage of printsFigures ? [longestOutage, longestIdleLock] : []) {
     expect(outage.ms, `${outage.text}${record.logAround(outage)}`).toBeLessThanOrEqual(outageMsMax);
   }
-  expect(record.linesWith('may still be a member'), log).toEqual([]);
+  expect(record.linesWith('may still be a member')).toEqual([]);
   expect(firstGrantMs).toBeGreaterThanOrEqual(foundingWaitMs);
 }
 
-async function startWithEmptyDisk(fleet: Fleet, name: string): Promise<void> {
-  await fleet.emptyDisk(name);
-  fleet.launch(name);
-  await fleet.untilReady(name);
+async function startWithEmptyDisk(fleet: RecordedFleet, name: string): Promise<void> {
+  fleet.cluster.wipe(name);
+  fleet.cluster.start(name);
+  await fleet.cluster.untilReady([name]);
 }
 
-async function rollingUpdates(fleet: Fleet): Promise<void> {
+async function rollingUpdates(fleet: RecordedFleet): Promise<void> {
   for (let round = 0; round < rounds; round += 1) {
-    for (const name of fleet.names.toReversed()) {
-      await fleet.end(name, 'SIGTERM');
+    for (const name of fleet.cluster.allIds.toReversed()) {
+      await end(fleet, name, 'SIGTERM');
       await startWithEmptyDisk(fleet, name);
     }
   }
 }
 
 /** Each round has two scale-downs. After one of them, the processes return with their disks, and after the other without. */
-async function scaleDowns(fleet: Fleet): Promise<void> {
-  const others = fleet.names.slice(founders);
+async function scaleDowns(fleet: RecordedFleet): Promise<void> {
+  const others = fleet.cluster.allIds.slice(founders);
   for (let round = 0; round < rounds; round += 1) {
-    for (const name of others.toReversed()) await fleet.end(name, 'SIGTERM');
+    for (const name of others.toReversed()) await end(fleet, name, 'SIGTERM');
     await restartFounder(fleet, `p${round % founders}`);
     await scaleUp(fleet, others, round % 2 === 0);
 
-    await Promise.all(others.map((name) => fleet.end(name, 'SIGTERM')));
+    await Promise.all(others.map((name) => end(fleet, name, 'SIGTERM')));
     await restartFounder(fleet, `p${(round + 1) % founders}`);
     await scaleUp(fleet, others, round % 2 === 1);
   }
 }
 
 /** The other two founders are a majority only if no process that has left still counts as a voter. */
-async function restartFounder(fleet: Fleet, name: string): Promise<void> {
-  await fleet.end(name, 'SIGTERM');
-  await fleet.untilGranted(20);
+async function restartFounder(fleet: RecordedFleet, name: string): Promise<void> {
+  await end(fleet, name, 'SIGTERM');
+  await fleet.record.untilGranted(20);
   await startWithEmptyDisk(fleet, name);
 }
 
-async function scaleUp(fleet: Fleet, names: readonly string[], emptiesDisks: boolean): Promise<void> {
+async function scaleUp(fleet: RecordedFleet, names: readonly string[], emptiesDisks: boolean): Promise<void> {
   for (const name of names) {
-    if (emptiesDisks) await fleet.emptyDisk(name);
-    fleet.launch(name);
+    if (emptiesDisks) fleet.cluster.wipe(name);
+    fleet.cluster.start(name);
   }
-  for (const name of names) await fleet.untilReady(name);
-  await fleet.untilVoters(5);
+  await fleet.cluster.untilReady(names);
+  await fleet.record.untilVoters(5);
 }
 
 describe('a fleet that a platform drives stays one cluster, with one holder at a time and no lost lock', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { TcpProxy } from '../../support/proxy.ts';
-import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
 
@@ -10,11 +10,11 @@ it.for(['0.1.0', '0.4.0', '0.5.0'] as const)(
     const released = await builtRelease(commitOf[release]);
     if ('missing' in released) return context.skip(released.missing);
     const { Holdfast } = await entryOf(released.root);
-    await using cluster = await Serving.prepare(['a']);
+    await using cluster = await ProcessCluster.prepare(['a']);
     await using proxy = await TcpProxy.to(Number(cluster.addressOf('a').split(':')[1]));
     // Otherwise the client would learn a way around the proxy.
-    cluster.start('a', ['--advertise', proxy.address]);
-    await using client = await cluster.connect(60_000);
+    cluster.start('a', { flags: ['--advertise', proxy.address] });
+    await using client = await cluster.connect();
     await client.raiseLevel();
     await using former = await Holdfast.connect({ endpoints: [proxy.address], sessionTtl: 60_000 });
     const first = async () => (await client.inspect('job')).queue[0];

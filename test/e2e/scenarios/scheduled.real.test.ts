@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 
 const program = fileURLToPath(new URL('../programs/scheduled.mjs', import.meta.url));
@@ -14,7 +14,7 @@ const everyMs = 150;
 
 /** How often each tick ran in three processes, whose timers differ by up to two seconds, and one of which is killed. */
 async function runsOf(at: 'start' | 'end'): Promise<readonly number[]> {
-  await using serving = await Serving.of(['a']);
+  await using serving = await ProcessCluster.start(['a']);
   const journal = join(serving.folder, 'journal');
   const first = Math.ceil(Date.now() / 1_000) * 1_000 + 2_000;
   const shared = { endpoints: serving.endpoints, at, name: 'job', first, everyMs, ticks, journal };

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
 
@@ -32,11 +32,11 @@ class Blocking extends Subprocess {
   }
 }
 
-let serving: Serving;
+let serving: ProcessCluster;
 beforeAll(async () => {
-  serving = await Serving.of(['a', 'b', 'c']);
+  serving = await ProcessCluster.start(['a', 'b', 'c']);
 });
-afterAll(() => serving[Symbol.asyncDispose]());
+afterAll(() => serving.stop());
 
 describe.concurrent('a process that blocks its event loop for five seconds', () => {
   it('first reports the loss of a lock with a shorter TTL, which others have acquired', async () => {
@@ -67,7 +67,7 @@ describe.concurrent('a process that blocks its event loop for five seconds', () 
 describe('a node that is stopped', () => {
   it('is replaced as leader, and resumes as a follower; no lock is lost', async () => {
     const leader = await serving.leader();
-    await using client = await serving.connect(60_000);
+    await using client = await serving.connect();
     const held = await client.acquireLock('kept');
 
     serving.node(leader).signal('SIGSTOP');
@@ -85,9 +85,7 @@ describe('a node that is stopped', () => {
 describe('a node whose program blocks its event loop for five seconds', () => {
   it('first reports the loss of its lock, and then releases nothing that others hold', async () => {
     await serving.node('c').kill('SIGTERM');
-    const { addresses } = serving;
-    const options = { nodeId: 'c', listen: addresses['c'], dataDir: serving.dataDir('c'), members: addresses };
-    await using holder = new Blocking('open', { ...options, sessionTtl: 2_000 }, 'node');
+    await using holder = new Blocking('open', { ...serving.placeOf('c'), sessionTtl: 2_000 }, 'node');
     const { token } = await holder.heard('holding');
     await using other = await serving.connect();
 

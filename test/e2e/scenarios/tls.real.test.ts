@@ -2,7 +2,7 @@ import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } 
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
-import { Serving } from '../../support/serving.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 
@@ -12,7 +12,7 @@ const three = ['a', 'b', 'c'] as const;
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
 
 it('a cluster changes to TLS, renews its certificates and changes its authority under load, and loses no lock', async () => {
-  await using serving = await Serving.of(three);
+  await using serving = await ProcessCluster.start(three);
   const certificates = new Certificates(serving);
   const { directory } = certificates;
   await certificates.make(directory, 'client', 'worker');
@@ -21,14 +21,13 @@ it('a cluster changes to TLS, renews its certificates and changes its authority 
   const logged: unknown[] = [];
   const log = (_context: unknown, text?: string): void => void logged.push(text);
   const logger = { debug: () => {}, info: log, warn: log, error: log };
-  await using client = await serving.connect(30_000, { tls, insecure: true, logger });
+  await using client = await serving.connect({ tls, insecure: true, logger });
   const kept = await client.acquireLock('kept');
   const load = new Load(client, { callers: 16, locks: 8 });
 
   for (const more of [['--insecure'], []]) {
     for (const id of three) {
-      await serving.node(id).kill('SIGTERM');
-      serving.start(id, ['--tls-dir', join(directory, id), ...more]);
+      await serving.restart(id, { flags: ['--tls-dir', join(directory, id), ...more] });
       await until(`${id} to follow`, async () => (await serving.status(id, { tls, insecure: true }))?.leader);
     }
   }
@@ -40,7 +39,7 @@ it('a cluster changes to TLS, renews its certificates and changes its authority 
   expect(await load.end()).toBe('');
   expect(await termOf(serving, tls)).toBe(term);
   expect(kept.isHeld, String(kept.signal.reason)).toBe(true);
-  await using other = await serving.connect(10_000, { tls });
+  await using other = await serving.connect({ tls });
   expect(await other.verify(kept)).toBe(true);
   if (process.env['HOLDFAST_TEST_ROUNDS'] !== undefined) {
     console.log(`${load.tokens.length} grants, at most ${load.longestGapMs.toFixed(0)} ms without one`);
@@ -48,7 +47,7 @@ it('a cluster changes to TLS, renews its certificates and changes its authority 
 });
 
 /** The term that all nodes are in. */
-const termOf = async (serving: Serving, tls: string): Promise<number> =>
+const termOf = async (serving: ProcessCluster, tls: string): Promise<number> =>
   await until('one term', async () => {
     const terms = new Set(await Promise.all(three.map(async (id) => (await serving.status(id, { tls }))?.term)));
     return terms.size === 1 && [...terms][0];
@@ -59,9 +58,9 @@ const pair = ['tls.crt', 'tls.key'] as const;
 /** The certificates of a cluster, which are replaced while it runs. */
 class Certificates {
   readonly directory: string;
-  readonly #serving: Serving;
+  readonly #serving: ProcessCluster;
 
-  constructor(serving: Serving) {
+  constructor(serving: ProcessCluster) {
     this.#serving = serving;
     this.directory = join(serving.folder, 'certs');
   }

@@ -1,11 +1,11 @@
-import { Holdfast, type HoldfastClient } from 'holdfast';
+import type { HoldfastClient } from 'holdfast';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { knownLevels } from '../../../src/commands/index.ts';
 import type { Release } from '../../formats/golden.ts';
-import { freePorts } from '../../support/ports.ts';
+import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
-import { MixedCluster, type Version } from '../mixed-cluster.ts';
+import { disagreementsIn, lockHoldingNode, untilHolding } from '../lock-holding-node.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
 
 // Each test restarts nodes nine or twelve times.
@@ -14,35 +14,30 @@ vi.setConfig({ testTimeout: 400_000 });
 /** The answer to a command of level 2 while a member runs release 0.1.0. */
 const pending = { code: 'UPGRADE_PENDING', outcome: 'not-applied', retryable: true };
 
-interface Setup {
-  readonly release: Release;
-  readonly ids: readonly string[];
-  readonly founders?: readonly string[];
-}
-
 interface Running {
-  readonly ids: readonly string[];
-  readonly cluster: MixedCluster;
+  readonly cluster: ProcessCluster;
+  /** The folder of its build. */
+  readonly release: string;
   readonly client: HoldfastClient;
   /** A client of the release. */
   readonly formerClient: HoldfastClient;
 }
 
-/** A cluster whose nodes all run the release. It ends with the test. */
-async function startRelease(context: TestContext, { release, ids, founders }: Setup): Promise<Running> {
-  const released = await builtRelease(commitOf[release]);
+/** The nodes a, b and c, which all run the release. With `joining`, they found a fleet. It ends with the test. */
+async function startRelease(context: TestContext, version: Release, joining?: readonly string[]): Promise<Running> {
+  const released = await builtRelease(commitOf[version]);
   if ('missing' in released) return context.skip(released.missing);
-  const ports = await freePorts(ids.length);
-  const addresses = Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
-  const cluster = new MixedCluster(addresses, released.root, founders);
-  onTestFinished(() => cluster[Symbol.asyncDispose]());
-  await Promise.all(ids.map((id) => cluster.start(id, 'released')));
-  const options = { endpoints: Object.values(addresses), sessionTtl: founders === undefined ? 60_000 : 10_000 };
-  const client = await Holdfast.connect(options);
-  onTestFinished(() => client.close());
-  const formerClient = await (await entryOf(released.root)).Holdfast.connect(options);
+  const release = released.root;
+  const program = lockHoldingNode(joining && { join: 'auto' });
+  const cluster = await ProcessCluster.prepare(['a', 'b', 'c'], { program, joining });
+  onTestFinished(() => cluster.stop());
+  await Promise.all(cluster.allIds.map((id) => untilHolding(cluster.start(id, { release }))));
+  const endpoints = cluster.allIds.map((id) => cluster.addressOf(id));
+  const options = { endpoints, sessionTtl: joining === undefined ? 60_000 : 10_000 };
+  const client = await cluster.connect(options);
+  const formerClient = await (await entryOf(release)).Holdfast.connect(options);
   onTestFinished(() => formerClient.close());
-  return { ids, cluster, client, formerClient };
+  return { cluster, release, client, formerClient };
 }
 
 /** The locks that the nodes hold themselves, but for that of one of them, with their tokens. */
@@ -56,7 +51,7 @@ async function locksOfOthers(client: HoldfastClient, id: string): Promise<readon
  * compete for others. Returns the highest token.
  */
 async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<void>): Promise<number> {
-  const { ids, cluster, client, formerClient } = running;
+  const { cluster, release, client, formerClient } = running;
   const held = [await client.acquireLock('held/present'), await formerClient.acquireLock('held/released')];
   let calls = 0;
   const acquireLock: HoldfastClient['acquireLock'] = (name, options) => {
@@ -65,13 +60,13 @@ async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<vo
   };
   const load = new Load({ acquireLock }, { callers: 4, locks: 2 });
 
-  for (const version of ['present', 'released', 'present'] satisfies Version[]) {
-    for (const id of ids) {
+  for (const version of ['present', 'released', 'present'] as const) {
+    for (const id of cluster.allIds) {
       const others = await locksOfOthers(client, id);
-      expect(others).toHaveLength(ids.length - 1);
+      expect(others).toHaveLength(cluster.allIds.length - 1);
       if (version === 'present') await beforeUpgrade?.();
 
-      await cluster.move(id, version);
+      await untilHolding(cluster.restart(id, version === 'released' ? { release } : {}));
 
       const grants = load.tokens.length;
       await until(`grants while ${id} is ${version}`, () => load.tokens.length > grants + 10);
@@ -88,12 +83,12 @@ async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<vo
 /** The journals of the nodes have a digest of the table at every 64th entry. */
 async function expectEqualTables({ cluster, formerClient }: Running): Promise<void> {
   for (let count = 0; count < 64; count += 1) await (await formerClient.acquireLock('load')).release();
-  expect(cluster.disagreements()).toEqual([]);
+  expect(disagreementsIn(cluster)).toEqual([]);
 }
 
 it('a cluster of 0.1.0 is upgraded, rolled back and upgraded under load; then it has the new commands', async (context) => {
-  const running = await startRelease(context, { release: '0.1.0', ids: ['a', 'b', 'c'] });
-  const { cluster, client } = running;
+  const running = await startRelease(context, '0.1.0');
+  const { cluster, release, client } = running;
   const above = 1_000_000;
 
   const highest = await expectUpgrades(running, () =>
@@ -103,14 +98,16 @@ it('a cluster of 0.1.0 is upgraded, rolled back and upgraded under load; then it
 
   expect(highest).toBeLessThan(above);
   expect((await client.acquireLock('after')).fencingToken).toBeGreaterThan(above);
-  await expect(cluster.move('c', 'released')).rejects.toThrow('identity.json has format 3; this version reads up to 1');
-  await cluster.start('c', 'present');
+  await expect(untilHolding(cluster.restart('c', { release }))).rejects.toThrow(
+    'identity.json has format 3; this version reads up to 1',
+  );
+  await untilHolding(cluster.start('c'));
   expect((await client.status()).level).toBe(2);
   await expectEqualTables(running);
 });
 
 it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it is raised to the highest level', async (context) => {
-  const running = await startRelease(context, { release: '0.2.0', ids: ['a', 'b', 'c'] });
+  const running = await startRelease(context, '0.2.0');
   await running.formerClient.raiseLevel();
 
   await expectUpgrades(running);
@@ -123,7 +120,7 @@ it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it
 });
 
 it('a cluster of 0.3.0 is upgraded, rolled back and upgraded under load, and stays at level 5', async (context) => {
-  const running = await startRelease(context, { release: '0.3.0', ids: ['a', 'b', 'c'] });
+  const running = await startRelease(context, '0.3.0');
   await running.formerClient.raiseLevel();
 
   await expectUpgrades(running);
@@ -133,8 +130,8 @@ it('a cluster of 0.3.0 is upgraded, rolled back and upgraded under load, and sta
 });
 
 it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an administrator raises its level', async (context) => {
-  const running = await startRelease(context, { release: '0.4.0', ids: ['a', 'b', 'c'] });
-  const { cluster, client, formerClient } = running;
+  const running = await startRelease(context, '0.4.0');
+  const { cluster, release, client, formerClient } = running;
   await formerClient.raiseLevel();
   const useFeatures = async (user: HoldfastClient): Promise<void> => {
     expect(await user.singleFlight('flight', () => 7, { keepFor: 1_000 })).toMatchObject({ value: 7 });
@@ -151,11 +148,11 @@ it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an
   await expect.poll(async () => (await formerClient.status()).level).toBe(knownLevels.max);
   await useFeatures(formerClient);
   await expectEqualTables(running);
-  await expect(cluster.move('c', 'released')).rejects.toThrow(`feature level ${knownLevels.max}`);
+  await expect(untilHolding(cluster.restart('c', { release }))).rejects.toThrow(`feature level ${knownLevels.max}`);
 });
 
 it('a cluster of 0.5.0 is upgraded, rolled back and upgraded under load, and keeps its leases and extended holds', async (context) => {
-  const running = await startRelease(context, { release: '0.5.0', ids: ['a', 'b', 'c'] });
+  const running = await startRelease(context, '0.5.0');
   const { client, formerClient } = running;
   await formerClient.raiseLevel();
   const ttl = 600_000;
@@ -177,8 +174,7 @@ it('a cluster of 0.5.0 is upgraded, rolled back and upgraded under load, and kee
 });
 
 it('a fleet of 0.2.0 is upgraded, rolled back and upgraded under load, and keeps its voters', async (context) => {
-  const founders = ['a', 'b', 'c'];
-  const running = await startRelease(context, { release: '0.2.0', ids: [...founders, 'd'], founders });
+  const running = await startRelease(context, '0.2.0', ['d']);
 
   await expectUpgrades(running);
 
@@ -188,8 +184,7 @@ it('a fleet of 0.2.0 is upgraded, rolled back and upgraded under load, and keeps
 });
 
 it('a fleet of 0.3.0 has five voters under a leader of 0.3.0, and three under one with onlyFoundersVote', async (context) => {
-  const founders = ['a', 'b', 'c'];
-  const running = await startRelease(context, { release: '0.3.0', ids: [...founders, 'd', 'e'], founders });
+  const running = await startRelease(context, '0.3.0', ['d', 'e']);
   const { cluster, client, formerClient } = running;
   const voters = async (): Promise<string> => {
     const members = (await client.members()).filter(({ role }) => role === 'voter' || role === 'leader');
@@ -204,8 +199,8 @@ it('a fleet of 0.3.0 has five voters under a leader of 0.3.0, and three under on
   const held = [await client.acquireLock('held/present'), await formerClient.acquireLock('held/released')];
   await lead('a');
   for (const id of ['b', 'e']) {
-    cluster.presentOptions.set(id, { onlyFoundersVote: true, thread: id === 'b' });
-    await cluster.move(id, 'present');
+    const program = lockHoldingNode({ join: 'auto', onlyFoundersVote: true, thread: id === 'b' });
+    await untilHolding(cluster.restart(id, { program }));
   }
   await expect.poll(voters, polling).toBe('a b c d e');
   const ofNodes = await locksOfOthers(client, '');

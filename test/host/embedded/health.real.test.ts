@@ -6,10 +6,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/gateway/index.ts';
 import { Health } from '../../../src/host/embedded/health.ts';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
-import { quick, RealCluster } from '../../api/real-cluster.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { freePorts } from '../../support/ports.ts';
+import { quick } from '../../support/quick.ts';
 
 interface Reply {
   readonly code: number | undefined;
@@ -85,7 +86,7 @@ describe('health', () => {
 
   it('is alive but not ready without a quorum', async () => {
     const [port = 0] = await freePorts(1);
-    const cluster = await RealCluster.start();
+    const cluster = await InProcessCluster.start();
     closing.push(() => cluster.stop());
     const ids = await Promise.all(cluster.nodes.map((node) => cluster.close(node)));
     const [id = 'a'] = ids;

@@ -9,8 +9,8 @@ import { HostTerm } from '../../../src/host/shared/host-term.ts';
 import { type FleetProvider, Holdfast, type SharedNodeOptions } from '../../../src/index.ts';
 import { checkNodeOptions } from '../../../src/settings.ts';
 import { LevelDbStore, lockDataDir } from '../../../storage/index.ts';
-import { quick } from '../../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
+import { quick } from '../../support/quick.ts';
 import { pollMsMax } from '../../support/waiting.ts';
 import { needsPosix } from '../../systems.ts';
 

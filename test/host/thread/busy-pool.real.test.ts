@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
-import { RealCluster } from '../../api/real-cluster.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { blockPool, namedPipe } from './blocked-pool.ts';
 import { closedAfterTest, freshDirectory } from './threads.ts';
@@ -10,7 +10,7 @@ import { closedAfterTest, freshDirectory } from './threads.ts';
 describe('while the application occupies the thread pool', () => {
   it('nodes with threads grant locks, change segments and elect a leader, although checkpoints wait', async () => {
     const pipe = await namedPipe();
-    const cluster = await RealCluster.prepare();
+    const cluster = await InProcessCluster.prepare();
     onTestFinished(() => cluster.stop());
     const options = { thread: true, sessionTtl: 10_000, limits: { checkpointEntries: 16 } };
     const [node] = await Promise.all([
@@ -21,7 +21,7 @@ describe('while the application occupies the thread pool', () => {
     const isBlocked = blockPool(pipe);
     // The third segment is prepared when the second is in use.
     const hasChangedSegment = (id: string): boolean =>
-      readdirSync(join(cluster.optionsOf(id).dataDir, 'segments')).includes('00000003.seg');
+      readdirSync(join(cluster.dataDir(id), 'segments')).includes('00000003.seg');
 
     const guard = await node.acquireLock('kept');
     const deadline = performance.now() + guard.remaining();

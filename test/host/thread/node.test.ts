@@ -12,8 +12,8 @@ import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { instrument } from '../../../src/metrics/opentelemetry.ts';
-import { quick } from '../../api/real-cluster.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
+import { quick } from '../../support/quick.ts';
 import { until } from '../../support/waiting.ts';
 import { blockUntil, freshDirectory, metricIn, openNode, recordingLogger } from './threads.ts';
 

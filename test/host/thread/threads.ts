@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { BroadcastChannel, type ResourceLimits, type Worker } from 'node:worker_threads';
 import { onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode, type HoldfastOptions, type Logger } from '../../../src/index.ts';
-import { quick } from '../../api/real-cluster.ts';
 import { parseText } from '../../metrics/parse-text.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { quick } from '../../support/quick.ts';
 import { pollMsMax } from '../../support/waiting.ts';
 import { preloadInThreads } from './preload.ts';
 

@@ -7,11 +7,11 @@ import { systemClock } from '../../../src/platform/index.ts';
 import type { ClientAcceptor, TlsSecurity } from '../../../src/transport/index.ts';
 import { CertificateStore, connectClient, sourcesIn } from '../../../src/transport/index.ts';
 import { bulkProtocol, probeProtocol } from '../../../src/transport/tls/acceptor.ts';
-import { RealCluster } from '../../api/real-cluster.ts';
+import { Authority } from '../../support/authority.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { append, TestNode, Waitable } from '../../transport/node.ts';
-import { Authority } from '../authority.ts';
 
 const authority = new Authority();
 const otherAuthority = new Authority('Other authority');
@@ -30,25 +30,17 @@ afterAll(() => {
   otherAuthority.remove();
 });
 
-const startCluster = async (overrides = {}) => {
-  const cluster = await RealCluster.prepare();
-  open.push(() => cluster.stop());
-  // Blank nodes shake hands again and again until they agree, which is slow on a busy machine.
-  await Promise.all(ids.map((id) => cluster.open(id, { tls: directoryOf(id), readyTimeout: 60_000, ...overrides })));
-  return cluster;
-};
-
 describe('A cluster with TLS', () => {
   it('serves clients with a certificate of its authority, and refuses all others with the reason', async () => {
-    const cluster = await startCluster();
-    const client = await cluster.connect(cluster.endpoints, { tls: billing.directory });
+    await using cluster = await InProcessCluster.start({ tls: authority });
+    const client = await cluster.connect({ tls: billing.directory });
     await using lock = await client.acquireLock('invoices/1');
     expect(lock.fencingToken).toBeGreaterThan(0);
 
     const foreign = otherAuthority.issue('x');
     // The answer to an untrusted client does not say which cluster this is.
     const refused = (tls: ConnectOptions['tls'], message: string, clusterId?: string) =>
-      expect(cluster.connect(cluster.endpoints.slice(0, 1), { tls, clusterId })).rejects.toMatchObject({
+      expect(cluster.connect({ endpoints: cluster.endpoints.slice(0, 1), tls, clusterId })).rejects.toMatchObject({
         code: 'PERMISSION_DENIED',
         message: expect.stringContaining(message),
       });
@@ -62,21 +54,19 @@ describe('A cluster with TLS', () => {
   });
 
   it('says what to do when only the client uses TLS', async () => {
-    const cluster = await RealCluster.prepare();
-    open.push(() => cluster.stop());
-    await Promise.all(ids.map((id) => cluster.open(id)));
-    const connecting = cluster.connect(cluster.endpoints.slice(0, 1), { tls: billing.directory, readyTimeout: 3_000 });
+    await using cluster = await InProcessCluster.start();
+    const connecting = cluster.connect({
+      endpoints: cluster.endpoints.slice(0, 1),
+      tls: billing.directory,
+      readyTimeout: 3_000,
+    });
     await expect(connecting).rejects.toThrow(/TLS/);
-    await cluster.connect(cluster.endpoints, { tls: billing.directory, insecure: true });
+    await cluster.connect({ tls: billing.directory, insecure: true });
   });
 
   it('starts in plaintext and changes to TLS node by node, while locks stay held', async () => {
-    const cluster = await RealCluster.prepare();
-    open.push(() => cluster.stop());
-    await Promise.all(ids.map((id) => cluster.open(id)));
-    // Six restarts in one process take long on a busy machine.
-    const options = { tls: billing.directory, insecure: true, sessionTtl: 30_000 };
-    const client = await cluster.connect(cluster.endpoints, options);
+    await using cluster = await InProcessCluster.start();
+    const client = await cluster.connect({ tls: billing.directory, insecure: true });
     const lock = await client.acquireLock('moving');
     const restart = async (changes: Partial<HoldfastOptions>) => {
       for (const node of [...cluster.nodes]) {
@@ -88,7 +78,7 @@ describe('A cluster with TLS', () => {
     await restart({});
     expect(lock.isHeld).toBe(true);
     expect(await client.verify(lock)).toBe(true);
-    await expect(cluster.connect(cluster.endpoints, { readyTimeout: 500 })).rejects.toMatchObject({
+    await expect(cluster.connect({ readyTimeout: 500 })).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',
     });
   });
@@ -283,8 +273,8 @@ describe('The access rules of a cluster', () => {
     const write = (...acquire: readonly string[]) =>
       writeFileSync(rules, JSON.stringify({ rules: [{ who: 'app:billing', acquire, inspect: ['invoices/*'] }] }));
     write('invoices/*');
-    const cluster = await startCluster({ auth: rules });
-    const client = await cluster.connect(cluster.endpoints, { tls: billing.directory });
+    await using cluster = await InProcessCluster.start({ tls: authority, node: { auth: rules } });
+    const client = await cluster.connect({ tls: billing.directory });
     const lock = await client.acquireLock('invoices/1');
     await expect(client.acquireLock('payroll')).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CertificateStore, sourcesIn, type TlsSecurity } from '../../../src/transport/index.ts';
-import { Authority } from '../../security/authority.ts';
+import { Authority } from '../../support/authority.ts';
 import { portOf } from '../../support/ports.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { until } from '../../support/waiting.ts';

@@ -1,9 +1,20 @@
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
-import { quick } from '../../api/real-cluster.ts';
-import { type Fault, nodeIds, ProxiedCluster } from '../proxied-cluster.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { InProcessCluster } from '../../support/in-process-cluster.ts';
+import type { ProxiedConnection } from '../../support/proxied-connection.ts';
+import { quick } from '../../support/quick.ts';
+import { within } from '../../support/waiting.ts';
+import { BulkyLoad } from '../bulky-load.ts';
+import { ConnectionFaults, type Fault } from '../connection-faults.ts';
+import { formerHost, NameServer } from '../name-server.ts';
 
 const runs = Number(process.env['HOLDFAST_TEST_FAULTS'] ?? 15);
+
+const nodeIds = ['a', 'b', 'c'];
+const hostOf = (nodeId: string): string => `${nodeId}.test`;
+
+/** The connections are so slow that the load fills them. */
+const bytesPerSecond = 2_000_000;
 
 /** The cluster may have to elect a leader, and then works off what has waited. `usualMs`: without faults. */
 const limitOf = (usualMs: number): number => 10 * (quick.electionTimeout + usualMs);
@@ -30,31 +41,39 @@ const cutOff: Fault = { how: 'cut', kind: undefined, to: 'a', nth: undefined, st
 it('a cluster grants locks soon after any faults of single connections have ended, even if a name is outdated', {
   timeout: 30_000 + runs * 20_000,
 }, async () => {
-  const cluster = await ProxiedCluster.start();
+  const names = new NameServer();
+  onTestFinished(() => names.close());
+  const outdateNameOf = (outdated: Fault['to']): void => {
+    for (const id of nodeIds) names.records.set(hostOf(id), id === outdated ? formerHost : '127.0.0.1');
+  };
+  outdateNameOf(undefined);
+  const network = new ConnectionFaults();
+  const onConnection = (to: string, connection: ProxiedConnection): void => {
+    connection.limit(bytesPerSecond);
+    network.add(to, connection);
+  };
+  const grpcTo = (to: Fault['to']): readonly ProxiedConnection[] =>
+    to === undefined ? [] : network.connectionsOf({ kind: 'http2', to, nth: undefined });
+  await using cluster = await InProcessCluster.start({ node: { insecure: true }, links: { hostOf, onConnection } });
+  await using load = new BulkyLoad(cluster.nodes);
   let longestMs = 0;
   let foundWithoutName = 0;
   const run = async (faults: readonly Fault[], outdated: Fault['to']): Promise<void> => {
     // The load fills the connections, so a node can need as long to catch up as it was cut off.
     const catchUpMs = Math.max(...faults.map(({ startsAfterMs, lastsMs }) => startsAfterMs + lastsMs));
-    const limitMs = limitOf(await cluster.grants('before the faults')) + catchUpMs;
-    const countFound = cluster.outdateNameOf(outdated);
-    await cluster.suffer(faults);
-    const took = await Promise.race([
-      cluster.grantsWithoutLoad('after the faults'),
-      new Promise<number>((resolve) => setTimeout(resolve, limitMs, Number.POSITIVE_INFINITY)),
-    ]);
+    const limitMs = limitOf(await load.grants('before the faults')) + catchUpMs;
+    outdateNameOf(outdated);
+    const before = new Set(grpcTo(outdated));
+    await network.suffer(faults);
+    const took = (await within(limitMs, load.grantsWithoutLoad('after the faults'))) ?? Number.POSITIVE_INFINITY;
     longestMs = Math.max(longestMs, took);
     expect(took).toBeLessThan(limitMs);
-    foundWithoutName += countFound();
+    foundWithoutName += grpcTo(outdated).filter((connection) => !before.has(connection)).length;
   };
-  try {
-    // The cluster keeps what earlier faults did to it, so a failure cannot be reduced.
-    const faults = fc.array(fault, { minLength: 1, maxLength: 3 });
-    const property = fc.asyncProperty(faults, outdatedName, run);
-    await fc.assert(property, { numRuns: runs, endOnFailure: true, examples: [[[cutOff], 'a']] });
-  } finally {
-    await cluster.close();
-  }
+  // The cluster keeps what earlier faults did to it, so a failure cannot be reduced.
+  const faults = fc.array(fault, { minLength: 1, maxLength: 3 });
+  const property = fc.asyncProperty(faults, outdatedName, run);
+  await fc.assert(property, { numRuns: runs, endOnFailure: true, examples: [[[cutOff], 'a']] });
   expect(foundWithoutName).toBeGreaterThan(0);
   if (process.env['HOLDFAST_TEST_FAULTS'] !== undefined) {
     console.log(`${foundWithoutName} connections reached a node whose name was outdated`);

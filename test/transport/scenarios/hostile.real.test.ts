@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import { CertificateStore, sourcesIn } from '../../../src/transport/index.ts';
-import { Authority } from '../../security/authority.ts';
+import { Authority } from '../../support/authority.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
 import { clientPath, helloTuple, peerPath, RawStream } from '../raw-stream.ts';
 

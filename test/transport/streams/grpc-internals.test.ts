@@ -4,9 +4,9 @@ import { Http2SubchannelConnector } from '@grpc/grpc-js/build/src/transport.js';
 import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
 import { http2ServersOf, watchSockets } from '../../../src/transport/streams/grpc-internals.ts';
-import { quick } from '../../api/real-cluster.ts';
-import { Authority } from '../../security/authority.ts';
+import { Authority } from '../../support/authority.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { quick } from '../../support/quick.ts';
 
 const authority = new Authority();
 const tls = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'] }).directory;

@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../../support/cli.ts';
-import { Serving } from '../../../support/serving.ts';
+import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { isAlive, until } from '../../../support/waiting.ts';
 import { tickingArgs } from '../../locking.ts';
 import { ctrlC, ctrlZ, Terminal } from '../../terminal.ts';
 
-let serving: Serving;
+let serving: ProcessCluster;
 beforeAll(async () => {
-  serving = await Serving.of(['a']);
+  serving = await ProcessCluster.start(['a']);
 });
 afterAll(async () => {
-  await serving[Symbol.asyncDispose]();
+  await serving.stop();
 });
 
 const environment = (): NodeJS.ProcessEnv => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Cli, run } from '../../../support/cli.ts';
-import { Serving } from '../../../support/serving.ts';
+import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { isAlive } from '../../../support/waiting.ts';
 import { processOf, tickingArgs } from '../../locking.ts';
 import { withOneNode } from '../../one-node.ts';
@@ -108,7 +108,7 @@ describe('holdfast lock with several names', () => {
   });
 
   it('kills the command, with 76, when their session is lost', async () => {
-    await using other = await Serving.of(['a']);
+    await using other = await ProcessCluster.start(['a']);
     const args = ['lock', 'x', 'y', '--ttl', '2s', '--endpoints', other.addressOf('a'), ...tickingArgs('SIGTERM')];
     await using holder = new Cli(args);
     const pid = await processOf(holder);

@@ -5,7 +5,7 @@ import { Holdfast, type HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../../../support/directory.ts';
 import { freePorts } from '../../../support/ports.ts';
-import { Serving } from '../../../support/serving.ts';
+import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { type Ending, runToEnd, Subprocess } from '../../../support/subprocess.ts';
 import { until } from '../../../support/waiting.ts';
 import { Terminal } from '../../terminal.ts';
@@ -16,18 +16,15 @@ const folder = temporaryDirectory({ removedBy: afterAll }).path;
 /** As a shell shows a process that SIGHUP ended. */
 const hungUp = 129;
 
-let serving: Serving;
+let serving: ProcessCluster;
 let client: HoldfastClient;
 beforeAll(async () => {
-  serving = await Serving.of(['a']);
+  serving = await ProcessCluster.start(['a']);
   client = await serving.connect();
   // Something to see for those who watch.
   await client.acquireLock('held');
 });
-afterAll(async () => {
-  await client.close();
-  await serving[Symbol.asyncDispose]();
-});
+afterAll(() => serving.stop());
 
 /** Less than the TTL of the locks, which would free them as well. */
 const releaseMsMax = 5_000;

@@ -5,7 +5,7 @@ import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withoutSlowStarts } from '../../../slow-starts.ts';
 import { temporaryDirectory } from '../../../support/directory.ts';
-import { Serving } from '../../../support/serving.ts';
+import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { runToEnd } from '../../../support/subprocess.ts';
 
 const cli = fileURLToPath(new URL('../../../../dist/src/cli/main.js', import.meta.url));
@@ -16,18 +16,15 @@ const codeOfFirst = 'echo "$PIPESTATUS"';
 /** More than a pipe holds. */
 const lockCount = 700;
 
-let serving: Serving;
+let serving: ProcessCluster;
 let client: HoldfastClient;
 beforeAll(async () => {
-  serving = await Serving.of(['a']);
+  serving = await ProcessCluster.start(['a']);
   client = await serving.connect();
   const names = Array.from({ length: lockCount }, (_, at) => `piped/${at}`);
   await Promise.all(names.map((name) => client.acquireLock(name, { metadata: 'x'.repeat(100) })));
 });
-afterAll(async () => {
-  await client.close();
-  await serving[Symbol.asyncDispose]();
-});
+afterAll(() => serving.stop());
 
 /** Runs a line of bash in which `holdfast` is the built program. */
 async function bash(line: string): Promise<{ readonly out: string; readonly stderr: string }> {
@@ -41,7 +38,7 @@ async function bash(line: string): Promise<{ readonly out: string; readonly stde
 }
 
 it('a backup can be piped into the restore of a new cluster', async () => {
-  await using sealed = await Serving.of(['a'], ['--sealed']);
+  await using sealed = await ProcessCluster.start(['a'], { flags: ['--sealed'] });
   await using guard = await client.acquireLock('guard');
   await client.createRegister('piped').set('v', { guard });
 

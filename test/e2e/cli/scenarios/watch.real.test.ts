@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cli, run } from '../../../support/cli.ts';
-import { Serving } from '../../../support/serving.ts';
+import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { until } from '../../../support/waiting.ts';
 
-let serving: Serving;
+let serving: ProcessCluster;
 beforeAll(async () => {
-  serving = await Serving.of(['a']);
+  serving = await ProcessCluster.start(['a']);
 });
 afterAll(async () => {
-  await serving[Symbol.asyncDispose]();
+  await serving.stop();
 });
 
 const environment = (): NodeJS.ProcessEnv => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
@@ -57,7 +57,7 @@ describe('holdfast watch', () => {
   });
 
   it('exits with 69 for events that are beyond the retention limit of the node', async () => {
-    await using lowRetention = await Serving.of(['a'], ['--kept-events', '1024']);
+    await using lowRetention = await ProcessCluster.start(['a'], { flags: ['--kept-events', '1024'] });
     await using client = await lowRetention.connect();
     const handles = await Promise.all(Array.from({ length: 600 }, (_, at) => client.acquireLock(`x/${at}`)));
     await Promise.all(handles.map((handle) => handle.release()));

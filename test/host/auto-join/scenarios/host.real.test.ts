@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../../src/index.ts';
 import { systemClock } from '../../../../src/platform/index.ts';
-import { Authority } from '../../../security/authority.ts';
+import { Authority } from '../../../support/authority.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../../support/directory.ts';
 import { freePorts } from '../../../support/ports.ts';
 import { pollMsMax } from '../../../support/waiting.ts';

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ConnectionError, Holdfast } from '../../../../src/index.ts';
-import { RealCluster } from '../../../api/real-cluster.ts';
+import { InProcessCluster } from '../../../support/in-process-cluster.ts';
 import { freeAddress } from '../../../support/ports.ts';
 import { until } from '../../../support/waiting.ts';
 import { closedAfterTest, freshDirectory, recordingLogger } from '../threads.ts';
 
-async function prepareCluster(): Promise<RealCluster> {
-  const cluster = await RealCluster.prepare();
+async function prepareCluster(): Promise<InProcessCluster> {
+  const cluster = await InProcessCluster.prepare();
   onTestFinished(() => cluster.stop());
   return cluster;
 }
@@ -41,7 +41,7 @@ it('a node in a thread opens without a leader, installs a snapshot, and fails wh
 it('a client in a thread emits the changes of its connection, and keeps its lock', async () => {
   const cluster = await prepareCluster();
   await Promise.all(['a', 'b', 'c'].map((id) => cluster.open(id)));
-  const client = await cluster.connect(cluster.endpoints, { thread: true, sessionTtl: 30_000 });
+  const client = await cluster.connect({ thread: true, sessionTtl: 30_000 });
   const handle = await client.acquireLock('job');
   const { nodeId } = await client.status();
   const changed = new Promise<readonly string[]>((resolve) =>

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { type ConnectOptions, Holdfast, PermissionDeniedError } from '../../../../src/index.ts';
-import { Authority } from '../../../security/authority.ts';
+import { Authority } from '../../../support/authority.ts';
 import { freeAddress } from '../../../support/ports.ts';
 import { closedAfterTest, freshDirectory, metricIn, openNode, recordingLogger } from '../threads.ts';
 

@@ -1,7 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { freePorts } from '../support/ports.ts';
+import { fileURLToPath } from 'node:url';
+import { entryUrlOf } from '../e2e/released-build.ts';
+import { newestLeader } from '../support/leader.ts';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { within } from '../support/waiting.ts';
 import { Host } from './host.ts';
 import type { Connection, HostRole } from './messages.ts';
 import { NamespaceNetwork } from './namespaces/namespace-network.ts';
@@ -43,87 +46,68 @@ const connectionsPerHost = 2;
 export const witnessSeat: number = connectionsPerHost;
 const witnessTtl = 600_000;
 
-/** A cluster of real processes, and the network between them. */
-export class ProcessCluster {
-  readonly hosts: readonly Host[];
+/** The hosts of a run, the cluster that has their processes, and the network between them. */
+export interface Hosts {
+  readonly processes: ProcessCluster;
   readonly network: Network;
-
-  private constructor(hosts: readonly Host[], network: Network) {
-    this.hosts = hosts;
-    this.network = network;
-  }
-
-  /** Creates a cluster without starting its processes. */
-  static async of(parts: ClusterParts): Promise<ProcessCluster> {
-    const nodeIds = Array.from({ length: parts.nodes }, (_, at) => `n${at + 1}`);
-    const network = await networks[parts.network](nodeIds);
-    const { members } = network;
-    const build = hostBuilder(parts, network);
-    const dataFolder = join(parts.folder, 'data');
-    const hosts: Host[] = [];
-    for (const id of nodeIds) {
-      const disk = parts.losesPower ? await DiskImage.create(dataFolder, id) : undefined;
-      const role = nodeRole(id, members, join(disk?.path ?? dataFolder, id), journalPath(parts.folder, id));
-      hosts.push(build(id, role, disk));
-    }
-    for (const name of clientHosts) hosts.push(build(name, clientRole(name, members, parts.losesPower)));
-    return new ProcessCluster(hosts, network);
-  }
-
-  get nodes(): readonly Host[] {
-    return this.hosts.filter(({ isNode }) => isNode);
-  }
-
-  get clients(): readonly Host[] {
-    return this.hosts.filter(({ isNode }) => !isNode);
-  }
-
-  start(): void {
-    for (const host of this.hosts) host.start();
-  }
-
-  /** The leader of the highest term, among the nodes that answer within 500 ms. */
-  async leader(): Promise<Host | undefined> {
-    const answers = await Promise.all(
-      this.nodes.map(async (host) => ({ host, answer: await within(500, host.ask({ kind: 'status' })) })),
-    );
-    const leaders = answers.flatMap(({ host, answer }) =>
-      answer?.kind === 'status' && answer.role === 'leader' ? [{ host, term: answer.term }] : [],
-    );
-    return leaders.toSorted((one, other) => other.term - one.term)[0]?.host;
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.hosts.map((host) => host.kill()));
-    for (const { orders, disk } of this.hosts) {
-      orders?.close();
-      disk?.close();
-    }
-    await this.network.close();
-  }
+  readonly nodes: readonly Host[];
+  readonly clients: readonly Host[];
+  /** The nodes, and then the clients. */
+  readonly hosts: readonly Host[];
 }
 
-const networks: Readonly<Record<NetworkKind, (nodeIds: readonly string[]) => Promise<Network>>> = {
-  proxy: async (nodeIds) => {
-    const ports = await freePorts(nodeIds.length);
-    return await ProxyNetwork.of(Object.fromEntries(nodeIds.map((id, at) => [id, ports[at] ?? 0])), clientHosts);
-  },
-  namespaces: (nodeIds) => NamespaceNetwork.of(nodeIds, clientHosts),
-};
+/** Starts no process. */
+export async function prepareHosts(parts: ClusterParts): Promise<Hosts> {
+  const nodeIds = Array.from({ length: parts.nodes }, (_, at) => `n${at + 1}`);
+  const folder = join(parts.folder, 'data');
+  mkdirSync(folder);
+  const links = parts.network === 'proxy' ? { clients: clientHosts } : undefined;
+  const processes = await ProcessCluster.prepare(nodeIds, { folder, links });
+  const network = links ? new ProxyNetwork(processes.links) : await NamespaceNetwork.of(nodeIds, clientHosts);
+  const build = hostBuilder(parts, processes, network);
+  const nodes: Host[] = [];
+  for (const id of nodeIds) {
+    const disk = parts.losesPower ? await DiskImage.create(folder, id) : undefined;
+    const dataDir = disk ? join(disk.path, id) : processes.dataDir(id);
+    nodes.push(build(id, nodeRole(id, network.members, dataDir, journalPath(parts.folder, id)), disk));
+  }
+  const clients = clientHosts.map((name) => build(name, clientRole(name, network.members, parts.losesPower)));
+  return { processes, network, nodes, clients, hosts: [...nodes, ...clients] };
+}
+
+/** The leader among the nodes that answer within 500 ms. No client of this process could reach a network namespace. */
+export async function leaderOf({ nodes }: Hosts): Promise<Host | undefined> {
+  const statuses = nodes.map(async (host) => {
+    const answer = await within(500, host.ask({ kind: 'status' }));
+    return answer?.kind === 'status' ? { ...answer, host } : undefined;
+  });
+  return newestLeader(await Promise.all(statuses))?.host;
+}
+
+export async function closeHosts({ processes, hosts, network }: Hosts): Promise<void> {
+  for (const host of hosts) host.expectEnd();
+  await processes.stop();
+  for (const { orders, disk } of hosts) {
+    orders?.close();
+    disk?.close();
+  }
+  await network.close?.();
+}
 
 type Build = (name: string, role: HostRole, disk?: DiskImage) => Host;
 
-function hostBuilder(parts: ClusterParts, network: Network): Build {
+function hostBuilder(parts: ClusterParts, cluster: ProcessCluster, network: Network): Build {
   const { folder, root, shim, threads, problems } = parts;
-  const library = pathToFileURL(join(root, 'dist/src/index.js')).href;
+  const library = entryUrlOf(root);
   return (name, role, disk) => {
     const { commandPrefix, proxyPorts, insecure } = network.accessOf(name);
     const isNode = role.kind === 'node';
-    const dataFolder = isNode ? role.dataDir : join(folder, 'data', name);
+    const dataFolder = isNode ? role.dataDir : cluster.dataDir(name);
     mkdirSync(dataFolder, { recursive: true, mode: 0o700 });
     const orders = shim?.ordersFor(name, dataFolder);
     return new Host(
       {
+        cluster,
         name,
         seats: isNode ? seatsPerNode : connectionsPerHost,
         orders,
@@ -165,14 +149,3 @@ export const homeOf = (host: string, isNode: boolean, seat: number): string => (
 
 /** The root of this repository, relative to the built harness. */
 export const repository: string = fileURLToPath(new URL('../../..', import.meta.url));
-
-/** Resolves with undefined if the promise takes longer than `ms`. */
-export async function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), ms);
-  });
-  const first = await Promise.race([promise, late]);
-  clearTimeout(timer);
-  return first;
-}

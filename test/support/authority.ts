@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../support/directory.ts';
+import { temporaryDirectory } from './directory.ts';
 
 export interface IssueOptions {
   /** Subject alternative names as OpenSSL writes them, such as `DNS:localhost`. */
@@ -20,7 +20,7 @@ export interface Issued {
 }
 
 /** A certificate authority for tests. It makes all certificates with OpenSSL. */
-export class Authority {
+export class Authority implements Disposable {
   readonly #directory = temporaryDirectory();
   readonly directory: string = this.#directory.path;
   readonly ca: string;
@@ -57,6 +57,10 @@ export class Authority {
 
   remove(): void {
     this.#directory.remove();
+  }
+
+  [Symbol.dispose](): void {
+    this.remove();
   }
 }
 
