@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Cli, run } from '../support/cli.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { monotonicNow, until } from '../support/waiting.ts';
+import { monotonicNow, pollMsMax, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
 const three = ['a', 'b', 'c'] as const;
@@ -36,7 +36,7 @@ describe('three nodes', () => {
     const leader = await serving.leader();
     const killedAt = monotonicNow();
     serving.node(leader).signal('SIGKILL');
-    const handle = await client.acquireLock('next', { timeout: 20_000 });
+    const handle = await client.acquireLock('next', { timeout: pollMsMax });
     expect(handle.isHeld).toBe(true);
     expect(monotonicNow() - killedAt).toBeLessThan(5_000);
 
@@ -68,7 +68,7 @@ describe('three nodes', () => {
 
     const stoppedAt = monotonicNow();
     const end = serving.node(leader).kill('SIGTERM');
-    const handle = await client.acquireLock('next', { timeout: 30_000 });
+    const handle = await client.acquireLock('next', { timeout: pollMsMax });
 
     expect(monotonicNow() - stoppedAt).toBeLessThan(electionTimeout);
     expect(await end).toBe(0);

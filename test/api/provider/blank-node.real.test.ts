@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HoldfastClient } from '../../../src/index.ts';
 import { InProcessCluster } from '../../support/in-process-cluster.ts';
+import { pollMsMax } from '../../support/waiting.ts';
 
 let cluster: InProcessCluster;
 
@@ -10,7 +11,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.stop());
 
-const asking = (requireLeader: boolean, readyTimeout = 5_000): Promise<HoldfastClient> =>
+const asking = (requireLeader: boolean, readyTimeout = pollMsMax): Promise<HoldfastClient> =>
   cluster.connect({ endpoints: [cluster.addressOf('a')], requireLeader, readyTimeout });
 
 describe('a blank node', () => {
@@ -32,7 +33,7 @@ describe('a blank node', () => {
     const before = await statusClient.status();
 
     await Promise.all([opening, cluster.open('b'), cluster.open('c')]);
-    const handle = await statusClient.acquireLock('x', { timeout: 10_000 });
+    const handle = await statusClient.acquireLock('x', { timeout: pollMsMax });
     const after = await statusClient.status();
 
     expect([before.clusterId, after.clusterId]).toEqual([undefined, expect.any(String)]);

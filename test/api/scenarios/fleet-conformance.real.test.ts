@@ -2,25 +2,27 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeAddresses } from '../../support/ports.ts';
 import { quick } from '../../support/quick.ts';
 import { conformance, gatewayConformance, sessionTtl } from '../conformance/conformance.ts';
 
 /** Runs all tests for the first of these providers, and those of the connection for the second, which has a thread. */
 function describeFleet(title: string, open: (folder: string) => Promise<readonly FleetProvider[]>): void {
+  let directory: TemporaryDirectory;
+  let providers: readonly FleetProvider[] = [];
+  // All fleets open before the first test, so that the wait of a new cluster passes during the tests of another.
+  beforeAll(async () => {
+    directory = temporaryDirectory();
+    providers = await open(directory.path);
+  }, 90_000);
+  afterAll(async () => {
+    await Promise.all(providers.map((provider) => provider.close()));
+    directory.remove();
+  });
+
   describe('in a fleet', () => {
-    let directory: TemporaryDirectory;
-    let providers: readonly FleetProvider[] = [];
-    beforeAll(async () => {
-      directory = temporaryDirectory();
-      providers = await open(directory.path);
-      // A new cluster of founders waits before its first grant.
-      await providers[0]?.createLock('first').use(() => undefined);
-    }, 90_000);
-    afterAll(async () => {
-      await Promise.all(providers.map((provider) => provider.close()));
-      directory.remove();
-    });
+    // A new cluster of founders waits before its first grant.
+    beforeAll(() => providers[0]?.createLock('first').use(() => undefined), 90_000);
 
     const pairWith = (at: number) => async () => {
       const [subject, other] = [providers[at], providers[2]];
@@ -39,7 +41,7 @@ describeFleet('a client of a shared node', async (folder) => {
 });
 
 describeFleet('a process that has joined by itself', async (folder) => {
-  const founders = Object.fromEntries((await freePorts(3)).map((port, at) => [`p${at}`, `127.0.0.1:${port}`]));
+  const founders = await freeAddresses(['p0', 'p1', 'p2']);
   const opening = Object.entries(founders).map(([nodeId, listen], at) => {
     const own = { nodeId, listen, dataDir: join(folder, nodeId), thread: at === 1 };
     return Holdfast.open({ ...quick, sessionTtl, join: 'auto', founders, ...own });

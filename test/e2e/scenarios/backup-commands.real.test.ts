@@ -1,22 +1,30 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cli, run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { until } from '../../support/waiting.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 
 const environmentOf = (serving: ProcessCluster) => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
 
-const tryLock = (serving: ProcessCluster) =>
-  run(['lock', 'x', '--timeout', '1s', '--', 'true'], environmentOf(serving));
+const tryLock = (serving: ProcessCluster, timeoutMs = 1_000) =>
+  run(['lock', 'x', '--timeout', `${timeoutMs}ms`, '--', 'true'], environmentOf(serving));
 
 /** Writes a backup of a cluster that has granted a lock, and returns its path. */
 async function backedUp(serving: ProcessCluster): Promise<string> {
   const file = join(serving.folder, 'backup.jsonl');
-  expect(await tryLock(serving)).toMatchObject({ code: 0 });
+  expect(await tryLock(serving, pollMsMax)).toMatchObject({ code: 0 });
   expect(await run(['backup', file], environmentOf(serving))).toMatchObject({ code: 0, stderr: '' });
   return file;
 }
+
+let source: ProcessCluster;
+let backup: string;
+beforeAll(async () => {
+  source = await ProcessCluster.start(['a']);
+  backup = await backedUp(source);
+});
+afterAll(() => source.stop());
 
 describe('holdfast backup', () => {
   it('replaces a good backup only by a complete one, and leaves nothing else behind', async () => {
@@ -36,37 +44,32 @@ describe('holdfast backup', () => {
   });
 
   it('does not replace a device', async () => {
-    await using serving = await ProcessCluster.start(['a']);
-
-    expect(await run(['backup', '/dev/null'], environmentOf(serving))).toMatchObject({ code: 64 });
+    expect(await run(['backup', '/dev/null'], environmentOf(source))).toMatchObject({ code: 64 });
   });
 });
 
 describe('holdfast restore', () => {
   it('that is killed leaves the cluster sealed, and can be run again', async () => {
-    await using lost = await ProcessCluster.start(['a']);
-    const file = await backedUp(lost);
     await using serving = await ProcessCluster.start(['a'], { flags: ['--sealed'] });
-    const killed = new Cli(['restore', file], environmentOf(serving));
+    const killed = new Cli(['restore', backup], environmentOf(serving));
     await until('the wait for old holders', () => killed.stderr.includes('the cluster opens in'));
     await killed.kill();
 
     expect(await tryLock(serving)).toMatchObject({ code: 75, stderr: expect.stringContaining('sealed') });
-    expect(await run(['restore', file, '--no-wait'], environmentOf(serving))).toMatchObject({ code: 0 });
+    expect(await run(['restore', backup, '--no-wait'], environmentOf(serving))).toMatchObject({ code: 0 });
     expect(await run(['lock', 'x', '--timeout', '10s', '--', 'true'], environmentOf(serving))).toMatchObject({
       code: 0,
     });
-    expect(await run(['restore', file], environmentOf(serving))).toMatchObject({
+    expect(await run(['restore', backup], environmentOf(serving))).toMatchObject({
       code: 64,
       stderr: expect.stringContaining('open already'),
     });
   });
 
   it('names the line of a damaged file, and the cluster stays sealed', async () => {
-    await using lost = await ProcessCluster.start(['a']);
-    const file = await backedUp(lost);
-    const lines = readFileSync(file, 'utf8').split('\n');
+    const lines = readFileSync(backup, 'utf8').split('\n');
     await using serving = await ProcessCluster.start(['a'], { flags: ['--sealed'] });
+    const file = join(serving.folder, 'damaged.jsonl');
     writeFileSync(file, lines.slice(0, 2).join('\n'));
 
     const refused = await run(['restore', file], environmentOf(serving));

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Cli, run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { until } from '../../support/waiting.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
 
@@ -43,7 +43,7 @@ describe('a node with a flipped bit in its log', () => {
     expect(await damaged.end()).toBe(73);
     expect(damaged.stderr).toMatch(/quarantine/i);
     expect(damaged.stderr).toMatch(/see "A disk is lost".*with --join.*holdfast replace c/s);
-    await (await client.acquireLock('without c', { timeout: 20_000 })).release();
+    await (await client.acquireLock('without c', { timeout: pollMsMax })).release();
 
     const wiped = await run(['wipe', serving.dataDir('c'), '--yes']);
     expect(wiped).toMatchObject({ code: 0, stderr: '' });
@@ -53,7 +53,7 @@ describe('a node with a flipped bit in its log', () => {
 
     // Only with the vote of the new c is there a quorum now.
     await serving.node('b').kill();
-    const next = await client.acquireLock('with c', { timeout: 30_000 });
+    const next = await client.acquireLock('with c', { timeout: pollMsMax });
     expect(next.fencingToken).toBeGreaterThan(held.fencingToken);
     expect(held.isHeld).toBe(true);
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { Authority } from '../../support/authority.ts';
 import { Cli } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { until } from '../../support/waiting.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 
 /** Longer than the default TTL of a session, so that a lock is kept only if heartbeats get through. */
 const holdSeconds = 12;
@@ -51,7 +51,7 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS wi
     await cluster.untilReady(['far']);
     console.log(`the observer is ready ${msSince(startedAt)} ms after its start`);
     await using client = await clientAt(cluster, 'far');
-    const lock = await client.acquireLock('job', { timeout: 20_000 });
+    const lock = await client.acquireLock('job', { timeout: pollMsMax });
     await pause(holdSeconds * 1_000);
 
     expect(lock.isHeld, cluster.node('far').stderr).toBe(true);

@@ -21,6 +21,9 @@ const ca = issuer.write('ca.crt', authority.cert);
 const three = ['a', 'b', 'c'];
 const polling = { timeout: pollMsMax, interval: 500 };
 
+/** The last nodes of a cluster would wait in vain for a majority. */
+const closeTimeout = 500;
+
 let directories = 0;
 const newDataDir = (): string => join(issuer.directory, `data-${++directories}`);
 
@@ -45,7 +48,7 @@ it('finds nothing in a cluster of three with TLS, permissions, threads and join'
   const auth = { rules: [{ who: 'ops', inspect: ['*'], admin: true }] };
   const options = three.map((nodeId) => {
     const listen = `0.0.0.0:${members[nodeId]?.split(':')[1]}`;
-    return { nodeId, members, listen, dataDir: newDataDir(), tls: tlsOfNode(nodeId), auth };
+    return { nodeId, members, listen, dataDir: newDataDir(), tls: tlsOfNode(nodeId), auth, closeTimeout };
   });
   const founders = await Promise.all(options.map((each) => Holdfast.open(each)));
   await Promise.all(founders.map((node) => node.close()));
@@ -102,7 +105,9 @@ it('warns of little heap, few descriptors and a clock that is ahead', async () =
 it('warns only the founders of a fleet that lack founded, and a shared node of nothing but its missing spare', async () => {
   const { shared: listen = '', ...founders } = await freeAddresses([...three, 'shared']);
   const open = (nodeId: string, dataDir: string, founded: boolean) =>
-    closedAtEnd(Holdfast.open({ join: 'auto', nodeId, listen: founders[nodeId] ?? '', founders, dataDir, founded }));
+    closedAtEnd(
+      Holdfast.open({ join: 'auto', nodeId, listen: founders[nodeId] ?? '', founders, dataDir, founded, closeTimeout }),
+    );
   const dataDir = newDataDir();
   const [first] = await Promise.all([
     open('a', dataDir, false),

@@ -78,7 +78,7 @@ describe('a process in a healthy cluster names the cause of its loss:', () => {
   });
 
   it('an operator', async () => {
-    await using holder = await hold('forced', { endpoints: serving.endpoints });
+    await using holder = await hold('forced', { endpoints: serving.endpoints, sessionTtl: 60_000 });
     await run(['release', 'forced', '--force', '--reason', 'it hangs', '--endpoints', serving.endpoints.join()]);
     await holder.expectCause('operator');
   });

@@ -1,7 +1,7 @@
 import { Holdfast, type NodeStatus } from 'holdfast';
 import { expect, it } from 'vitest';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { until } from '../../support/waiting.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 import { disagreementsIn, lockHoldingNode, untilHolding } from '../lock-holding-node.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
 
@@ -50,7 +50,7 @@ it('a node of the release learns the new addresses of its peers, and so do its c
   await untilHolding(cluster.move(leader));
   for (const one of [client, formerClient]) {
     for (let grant = 0; grant < grantsCompared; grant += 1) {
-      const handle = await one.acquireLock('after all moves', { timeout: 20_000 });
+      const handle = await one.acquireLock('after all moves', { timeout: pollMsMax });
       await handle.release();
     }
   }

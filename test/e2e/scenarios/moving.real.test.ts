@@ -60,7 +60,7 @@ it('a cluster whose members all move, one after the other, keeps its locks and c
   isOver = true;
   await working;
 
-  for (const id of ids) expect(await isShownBy(cluster, id)).toBe(true);
+  expect(await Promise.all(ids.map((id) => isShownBy(cluster, id)))).toEqual(ids.map(() => true));
   expect(await Promise.all(kept.map((handle) => client.verify(handle)))).toEqual(ids.map(() => true));
   expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));
 });

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
-import { until } from '../../support/waiting.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 
 const program = fileURLToPath(new URL('../programs/blocking.mjs', import.meta.url));
 
@@ -45,7 +45,7 @@ describe.concurrent('a process that blocks its event loop for five seconds', () 
     const { token } = await holder.heard('holding');
 
     holder.block();
-    const next = await other.acquireLock('short', { timeout: 60_000 });
+    const next = await other.acquireLock('short', { timeout: pollMsMax });
 
     expect(next.fencingToken).toBeGreaterThan(token ?? Number.NaN);
     expect(await holder.heard('awake')).toMatchObject({ isHeld: false, abortedBefore: false, abortedAfter: true });
@@ -71,7 +71,7 @@ describe('a node that is stopped', () => {
     const held = await client.acquireLock('kept');
 
     serving.node(leader).signal('SIGSTOP');
-    const during = await client.acquireLock('during', { timeout: 60_000 });
+    const during = await client.acquireLock('during', { timeout: pollMsMax });
     serving.node(leader).signal('SIGCONT');
     await until('the old leader to follow', async () => (await serving.status(leader))?.role === 'follower');
 
@@ -90,7 +90,7 @@ describe('a node whose program blocks its event loop for five seconds', () => {
     await using other = await serving.connect();
 
     holder.block();
-    const next = await other.acquireLock('node', { timeout: 60_000 });
+    const next = await other.acquireLock('node', { timeout: pollMsMax });
 
     expect(next.fencingToken).toBeGreaterThan(token ?? Number.NaN);
     expect(await holder.heard('awake')).toMatchObject({ isHeld: false, abortedAfter: true });
