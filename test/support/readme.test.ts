@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
 it('the README shows the example that runs', () => {
-  expect(read('README.md')).toContain(`\`\`\`ts\n${read('example.test.ts')}\`\`\``);
+  expect(read('README.md')).toContain(`\`\`\`ts\n${read('example.real.test.ts')}\`\`\``);
 });
 
 it('no part imports Vitest, because programs outside of it use them', () => {

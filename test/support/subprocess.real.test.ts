@@ -31,7 +31,7 @@ it('a run to the end returns the exact output, and fails for a program that does
   await expect(runToEnd([], { program: './no-such-program' })).rejects.toThrow('ENOENT');
 });
 
-it('a group kills all its processes, also one whose name was taken, and removes its directory', async () => {
+it('a cluster kills all its processes, also one whose name was taken, and removes its directory', async () => {
   const group = await ProcessCluster.prepare();
   const started = ['a', 'a'].map((name) => group.add(name, new Subprocess(echo)));
   expect(group.node('a')).toBe(started[1]);

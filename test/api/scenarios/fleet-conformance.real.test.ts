@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
+import { withRepetitions } from '../../repetitions.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freeAddresses } from '../../support/ports.ts';
 import { quick } from '../../support/quick.ts';
@@ -14,7 +15,7 @@ function describeFleet(title: string, open: (folder: string) => Promise<readonly
   beforeAll(async () => {
     directory = temporaryDirectory();
     providers = await open(directory.path);
-  }, 90_000);
+  });
   afterAll(async () => {
     await Promise.all(providers.map((provider) => provider.close()));
     directory.remove();
@@ -22,7 +23,7 @@ function describeFleet(title: string, open: (folder: string) => Promise<readonly
 
   describe('in a fleet', () => {
     // A new cluster of founders waits before its first grant.
-    beforeAll(() => providers[0]?.createLock('first').use(() => undefined), 90_000);
+    beforeAll(() => providers[0]?.createLock('first').use(() => undefined));
 
     const pairWith = (at: number) => async () => {
       const [subject, other] = [providers[at], providers[2]];
@@ -30,7 +31,7 @@ function describeFleet(title: string, open: (folder: string) => Promise<readonly
       return { subject, other };
     };
     conformance(title, pairWith(0));
-    gatewayConformance(`${title}, with a thread`, pairWith(1));
+    if (withRepetitions) gatewayConformance(`${title}, with a thread`, pairWith(1));
   });
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import { monotonicNow, until } from '../../support/waiting.ts';
 import { end, killAll, type RecordedFleet, recordedProcess, startFleet, type Work } from '../fleet.ts';
 
@@ -124,7 +125,7 @@ async function scaleUp(fleet: RecordedFleet, names: readonly string[], emptiesDi
 }
 
 describe('a fleet that a platform drives stays one cluster, with one holder at a time and no lost lock', () => {
-  it.for([3, 7])(
+  it.for(withRepetitions ? [3, 7] : [3])(
     'in rolling updates of %i processes with empty disks, which wait only for /readyz',
     { timeout: timeoutMs },
     (size) => drive(size, rollingUpdates, `rolling updates of ${size} processes`),

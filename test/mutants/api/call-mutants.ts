@@ -54,7 +54,7 @@ export const callMutants: readonly Mutant[] = [
     in: 'oncePerTick',
     find: 'while (!handle.isHeld) await restInDoubt(handle, parts.clock);',
     plant: 'if (!handle.isHeld) handle.signal.throwIfAborted();',
-    killer: { tests: ['test/testing/tick-losses.test.ts'] },
+    killer: { tests: ['test/testing/tick-losses.long.test.ts'] },
   },
   {
     id: 'mutex-in-doubt-stays-held',

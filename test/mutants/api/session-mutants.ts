@@ -14,7 +14,7 @@ export const sessionMutants: readonly Mutant[] = [
     in: 'Session',
     find: "(end === 'closed' || hasHostStopped)",
     plant: "(end !== 'expired' || hasHostStopped)",
-    killer: { tests: ['test/testing/unknown-session.test.ts'] },
+    killer: { tests: ['test/testing/unknown-session.long.test.ts'] },
   },
   {
     id: 'late-end-detaches',

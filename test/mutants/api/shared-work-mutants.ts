@@ -1,10 +1,10 @@
 import type { Mutant } from '../mutant.ts';
 
 const table = { tests: ['test/table/results.test.ts'] };
-const flight = { tests: ['test/api/single-flight/single-flight.test.ts'] };
+const flight = { tests: ['test/api/single-flight/single-flight.long.test.ts'] };
 const partitions = { tests: ['test/api/partitions/partitions.long.test.ts'] };
 const badWorkers = { tests: ['test/api/partitions/bad-workers.long.test.ts'] };
-const plan = { tests: ['test/api/partitions/plan.test.ts'] };
+const plan = { tests: ['test/api/partitions/plan.long.test.ts'] };
 
 /** Bugs of single flight and partitions. */
 export const sharedWorkMutants: readonly Mutant[] = [

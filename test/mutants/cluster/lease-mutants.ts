@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const model = { tests: ['test/table/model/model.long.test.ts'] };
 const deadlines = { tests: ['test/node/leader/limit-deadlines.long.test.ts'] };
-const calls = { tests: ['test/testing/leases.test.ts', 'test/testing/extensions.test.ts'] };
+const calls = { tests: ['test/testing/leases.long.test.ts', 'test/testing/extensions.test.ts'] };
 
 /** Bugs in leases, and in extensions of time limits. */
 export const leaseMutants: readonly Mutant[] = [

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const queue = { tests: ['test/server/client-reads.test.ts'] };
+const queue = { tests: ['test/server/client-reads.long.test.ts'] };
 const jobs = { tests: ['test/client/job-reads.long.test.ts'] };
 const faults = { tests: ['test/client/narrow-link.property.long.test.ts'] };
 

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const move = { tests: ['test/client/move.test.ts'] };
+const move = { tests: ['test/client/move.long.test.ts'] };
 const sick = { tests: ['test/client/sick-node.long.test.ts'] };
 const spare = { tests: ['test/client/spare-link.long.test.ts'] };
 const gateway = { tests: ['test/client/remote-gateway.long.test.ts'] };

@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const names = { in: 'DnsCache', killer: { tests: ['test/transport/dial/dns-cache.test.ts'] } };
 const workers = { tests: ['test/e2e/cluster-workers.real.test.ts'] };
-const hung = { tests: ['test/node/hung-node.test.ts', 'test/client/remote-gateway.long.test.ts'] };
+const hung = { tests: ['test/node/hung-node.long.test.ts', 'test/client/remote-gateway.long.test.ts'] };
 const compact = { tests: ['test/transport/bulk/compact-frames.test.ts'] };
 const bulk = { tests: ['test/transport/bulk/bulk.real.test.ts'] };
 const stalls = { tests: ['test/transport/bulk/bulk-stalls.test.ts'] };

@@ -10,7 +10,7 @@ export const workingVoterMutants: readonly Mutant[] = [
     in: 'majorityRemedy',
     find: 'missing.filter(hasNoData)',
     plant: "missing.filter((member) => hasNoData(member) || member.state === 'down')",
-    killer: { tests: ['test/diagnosis/safe-advice.test.ts'] },
+    killer: { tests: ['test/diagnosis/safe-advice.long.test.ts'] },
   },
   {
     id: 'stop-without-new-entry',

@@ -7,6 +7,9 @@ import { relative } from 'node:path';
 import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from 'vitest/node';
 import type { FailedTest, RunRequest, TestRun } from './messages.ts';
 
+/** Many mutants let a test wait in vain. The limit can be tight, because the judge confirms each timeout. */
+const waitMsMax = 20_000;
+
 /** The longest time that the tests of each file have taken. */
 const durationsMs = new Map<string, number>();
 
@@ -25,7 +28,14 @@ const starting = createVitest('test', {
   fileParallelism: false,
   sequence: { sequencer: QuickFilesFirst },
   reporters: [{}],
-}).then((vitest) => vitest.standalone().then(() => vitest));
+}).then(async (vitest) => {
+  await vitest.standalone();
+  for (const { name, config } of vitest.projects) {
+    config.expect = { ...config.expect, poll: { timeout: waitMsMax } };
+    if (name === 'quick') config.testTimeout = waitMsMax;
+  }
+  return vitest;
+});
 const firstEnv = { ...process.env };
 
 async function run({ paths, only, env, changed }: RunRequest): Promise<TestRun> {

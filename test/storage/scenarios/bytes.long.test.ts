@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import { DamageResults } from '../consistency/damage-results.ts';
 import { onClasses, onEveryByte, type PlannedDamage } from '../consistency/plan.ts';
 import { makeSampleDirectories, type SampleDirectory } from '../consistency/sample-directories.ts';
@@ -19,7 +20,7 @@ const sizeOf = ({ image }: SampleDirectory): number =>
 /**
  * One of this many damages is tested, a different part for each sample, and at least this many operations on each class.
  */
-const [oneIn, operationsPerClass] = process.env['HOLDFAST_TEST_PLACES'] === 'all' ? [29, 100] : [61, 3];
+const [oneIn, operationsPerClass] = withRepetitions ? [29, 100] : [61, 3];
 
 function planFor(sample: SampleDirectory, turn: number, seen: Map<string, Set<string>>): readonly PlannedDamage[] {
   if (isExhaustive) return sizeOf(sample) <= smallBytes ? onEveryByte(sample) : onClasses(sample);

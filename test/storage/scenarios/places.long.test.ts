@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import { DamageResults } from '../consistency/damage-results.ts';
 import { onPlaces } from '../consistency/plan.ts';
 import { makeSampleDirectories } from '../consistency/sample-directories.ts';
 
-/**
- * `HOLDFAST_TEST_PLACES=all` tests all files and records. Otherwise one in six is tested, a different part for each
- * directory.
- */
-const oneIn = process.env['HOLDFAST_TEST_PLACES'] === 'all' ? 1 : 6;
+/** Without repetitions, one in six files and records is tested, a different part for each directory. */
+const oneIn = withRepetitions ? 1 : 6;
 
 test('a lost, repeated, exchanged or older file, record, block or directory is detected, or loses no acknowledged data (S96, S97)', {
   timeout: 180_000,

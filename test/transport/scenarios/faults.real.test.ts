@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
+import { runs } from '../../linearizability/runs.ts';
 import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import type { ProxiedConnection } from '../../support/proxied-connection.ts';
 import { quick } from '../../support/quick.ts';
@@ -8,7 +9,7 @@ import { BulkyLoad } from '../bulky-load.ts';
 import { ConnectionFaults, type Fault } from '../connection-faults.ts';
 import { formerHost, NameServer } from '../name-server.ts';
 
-const runs = Number(process.env['HOLDFAST_TEST_FAULTS'] ?? 15);
+const numRuns = Number(process.env['HOLDFAST_TEST_FAULTS'] ?? runs(8));
 
 const nodeIds = ['a', 'b', 'c'];
 const hostOf = (nodeId: string): string => `${nodeId}.test`;
@@ -73,10 +74,10 @@ it('a cluster grants locks soon after any faults of single connections have ende
   // The cluster keeps what earlier faults did to it, so a failure cannot be reduced.
   const faults = fc.array(fault, { minLength: 1, maxLength: 3 });
   const property = fc.asyncProperty(faults, outdatedName, run);
-  await fc.assert(property, { numRuns: runs, endOnFailure: true, examples: [[[cutOff], 'a']] });
+  await fc.assert(property, { numRuns, endOnFailure: true, examples: [[[cutOff], 'a']] });
   expect(foundWithoutName).toBeGreaterThan(0);
   if (process.env['HOLDFAST_TEST_FAULTS'] !== undefined) {
     console.log(`${foundWithoutName} connections reached a node whose name was outdated`);
-    console.log(`${runs} runs; the longest wait for a grant after them took ${Math.round(longestMs)} ms`);
+    console.log(`${numRuns} runs; the longest wait for a grant after them took ${Math.round(longestMs)} ms`);
   }
 });
