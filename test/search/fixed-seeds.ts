@@ -1,8 +1,25 @@
+import { fleetLeaseEvents } from '../sim/fleet/counts.ts';
+import { nodeLeaseEvents } from '../sim/nodes/expected-events.ts';
+
 export interface FixedSeeds {
   readonly seeds: readonly number[];
   /** Default: all that the layer expects. The search judges the rest. */
   readonly required?: readonly string[];
 }
 
-/** What `.ci/run` runs of each layer. Each seed has added a counted event. A test runs those of `storage`. */
-export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {};
+/** What `.ci/run` runs of each layer: seeds that add a counted event, as far as time allows. A test runs those of `storage`. */
+export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
+  combinations: {
+    seeds: [9, 22, 31, 42, 48, 52, 55, 57, 64, 66, 67, 74, 78, 80, 81, 85, 90, 91, 94, 98, 99, 101, 102, 105],
+  },
+  core: { seeds: [149, 249, 410, 486, 505] },
+  losses: { seeds: [29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
+  nodes: {
+    seeds: [4, 8, 11, 12, 15, 17, 18, 20, 23, 24, 26, 29, 31, 33, 34, 36, 39, 43, 61, 66, 94, 110, 126],
+    required: nodeLeaseEvents,
+  },
+  fleet: { seeds: [7, 8, 10, 11, 13, 14, 16, 43], required: fleetLeaseEvents },
+  sick: { seeds: [2, 3], required: ['pairs that were timed'] },
+  limits: { seeds: [1, 2, 3], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
+  overload: { seeds: [1], required: ['calls that ended unsent'] },
+};

@@ -40,8 +40,8 @@ it('the search finds the tests that import fast-check or the seed', () => {
   const files = propertyTests();
 
   expect(files).toContain('test/raft/quorum.test.ts');
-  expect(files).toContain('test/table/deadlock-search.test.ts');
-  expect(files).not.toContain('test/search/search.test.ts');
+  expect(files).toContain('test/table/deadlock-search.long.test.ts');
+  expect(files).not.toContain('test/search/search.real.test.ts');
 });
 
 it('a failure is shrunk to the faults and the time that it needs, and never to one of another rule', async () => {

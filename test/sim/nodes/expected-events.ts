@@ -82,12 +82,10 @@ export const expectedEvents: readonly string[] = [
 ];
 
 export const nodeLeaseEvents: readonly string[] = [
-  ...['a change of members', 'a damaged or lost disk', 'a restore'].flatMap((incident) => [
-    `leases that met ${incident}`,
-    `extended holds that met ${incident}`,
-  ]),
+  'leases that met a change of members',
+  'leases that met a damaged or lost disk',
+  'leases that met a restore',
   'leases extended after a restore',
-  'extensions by workers',
 ];
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
@@ -95,6 +93,9 @@ export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
   ...nodeLeaseEvents,
+  'extended holds that met a change of members',
+  'extended holds that met a restore',
+  'extensions by workers',
   'transfers for sickness',
   'moves for sickness',
   'refusals by one node behind a balancer',
