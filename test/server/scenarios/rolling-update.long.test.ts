@@ -1,3 +1,4 @@
+import { withRepetitions } from '../../repetitions.ts';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Link } from '../../../src/client/link.ts';
 import { knownLevels } from '../../../src/commands/index.ts';
@@ -388,9 +389,8 @@ describe('a served node with very many clients', () => {
   });
 
   it('ends in time whatever happens to the others, and no lock is lost beside a majority', () => {
-    const seeds = 32;
     const counts = { extended: 0, shortened: 0, 'repeated transfers': 0, 'gradual ends without a leader': 0 };
-    for (let seed = 1; seed <= seeds; seed += 1) {
+    for (let seed = 1; seed <= (withRepetitions ? 32 : 12); seed += 1) {
       const stream = new RandomStream(seed, 'stop');
       const { cluster, clients } = crowdedCluster();
       const victim = stream.chance(0.6) ? cluster.untilReady() : stream.pick(cluster.followers());

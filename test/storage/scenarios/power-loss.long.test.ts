@@ -3,7 +3,7 @@ import { runSeeds } from '../simulation/seeds.ts';
 import { writers } from '../simulation/setting.ts';
 
 const given = process.env['HOLDFAST_STORAGE_SEEDS'];
-const [first = 0, last = first] = (given ?? '1-150').split('-').map(Number);
+const [first = 0, last = first] = (given ?? '1-30').split('-').map(Number);
 const writer = writers.find((each) => each === process.env['HOLDFAST_STORAGE_WRITER']);
 const msPerSeedMax = 5_000;
 

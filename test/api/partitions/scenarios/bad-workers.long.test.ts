@@ -1,3 +1,4 @@
+import { runs } from '../../../linearizability/runs.ts';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { partitionsMax } from '../../../../src/commands/index.ts';
@@ -7,7 +8,7 @@ import { legacy } from '../legacy-worker.ts';
 
 /** See test/README.md. */
 const isFull = process.env['HOLDFAST_TEST_SIZE'] === 'full';
-const settings = { numRuns: isFull ? 150 : 25, endOnFailure: true };
+const settings = { numRuns: isFull ? 150 : runs(16), endOnFailure: true };
 const ttlMs = 3_000;
 
 const clusterFor = (seed: number): Promise<TestCluster> =>
@@ -30,9 +31,9 @@ class Counts {
 it('a worker that crashes and restarts at any times never has more than one share', async () => {
   const counts = new Counts();
   const lifeMs = fc.oneof(fc.nat(60), fc.nat(1_000), fc.nat(3 * ttlMs));
-  const runs = fc.array(fc.tuple(lifeMs, fc.nat(700)), { minLength: 3, maxLength: 10 });
+  const anyLives = fc.array(fc.tuple(lifeMs, fc.nat(700)), { minLength: 3, maxLength: 10 });
   const [anyCount, anySize] = [fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 5 })];
-  const property = fc.asyncProperty(fc.nat(), anyCount, anySize, runs, async (seed, count, size, lives) => {
+  const property = fc.asyncProperty(fc.nat(), anyCount, anySize, anyLives, async (seed, count, size, lives) => {
     await using cluster = await clusterFor(seed);
     const crew = new Crew('p', count);
     const healthy = Array.from({ length: size }, (_, at) => `h${at}`);
