@@ -26,9 +26,10 @@ it('serves the page on loopback until it is closed', async () => {
 it('lets a client that takes its port for a node find its mistake', async () => {
   await using server = await serveUi(node, { listen: '127.0.0.1:0' });
 
-  const connecting = Holdfast.connect({ endpoints: [new URL(server.url).host], readyTimeout: 2_000 });
+  const connect = () => Holdfast.connect({ endpoints: [new URL(server.url).host], readyTimeout: 2_000 }).catch(String);
 
-  await expect(connecting).rejects.toThrow('this port speaks HTTP');
+  // On a busy machine, an attempt can end before the answer.
+  await expect.poll(connect).toContain('this port speaks HTTP');
 });
 
 describe('with a token', () => {

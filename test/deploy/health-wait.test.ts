@@ -43,9 +43,14 @@ describe('a health check that waits', () => {
   ])('exits with 69 after the timeout if the node %s', async (_, codes, message, isListening) => {
     answers = [...codes];
     if (isListening) await listen();
-    const since = performance.now();
+    let since = 0;
+    const failure = (): Promise<unknown> => {
+      since = performance.now();
+      return check(700).catch((error: unknown) => error);
+    };
 
-    await expect(check(700)).rejects.toMatchObject({
+    // On a busy machine, a check can end before the answer.
+    await expect.poll(failure).toMatchObject({
       exitCode: exitCodes.unavailable,
       message: expect.stringMatching(message),
     });

@@ -67,18 +67,14 @@ describe('a recorded killer', () => {
 
   /** What runs with the mutant, and what the record says afterwards, if only `killer` fails. */
   async function judged(killer: TestName | undefined) {
-    const record = new Map([
-      [mutant.id, recorded],
-      ['y', { ...recorded, name: 'beside' }],
-    ]);
+    const record = new Map([[mutant.id, recorded]]);
     const runs: string[] = [];
-    const runsWithout: string[] = [];
     let isPlanted = false;
     const copy: TestedCopy = {
       path: root,
       tests: {
         run: async (paths, { only = '.*' } = {}) => {
-          (isPlanted ? runs : runsWithout).push(`${paths} ${only}`);
+          if (isPlanted) runs.push(`${paths} ${only}`);
           const isKilled = isPlanted && killer !== undefined && new RegExp(only).test(killer.name);
           return { passed: 1, failed: isKilled ? { ...killer, message: fails } : undefined, broken: [] };
         },
@@ -92,7 +88,7 @@ describe('a recorded killer', () => {
       withBuild: (work) => work(),
     };
     const { isDead } = await new Judge(copy, record).verdictOn(mutant, 0);
-    return { isDead, runs, runsWithout, killer: record.get(mutant.id) };
+    return { isDead, runs, killer: record.get(mutant.id) };
   }
 
   it('is the only test that runs if it still fails', async () => {
@@ -103,11 +99,6 @@ describe('a recorded killer', () => {
     const other = { path: 'test/raft/b.test.ts', name: 'another' };
 
     expect(await judged(other)).toMatchObject({ isDead: true, runs: [alone, 'test/raft .*'], killer: other });
-  });
-
-  it('must pass without the mutant together with the others of its file, but a new one alone', async () => {
-    expect((await judged(recorded)).runsWithout).toEqual([`${alone}|^beside$`]);
-    expect((await judged({ ...recorded, name: 'new' })).runsWithout).toEqual([`${recorded.path} ^new$`]);
   });
 
   it('is removed if the mutant lives', async () => {

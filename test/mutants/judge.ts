@@ -15,14 +15,13 @@ export interface Verdict {
 /** What a judge needs of a copy of the repository. */
 export type TestedCopy = Pick<Copy, 'path' | 'with' | 'withBuild'> & { readonly tests: Pick<Copy['tests'], 'run'> };
 
-type Killers = Pick<KillerRecord, 'get' | 'set' | 'delete' | 'values'>;
-
 /** Whether a test of the mutant starts processes or threads, which run the built package or its modules. */
 export const needsBuild = (root: string, { killer }: Mutant): boolean =>
   killer.tests.some(
     (path) =>
       /^test\/e2e\/.*\.(real|heavy)\./.test(path) ||
-      (path.endsWith('.ts') && /dist\/unbundled|\.\/threads\.ts/.test(readFileSync(join(root, path), 'utf8'))),
+      (path.endsWith('.ts') &&
+        /dist\/unbundled|\.\/threads\.ts|process-cluster\.ts/.test(readFileSync(join(root, path), 'utf8'))),
   );
 
 /**
@@ -33,13 +32,13 @@ export const needsBuild = (root: string, { killer }: Mutant): boolean =>
  */
 export class Judge {
   readonly #copy: TestedCopy;
-  readonly #record: Killers;
+  readonly #record: Pick<KillerRecord, 'get' | 'set' | 'delete'>;
   /** The tests that have passed without a mutant. */
   readonly #soundTests = new Set<string>();
   /** The simulator's seeds up to this one have passed without a mutant. */
   #soundSeeds = 0;
 
-  constructor(copy: TestedCopy, record: Killers) {
+  constructor(copy: TestedCopy, record: Pick<KillerRecord, 'get' | 'set' | 'delete'>) {
     this.#copy = copy;
     this.#record = record;
   }
@@ -63,9 +62,12 @@ export class Judge {
       return undefined;
     }
     const isTimeout = timeout.test(failed.message);
-    const key = keyOf(failed);
-    if (isTimeout) await this.#requirePass(failed.path, [failed]);
-    else if (!this.#soundTests.has(key)) await this.#requirePass(failed.path, this.#checkedTogetherWith(failed));
+    const key = `${failed.path} ${failed.name}`;
+    if (isTimeout || !this.#soundTests.has(key)) {
+      const { passed, failed: fault } = await this.#copy.tests.run([failed.path], only(failed));
+      if (fault !== undefined || passed === 0) throw new Error(`without the mutant, this does not pass: ${key}`);
+      this.#soundTests.add(key);
+    }
     if (isTimeout) {
       const again = await this.#with(mutant, () => this.#copy.tests.run([failed.path], only(failed)));
       if (again.failed === undefined && attemptsLeft === 1) throw new Error(`this times out only at times: ${key}`);
@@ -73,22 +75,6 @@ export class Judge {
     }
     this.#record.set(mutant.id, failed);
     return failed;
-  }
-
-  /**
-   * Loading a file takes longer than most tests, so all its recorded killers run at once. A new killer runs alone, which
-   * shows that it needs no earlier test.
-   */
-  #checkedTogetherWith(test: TestName): readonly TestName[] {
-    const recorded = [...this.#record.values()].filter(({ path }) => path === test.path);
-    return recorded.some(({ name }) => name === test.name) ? recorded : [test];
-  }
-
-  async #requirePass(path: string, tests: readonly TestName[]): Promise<void> {
-    const { passed, failed } = await this.#copy.tests.run([path], only(...tests));
-    if (failed !== undefined || passed === 0)
-      throw new Error(`without the mutant, this does not pass: ${failed === undefined ? path : keyOf(failed)}`);
-    for (const test of tests) this.#soundTests.add(keyOf(test));
   }
 
   async #firstFailingTest({ id, killer }: Mutant): Promise<FailedTest | undefined> {
@@ -141,10 +127,8 @@ const env = { HOLDFAST_TEST_SHRINK: 'no' };
 /** The messages of Vitest, of the product and of the tests' own waits. */
 const timeout = /timed? ?out|in time|within|deadline|waited|too long/i;
 
-const keyOf = ({ path, name }: TestName): string => `${path} ${name}`;
-
-/** Selects exactly these tests. */
-const only = (...tests: readonly TestName[]): { only: string; env: typeof env } => ({
-  only: tests.map(({ name }) => `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`).join('|'),
+/** Selects exactly this test. */
+const only = ({ name }: TestName): { only: string; env: typeof env } => ({
+  only: `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`,
   env,
 });

@@ -22,10 +22,6 @@ export class KillerRecord {
     return this.#killers;
   }
 
-  values(): Iterable<TestName> {
-    return this.#killers.values();
-  }
-
   get(id: string): TestName | undefined {
     return this.#killers.get(id);
   }

@@ -155,7 +155,7 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
 const isEntry = (path: string): boolean =>
   folders.some(({ entries }) => entries.includes(path)) ||
   ['src/adapters/index.ts', 'src/facades/index.ts'].includes(path) ||
-  ['test/time-limits.ts', 'test/leftover-processes.ts', 'test/tidy-runner.ts'].includes(path) ||
+  ['test/leftover-processes.ts', 'test/tidy-runner.ts'].includes(path) ||
   /^test\/mutants\/.*-mutants\.ts$/.test(path) ||
   /\.(test|spec)\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 

@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, accessSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Authority, IssueOptions } from './authority.ts';
 import { temporaryDirectory } from './directory.ts';
@@ -75,6 +75,8 @@ export abstract class ClusterBase implements AsyncDisposable {
 
   /** Removes the data of a node that does not run. */
   wipe(id: string): void {
+    // A process of a fleet that was only a client may have no directory.
+    if (!(id in this.addresses)) accessSync(this.dataDir(id));
     rmSync(this.dataDir(id), { recursive: true, force: true });
   }
 

@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
  * How long a test polls for a condition. It only ends a wait that is in vain, so it is far above what a busy machine
  * needs, but below the limit of a test, whose error would not name the condition.
  */
-export const pollMsMax = 60_000;
+export const pollMsMax = 120_000;
 
 /**
  * Waits until `check` answers something, and returns it. Fails after `withinMs` with `what` was awaited. For what

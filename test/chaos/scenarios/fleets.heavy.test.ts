@@ -63,7 +63,7 @@ async function inject(fleet: ProcessCluster, fault: Fault, victim: string): Prom
   for (const name of victims) fleet.start(name);
 }
 
-it.concurrent.each<[string, boolean, readonly Fault[]]>([
+it.each<[string, boolean, readonly Fault[]]>([
   ['share a node', false, ['kill', 'pause', 'kill all']],
   ['join by themselves', true, ['kill', 'pause', 'empty disk', 'kill all']],
 ])(

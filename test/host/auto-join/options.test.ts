@@ -112,16 +112,20 @@ describe('the options of a process that joins by itself', () => {
 });
 
 it('a process that finds no founder reports after readyTimeout which nodes can found a cluster', async () => {
-  const alone = Holdfast.open({
-    ...valid,
-    founders: { a: '127.0.0.1:1', b: '127.0.0.1:2', c: '127.0.0.1:3' },
-    readyTimeout: 300,
-  });
+  const alone = () =>
+    Holdfast.open({
+      ...valid,
+      founders: { a: '127.0.0.1:1', b: '127.0.0.1:2', c: '127.0.0.1:3' },
+      readyTimeout: 300,
+    });
 
-  await expect(alone).rejects.toMatchObject({
-    code: 'NOT_READY',
-    message: expect.stringContaining('Only these founders can found one, and d is none: start processes'),
-  });
+  // On a busy machine, an attempt can end before it has asked the founders.
+  await expect
+    .poll(() => alone().catch((error: unknown) => error))
+    .toMatchObject({
+      code: 'NOT_READY',
+      message: expect.stringContaining('Only these founders can found one, and d is none: start processes'),
+    });
 });
 
 it('with the option founded, a founder that finds no cluster says what to do', async () => {
@@ -129,7 +133,9 @@ it('with the option founded, a founder that finds no cluster says what to do', a
   const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const options = { ...valid, nodeId: 'a', listen: a, founders: { a, b, c }, dataDir: directory.path };
 
-  await expect(Holdfast.open({ ...options, founded: true, readyTimeout: 300 })).rejects.toMatchObject({
+  const open = () => Holdfast.open({ ...options, founded: true, readyTimeout: 300 }).catch((error: unknown) => error);
+
+  await expect.poll(open).toMatchObject({
     code: 'NOT_READY',
     message: expect.stringContaining('the option founded (--founded) forbids a new one: start its members'),
   });

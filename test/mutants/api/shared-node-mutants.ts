@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const sharing = { tests: ['test/host/shared/shared-node.real.test.ts'] };
+const sharing = { tests: ['test/host/shared'] };
 const moving = { tests: ['test/client/moving.test.ts'] };
 
 /** Bugs of nodes that several processes share. */

@@ -7,8 +7,8 @@ import { relative } from 'node:path';
 import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from 'vitest/node';
 import type { FailedTest, RunRequest, TestRun } from './messages.ts';
 
-/** Many mutants let a test wait in vain. The limit can be tight, because the judge confirms each timeout. */
-const waitMsMax = 20_000;
+/** Some mutants let a test wait for ever. The judge confirms each timeout, so the limit can be lower than in CI. */
+const quickMsMax = 30_000;
 
 /** The longest time that the tests of each file have taken. */
 const durationsMs = new Map<string, number>();
@@ -30,10 +30,7 @@ const starting = createVitest('test', {
   reporters: [{}],
 }).then(async (vitest) => {
   await vitest.standalone();
-  for (const { name, config } of vitest.projects) {
-    config.expect = { ...config.expect, poll: { timeout: waitMsMax } };
-    if (name === 'quick') config.testTimeout = waitMsMax;
-  }
+  vitest.getProjectByName('quick').config.testTimeout = quickMsMax;
   return vitest;
 });
 const firstEnv = { ...process.env };
@@ -61,8 +58,13 @@ const failureOf = (test: TestCase): FailedTest => ({
   path: relative(process.cwd(), test.module.moduleId),
   // Vitest matches patterns against the titles with only a blank between them.
   name: titlesOf(test).join(' '),
-  message: test.result().errors?.[0]?.message.split('\n')[0]?.slice(0, 160) ?? '',
+  message: messageOf(test.result().errors?.[0]),
 });
+
+/** With its cause, because only that says that a poll has timed out. */
+const messageOf = (
+  error: { readonly message: string; readonly cause?: { readonly message?: string } | undefined } | undefined,
+): string => [error, error?.cause].flatMap((each) => each?.message?.split('\n')[0]?.slice(0, 160) ?? []).join(' · ');
 
 const titlesOf = ({ parent, name }: Pick<TestCase, 'parent' | 'name'>): readonly string[] =>
   parent.type === 'module' ? [name] : [...titlesOf(parent), name];

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { type Clock, systemClock, type Timer } from '../../../src/platform/index.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { until } from '../../support/waiting.ts';
+import { NameServer } from '../name-server.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
 
 const open: { close(): unknown }[] = [];
@@ -119,8 +120,9 @@ describe('a link that broke', () => {
 
   it('treats a name that does not resolve as a peer that is not up yet', async () => {
     const a = await start('a');
+    open.push(new NameServer());
 
-    a.transport.setPeers([{ nodeId: 'b', address: 'no-such-host.invalid:4000' }]);
+    a.transport.setPeers([{ nodeId: 'b', address: 'no-such-host.test:4000' }]);
     const down = await a.until(() => a.downs[0]);
 
     expect(down).toMatchObject({ nodeId: 'b', member: undefined, wasRefused: false });

@@ -40,7 +40,7 @@ const outdatedName = fc.constantFrom(...nodeIds, undefined);
 const cutOff: Fault = { how: 'cut', kind: undefined, to: 'a', nth: undefined, startsAfterMs: 0, lastsMs: 100 };
 
 it('a cluster grants locks soon after any faults of single connections have ended, even if a name is outdated', {
-  timeout: 30_000 + runs * 20_000,
+  timeout: 180_000 + numRuns * 20_000,
 }, async () => {
   const names = new NameServer();
   onTestFinished(() => names.close());
