@@ -1,3 +1,4 @@
+import { changedMembers } from '../changed-members.ts';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -49,7 +50,7 @@ describe('a node with a flipped bit in its log', () => {
     expect(wiped).toMatchObject({ code: 0, stderr: '' });
     await isRejected(serving.start('c'), ['a', 'b']);
     const replaced = await run(['replace', 'c', '--endpoints', `${serving.addressOf('a')},${serving.addressOf('b')}`]);
-    expect(replaced).toMatchObject({ code: 0, stderr: '' });
+    expect(replaced).toMatchObject(changedMembers);
 
     // Only with the vote of the new c is there a quorum now.
     await serving.node('b').kill();

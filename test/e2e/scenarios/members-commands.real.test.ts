@@ -1,3 +1,4 @@
+import { changedMembers } from '../changed-members.ts';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
@@ -7,7 +8,7 @@ it('members are added, made leader, removed and replaced while the cluster serve
   await using serving = await ProcessCluster.start(['a', 'b', 'c'], { joining: ['d'] });
   const [endpoint = ''] = serving.endpoints;
   const holdfast = async (...args: readonly string[]): Promise<void> =>
-    expect(await run([...args, '--endpoints', endpoint])).toMatchObject({ code: 0, stderr: '' });
+    expect(await run([...args, '--endpoints', endpoint])).toMatchObject(changedMembers);
   await using client = await serving.connect();
   const held = await client.acquireLock('held');
 

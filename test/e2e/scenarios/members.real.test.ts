@@ -1,3 +1,4 @@
+import { changedMembers } from '../changed-members.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
@@ -6,9 +7,6 @@ import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 
 const three = ['a', 'b', 'c'] as const;
-
-/** On a busy machine, a command says whom it waits for. */
-const success = { code: 0, stderr: expect.stringMatching(/^(holdfast: waiting for .*\n?)*$/) };
 
 /** How often all members are restarted; see test/README.md. */
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
@@ -22,7 +20,7 @@ it('a cluster grows from one node to five and shrinks to three under load, one c
   const load = new Load(client, { callers: 64, locks: 32 });
   const members = async (...args: readonly string[]): Promise<number> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
-    expect(done).toMatchObject(success);
+    expect(done).toMatchObject(changedMembers);
     return (await client.members()).filter(({ role }) => role !== 'standby').length;
   };
 
@@ -49,7 +47,7 @@ it('members that restart one second apart, with --replace-dead on, stay voters a
   const standby = serving.start('d');
   const members = async (...args: readonly string[]): Promise<void> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
-    expect(done).toMatchObject(success);
+    expect(done).toMatchObject(changedMembers);
   };
   await members('add', 'd', '--standby');
   await members('policy', '--replace-dead', 'on', '--dead-after', '1m');
