@@ -1,3 +1,4 @@
+import { changedMembers } from '../changed-members.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
@@ -19,7 +20,7 @@ it('a cluster grows from one node to five and shrinks to three under load, one c
   const load = new Load(client, { callers: 64, locks: 32 });
   const members = async (...args: readonly string[]): Promise<number> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
-    expect(done).toMatchObject({ code: 0, stderr: '' });
+    expect(done).toMatchObject(changedMembers);
     return (await client.members()).filter(({ role }) => role !== 'standby').length;
   };
 
@@ -46,7 +47,7 @@ it('members that restart one second apart, with --replace-dead on, stay voters a
   const standby = serving.start('d');
   const members = async (...args: readonly string[]): Promise<void> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
-    expect(done).toMatchObject({ code: 0, stderr: '' });
+    expect(done).toMatchObject(changedMembers);
   };
   await members('add', 'd', '--standby');
   await members('policy', '--replace-dead', 'on', '--dead-after', '1m');
