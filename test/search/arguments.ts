@@ -55,9 +55,26 @@ ${layers.flatMap(({ name, faults }) => (faults.length > 0 ? `  ${name}: ${faults
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const { values } = parseArgs({
   options: {
-    ...{ minutes: text, seeds: text, fixed: flag, jobs: text, only: text, from: text, help: flag },
-    ...{ layer: text, keep: flag, seed: text, shrink: flag, logs: flag, ignore: text, without: text },
-    ...{ 'safety-ms': text, clients: text, sickness: text, role: text, ttl: text, mutant: text },
+    minutes: text,
+    seeds: text,
+    fixed: flag,
+    jobs: text,
+    only: text,
+    from: text,
+    help: flag,
+    layer: text,
+    keep: flag,
+    seed: text,
+    shrink: flag,
+    logs: flag,
+    ignore: text,
+    without: text,
+    'safety-ms': text,
+    clients: text,
+    sickness: text,
+    role: text,
+    ttl: text,
+    mutant: text,
   },
 });
 
