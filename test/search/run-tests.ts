@@ -17,13 +17,18 @@ export interface TestSet {
   readonly roundsMax: number;
 }
 
-/** The test files whose cases depend on `HOLDFAST_TEST_SEED`. */
-export const propertyTests = (): readonly string[] =>
+const testsWith = (text: RegExp): readonly string[] =>
   readdirSync('test', { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts') && !path.includes('node_modules'))
     .map((path) => `test/${path}`)
-    .filter((path) => /from '(fast-check|[./]+\/seed\.ts)';$/m.test(readFileSync(path, 'utf8')))
+    .filter((path) => text.test(readFileSync(path, 'utf8')))
     .sort();
+
+/** The test files whose cases depend on `HOLDFAST_TEST_SEED`. */
+export const propertyTests = (): readonly string[] => testsWith(/from '(fast-check|[./]+\/seed\.ts)';$/m);
+
+/** The test files with cases that CI leaves out. */
+export const testsWithRepetitions = (): readonly string[] => testsWith(/from '[./]+\/repetitions\.ts';$/m);
 
 /** Some tests also use the seeds that follow the given one. */
 const seedsPerRound = 1_000;

@@ -4,7 +4,7 @@ import { FixedRun } from './fixed-run.ts';
 import { type FixedSeeds, fixedSeeds } from './fixed-seeds.ts';
 import { layers } from './layers.ts';
 import { consecutive, runSeeds } from './run-seeds.ts';
-import { propertyTests, runTests, type TestSet } from './run-tests.ts';
+import { propertyTests, runTests, type TestSet, testsWithRepetitions } from './run-tests.ts';
 import type { Turn } from './turn.ts';
 
 export interface TargetResult {
@@ -28,6 +28,11 @@ export const targets: readonly Target[] = [
     files: propertyTests(),
     variables: { HOLDFAST_TEST_RUNS: '2' },
     roundsMax: Number.POSITIVE_INFINITY,
+  }),
+  testTarget('repetitions', 3, {
+    files: testsWithRepetitions(),
+    variables: { HOLDFAST_TEST_REPETITIONS: 'all' },
+    roundsMax: 1,
   }),
   ...layers.map(layerTarget),
 ];
