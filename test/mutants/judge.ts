@@ -105,7 +105,7 @@ export class Judge {
     // The numbers of seeds in the lists of mutants apply to runs without these faults.
     const env = {
       HOLDFAST_SWARM_SEEDS: `${seeds}`,
-      HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds',
+      HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds,leases',
     };
     const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
     const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.long.test.ts'], selection);

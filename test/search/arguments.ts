@@ -38,7 +38,7 @@ event occurred, judge those counts if enough seeds ran, and exit with 1 after an
 --only       only these targets, separated by commas: ${names.join(' ')}
 --from       first seed (search: a random one)
 
---layer      any of those targets but properties (default nodes)
+--layer      any of those targets but properties and repetitions (default nodes)
 --keep       goes on after a failure
 --seed       runs only this seed; --shrink shortens it if it fails, and --logs prints its whole journal
 --ignore     does not report these rules, separated by commas
@@ -92,6 +92,8 @@ export function readArguments(): Arguments {
     values.layer,
     layers.map(({ name }) => name),
   );
+  if (layerName !== undefined && values.only !== undefined) refuse('choose the layer with --layer, not with --only');
+  if (layerName !== 'core' && values.mutant !== undefined) refuse('--mutant needs --layer core');
   const layer = layers.find(({ name }) => name === layerName);
   const wanted = (layerName ?? values.only)?.split(',').map((name) => choiceOf('only', name, names)) ?? names;
   const chosen = targets.filter(({ name, runFixed }) => wanted.includes(name) && (!isFixed || runFixed !== undefined));

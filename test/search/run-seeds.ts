@@ -48,8 +48,14 @@ export async function runSeeds(
       const { times, seeds } = counts.get(event) ?? { times: 0, seeds: 0 };
       if (count > 0) counts.set(event, { times: times + count, seeds: seeds + 1 });
     }
-    for (const text of outcome.failures)
-      onFailure({ text: `${name}: seed ${seed} ${text}`, command: commandFor(name, seed, options), seed });
+    for (const text of outcome.failures) {
+      const command = commandFor(name, seed, options);
+      const failure = { text: `${name}: seed ${seed} ${text}`, command };
+      // Only a worker runs a seed twice, and only a worker can be killed.
+      if (/^(is not deterministic|does not end)/.test(text))
+        onFailure({ ...failure, command: command.replace(`--seed ${seed}`, `--from ${seed} --seeds 1`) });
+      else onFailure({ ...failure, seed });
+    }
   };
   const work = async (): Promise<void> => {
     let seed = nextSeed();

@@ -49,7 +49,9 @@ function layerTarget(layer: Layer): Target {
   const fixed = fixedSeeds[name];
   const run = async (turn: Turn, seedsMax: number): Promise<TargetResult> => {
     const found = await runSeeds(name, { ...turn, seeds: consecutive(turn.firstSeed, seedsMax) });
-    const isNarrowed = Object.values(turn.options ?? {}).some((value) => value !== undefined);
+    const isNarrowed = Object.entries(turn.options ?? {}).some(
+      ([option, value]) => value !== undefined && !['logs', 'ignore'].includes(option),
+    );
     const verdict = isNarrowed
       ? { fails: false, text: 'the counts are not judged: options have narrowed the runs' }
       : judgeCounts(coverage, found);

@@ -1,4 +1,4 @@
-import { existsSync, accessSync, rmSync } from 'node:fs';
+import { accessSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Authority, IssueOptions } from './authority.ts';
 import { temporaryDirectory } from './directory.ts';

@@ -1,6 +1,6 @@
-import { withRepetitions } from '../../repetitions.ts';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import { runToEnd } from '../../support/subprocess.ts';
 import { missingForPowerLoss } from '../power/missing.ts';
 import type { Summary } from '../summary.ts';

@@ -1,10 +1,10 @@
-import { changedMembers } from '../changed-members.ts';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Cli, run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { pollMsMax, until } from '../../support/waiting.ts';
+import { changedMembers } from '../changed-members.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

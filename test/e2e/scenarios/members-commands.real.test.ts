@@ -1,8 +1,8 @@
-import { changedMembers } from '../changed-members.ts';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
+import { changedMembers } from '../changed-members.ts';
 
 it('members are added, made leader, removed and replaced while the cluster serves, with one command each', async () => {
   await using serving = await ProcessCluster.start(['a', 'b', 'c'], { joining: ['d'] });

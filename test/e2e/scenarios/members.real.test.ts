@@ -1,9 +1,9 @@
-import { changedMembers } from '../changed-members.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
+import { changedMembers } from '../changed-members.ts';
 import { Load } from '../load.ts';
 
 const three = ['a', 'b', 'c'] as const;

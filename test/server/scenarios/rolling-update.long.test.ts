@@ -1,10 +1,10 @@
-import { withRepetitions } from '../../repetitions.ts';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Link } from '../../../src/client/link.ts';
 import { knownLevels } from '../../../src/commands/index.ts';
 import { type ClientRoute, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import { type Client, countsAt, dialsOf, fleetAt, holders } from '../../client/many-clients.ts';
 import { openOn, three } from '../../node/client.ts';
+import { withRepetitions } from '../../repetitions.ts';
 import { balancerAddress, SimulatedBalancer } from '../../sim/balancer.ts';
 import { distant } from '../../sim/distance.ts';
 import { FleetSimulation } from '../../sim/fleet/fleet-simulation.ts';

@@ -4,6 +4,7 @@ export const fleetLeaseEvents: readonly string[] = [
   'leases that met a change of members',
   'leases that met a damaged or lost disk',
   'leases that met a new founding',
+  'runs in which all leases ran out',
   'extended holds that met a change of members',
   'extended holds that met a damaged or lost disk',
 ];
@@ -60,7 +61,7 @@ export const expectedFleetEvents = [
   'original disks returned',
   'disks of a former cluster returned',
   'blank copies returned',
-  'stalls',
+  'stalls of voters',
   'stalls without a vote',
   'leaders stopped in a joint configuration',
   'leaders killed in a joint configuration',

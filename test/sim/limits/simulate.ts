@@ -2,7 +2,7 @@ import type { Coverage } from '../coverage.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { ClientPair } from '../workloads/client-pair.ts';
 import { Leases } from '../workloads/leases.ts';
-import { catalogue } from '../world/catalogue.ts';
+import { atVictim, catalogue } from '../world/catalogue.ts';
 import {
   between,
   type FaultPlan,
@@ -92,6 +92,13 @@ function planOf(world: LimitWorld): FaultPlan {
       return lastedMs + meanMs * stream.between(0.7, 1.3);
     };
   };
+  const transferByProvider = atVictim(({ stream }, leader) => {
+    const followers = world.cluster.followers();
+    if (followers.length === 0 || world.cluster.clock(leader).isStopped) return;
+    const successor = stream.pick(followers);
+    world.count('requested transfers', successor);
+    world.spawn(() => world.call(leader, 'transferLeader', world.hosts.node(leader).transferLeader(successor)));
+  });
   let restarts = 0;
   const inTurn = (): string | undefined =>
     world.areReady() && faults.stopping.size === 0 ? nodeIds[restarts++ % nodeIds.length] : undefined;
@@ -104,7 +111,7 @@ function planOf(world: LimitWorld): FaultPlan {
       victim: mostlyLeader(world, 0.9),
       clientShare: 0,
     },
-    transfers: { fault: catalogue.transfer, every: rhythm(3_000, 20_000), victim: () => world.leader() },
+    transfers: { fault: transferByProvider, every: rhythm(3_000, 20_000), victim: () => world.leader() },
     restarts: {
       fault: catalogue.crashOrStop,
       every: rhythm(3_000, 12_000),

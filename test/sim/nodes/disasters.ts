@@ -102,7 +102,7 @@ export class Disasters {
     cluster.isSealed = true;
     for (const id of nodeIds) simulation.start(id);
     this.#cutOffClients();
-    simulation.announce('a restore');
+    simulation.announce('the loss of all disks');
     this.#restore(backup);
   }
 
@@ -138,6 +138,7 @@ export class Disasters {
       cluster.time.at(Math.max(0, opensAt - cluster.time.now), () =>
         this.#ask({ kind: 'unseal', restore }, () => {
           this.#simulation.count('restores', clusterId);
+          this.#simulation.announce('a restore');
           this.#isRecovering = false;
         }),
       );

@@ -86,6 +86,7 @@ export const nodeLeaseEvents: readonly string[] = [
   'leases that met a damaged or lost disk',
   'leases that met a restore',
   'leases extended after a restore',
+  'runs in which all leases ran out',
 ];
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
@@ -94,7 +95,7 @@ export const rareEvents: readonly string[] = [
   ...absenceEvents,
   ...nodeLeaseEvents,
   'extended holds that met a change of members',
-  'extended holds that met a restore',
+  'extended holds that met the loss of all disks',
   'extensions by workers',
   'transfers for sickness',
   'moves for sickness',

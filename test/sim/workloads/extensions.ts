@@ -40,8 +40,15 @@ export class Extensions {
         }
       });
     }
+    const counted = new Set<string>();
     world.onIncident.push((incident) => {
-      for (const { isExtended } of this.#holdings) if (isExtended) world.count(`extended holds that met ${incident}`);
+      for (const { isExtended, handle } of this.#holdings) {
+        const key = `${handle.fencingToken} ${incident}`;
+        // Reading `isHeld` could end the hold, and a count must not change the run.
+        if (!isExtended || handle.signal.aborted || counted.has(key)) continue;
+        counted.add(key);
+        world.count(`extended holds that met ${incident}`);
+      }
     });
   }
 

@@ -74,8 +74,10 @@ export class Leases {
     this.stop();
     for (const name of names) {
       world.spawn(async () => {
-        // A lease that is still there after all faults must have its token.
-        while (!['done', 'refused'].includes(await this.#call('extend', name, 'ann', 100))) await world.sleep(1_000);
+        // A lease that is still there after all faults must have its token. But an extension could hide a lost deadline.
+        const isExtended = this.#stream.chance(0.5);
+        while (isExtended && !['done', 'refused'].includes(await this.#call('extend', name, 'ann', 100)))
+          await world.sleep(1_000);
         while ((await this.#call('tryAcquire', name, 'last', 100)) !== 'done') await world.sleep(1_000);
         left.delete(name);
       });
@@ -85,6 +87,7 @@ export class Leases {
       ...[...left].map((name) => `nobody gets ${name}`),
       ...world.openCalls,
     ]);
+    world.count('runs in which all leases ran out');
   }
 
   /** Judges all calls so far. */
@@ -136,6 +139,7 @@ export class Leases {
     await world.call(host, `${kind} of ${name}`, start());
     if (call.outcome === 'unknown') oracle.rejected(call, world.now, 'unknown');
     world.count(`lease: ${kind} ${call.outcome}`);
+    world.journal.trace.foldAll([call.token]);
     world.journal.logged(host, `has called with ttl ${ttl}`, call);
     return call.outcome;
   }

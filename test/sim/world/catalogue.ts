@@ -193,7 +193,7 @@ function cutOffClients(strike: Strike): void {
 function stall({ world, lastsMs }: Strike, nodeId: string): void {
   const ms = lastsMs();
   world.count('stalls', lasting(nodeId, ms));
-  if (world.cluster.runtime(nodeId).status().role === 'learner') world.count('stalls without a vote');
+  world.count(world.cluster.runtime(nodeId).status().role === 'learner' ? 'stalls without a vote' : 'stalls of voters');
   world.faults.stall(nodeId, ms);
 }
 

@@ -78,6 +78,7 @@ export class Journal {
   /** With `detail`, the event is also a line of the story. */
   count(event: string, detail?: string): void {
     if (!this.#isClosed) this.counts.set(event, this.countOf(event) + 1);
+    this.trace.foldAll([event]);
     if (detail !== undefined) this.note(`${event}: ${detail}`);
   }
 

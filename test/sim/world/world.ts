@@ -34,7 +34,12 @@ export interface WorldOptions extends SimulatedClusterOptions {
 }
 
 /** What changes the members or the data of a cluster. */
-export type Incident = 'a change of members' | 'a damaged or lost disk' | 'a restore' | 'a new founding';
+export type Incident =
+  | 'a change of members'
+  | 'a damaged or lost disk'
+  | 'the loss of all disks'
+  | 'a restore'
+  | 'a new founding';
 
 /** A remote client with the public interface. */
 export interface Client extends Application {
@@ -223,6 +228,7 @@ export class World implements FaultTarget {
       return await promise;
     } catch (error) {
       if (!(error instanceof LockError)) throw error;
+      this.journal.trace.foldAll([error.code]);
       this.journal.logged(host, `${what} fails: ${error.message}`);
       return undefined;
     } finally {

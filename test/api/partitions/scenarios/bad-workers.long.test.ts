@@ -1,8 +1,8 @@
-import { runs } from '../../../linearizability/runs.ts';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { partitionsMax } from '../../../../src/commands/index.ts';
 import { createTestCluster, type TestCluster } from '../../../../src/testing/public.ts';
+import { runs } from '../../../linearizability/runs.ts';
 import { Crew, failing, logger, type Stint, stopped } from '../crew.ts';
 import { legacy } from '../legacy-worker.ts';
 
