@@ -1,6 +1,9 @@
 import type { Client, World } from '../world/world.ts';
 
-/** Two remote clients, which workloads can share. One that a new cluster has refused for good is started again. */
+/** By default, `connect` rejects if no node has served the client within this time. */
+const readyTimeoutMs = 30_000;
+
+/** Two remote clients, which workloads can share. One that cannot connect, or is refused for good, is started again. */
 export class ClientPair {
   readonly #world: World;
   readonly #clients: [Client, Client];
@@ -13,7 +16,8 @@ export class ClientPair {
   /** Resolves when the event loop of this client runs. */
   async running(at: 0 | 1): Promise<Client> {
     const [world, former] = [this.#world, this.#clients[at]];
-    if (former.gateway.dismissal?.code === 'WRONG_CLUSTER') {
+    const hasFailedToConnect = world.now - (world.connectingSince.get(former.name) ?? world.now) > readyTimeoutMs;
+    if (hasFailedToConnect || former.gateway.dismissal?.code === 'WRONG_CLUSTER') {
       world.spawn(() => world.closeClient(former));
       this.#clients[at] = world.startClient(`l${at + 1}.${world.journal.moment()}`);
     }

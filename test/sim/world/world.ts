@@ -59,6 +59,8 @@ export class World implements FaultTarget {
   readonly hosts: TestHosts;
   /** The latest of each host. */
   readonly applications: Map<string, Application> = new Map();
+  /** The clients of `startClient` that no node has served yet, and when they began. */
+  readonly connectingSince: Map<string, number> = new Map();
   /** Workloads count here what their features have met. */
   readonly onIncident: ((incident: Incident) => void)[] = [];
   /** The machines for nodes, whether those run or not. */
@@ -103,7 +105,12 @@ export class World implements FaultTarget {
     const connectOn = cluster.connectOn.bind(cluster);
     cluster.connectOn = (clock, name, route) => {
       if (!this.#gateways.has(name)) return connectOn(clock, name, route);
-      const gateway = connectOn(clock, name, { ...this.route(name), ...route });
+      this.connectingSince.set(name, this.now);
+      const served: ClientRoute['served'] = (server, failure) => {
+        if (server !== undefined) this.connectingSince.delete(name);
+        route.served?.(server, failure);
+      };
+      const gateway = connectOn(clock, name, { ...this.route(name), ...route, served });
       this.#gateways.set(name, gateway);
       return gateway;
     };
