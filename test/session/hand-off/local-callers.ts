@@ -45,7 +45,8 @@ export const callers = (outage?: Failure) => {
   /** The lock, once it is granted. */
   const taken = async (acquiring: Promise<LockHandle>): Promise<LockHandle> => {
     await settle();
-    return await acquiring;
+    // Nobody advances the time any more, so a call that is still open would wait for ever.
+    return await Promise.race([acquiring, Promise.reject(new Error('the call has not settled'))]);
   };
   const waiting = () => cluster.table.views.inspect('x')?.waiting ?? 0;
   return { clock, cluster, holders, here, there, lock, other, settle, got, call, waiting, releaseAll, taken };

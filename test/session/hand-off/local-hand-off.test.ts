@@ -30,14 +30,14 @@ describe('callers of one process with localHandOff', () => {
 
 describe('while another session waits', () => {
   it('local callers hand the lock off for 32 turns, and the rest queue behind the other session', async () => {
-    const { settle, got, call, other, releaseAll } = callers();
+    const { settle, got, call, other, releaseAll, taken } = callers();
     for (let caller = 0; caller < 40; caller += 1) void call();
     await settle();
     const theirs = other.acquire();
     await settle();
 
     await releaseAll(32);
-    const between = await theirs;
+    const between = await taken(theirs);
     const held = got.length;
     void between.release();
     await settle();
