@@ -3,6 +3,7 @@ import { isLoopback, systemClock } from '../../../src/platform/index.ts';
 import type { TransportErrorCode } from '../../../src/transport/errors.ts';
 import { GrpcTransport, TransportError } from '../../../src/transport/index.ts';
 import { runToEnd } from '../../support/subprocess.ts';
+import { needsPosix } from '../../systems.ts';
 import { heartbeat, linked, TestNode } from '../node.ts';
 
 const transport = (listen: string | undefined, insecure = false): GrpcTransport =>
@@ -85,13 +86,15 @@ describe('listening', () => {
 
 describe('a peer on a non-loopback address', () => {
   it('is not dialled in plaintext without permission', async () => {
-    const node = new TestNode('a');
+    needsPosix('a connection to 0.0.0.0');
+    const [node, peer] = [new TestNode('a'), await new TestNode('b').start()];
 
-    node.transport.setPeers([{ nodeId: 'b', address: '203.0.113.7:4000' }]);
+    // Only an address that answers is checked. This one leads to this machine, but does not count as loopback.
+    node.transport.setPeers([{ nodeId: 'b', address: peer.address.replace('127.0.0.1', '0.0.0.0') }]);
     const { refused } = await node.until(() => node.refusals[0]);
-    await node.transport.close();
+    await Promise.all([node.transport.close(), peer.transport.close()]);
 
-    expect(refused.code).toBe('UNAUTHENTICATED');
+    expect(refused).toMatchObject({ code: 'UNAUTHENTICATED', text: expect.stringContaining('not a loopback address') });
   });
 });
 
