@@ -31,7 +31,7 @@ type ClientDefaults = Pick<typeof quick, 'sessionTtl' | 'closeTimeout' | 'readyT
 export abstract class ClusterBase implements AsyncDisposable {
   /** Of the nodes that form the cluster. */
   readonly ids: readonly string[];
-  /** The option `members` of all nodes: the first advertised addresses, whoever moves or joins later. */
+  /** The option `members` of all nodes: the first advertised addresses, even after a node moves or joins. */
   readonly members: Addresses;
   readonly folder: string;
   /** Where each node listens now. */
