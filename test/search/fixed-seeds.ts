@@ -1,5 +1,5 @@
-import { fleetLeaseEvents } from '../sim/fleet/counts.ts';
-import { nodeLeaseEvents } from '../sim/nodes/expected-events.ts';
+import { fleetWorkloadEvents } from '../sim/fleet/counts.ts';
+import { nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
 
 export interface FixedSeeds {
   readonly seeds: readonly number[];
@@ -15,10 +15,10 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   core: { seeds: [149, 249, 410, 486, 505] },
   losses: { seeds: [29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
   nodes: {
-    seeds: [4, 8, 11, 12, 15, 17, 18, 20, 23, 24, 26, 29, 31, 33, 34, 36, 39, 43, 61, 66, 94, 110, 126],
-    required: nodeLeaseEvents,
+    seeds: [4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 94, 110, 664],
+    required: nodeWorkloadEvents,
   },
-  fleet: { seeds: [7, 8, 10, 11, 13, 14, 16, 43], required: fleetLeaseEvents },
+  fleet: { seeds: [7, 8, 11, 13, 43], required: fleetWorkloadEvents },
   sick: { seeds: [2, 3], required: ['pairs that were timed'] },
   limits: { seeds: [1, 2, 3], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
   overload: { seeds: [1], required: ['calls that ended unsent'] },

@@ -1,4 +1,4 @@
-import { coreFaults } from './core-conditions.ts';
+import { coreFaults, drawCoreConditions } from './core-conditions.ts';
 import { expectedEvents, rareEvents } from './expected-events.ts';
 import { commandFor, type Layer, type SeedOptions, type SeedResult } from './layer.ts';
 import { noMutant } from './mutant.ts';
@@ -11,6 +11,7 @@ export const coreLayer = {
   faults: coreFaults,
   coverage: { seedsMin: 1_000, frequent: expectedEvents, rare: rareEvents },
   run,
+  faultsMsOf: (seed, { safetyMs }) => safetyMs ?? drawCoreConditions(seed).safetyMs,
 } satisfies Layer;
 
 function run(seed: number, options: SeedOptions): SeedResult {

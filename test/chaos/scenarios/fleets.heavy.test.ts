@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { RandomStream } from '../../../src/testing/index.ts';
-import { type JobEvent, violationsOfJobs } from '../../sim/fleet/job-oracle.ts';
+import { type JobEvent, violationsOfJobs } from '../../sim/workloads/job-oracle.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { autoJoinOptions, type Launch } from '../../support/program.ts';
 import { Subprocess } from '../../support/subprocess.ts';

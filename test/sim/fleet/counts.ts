@@ -1,9 +1,11 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
+import { featureEvents } from '../workloads/workloads.ts';
 
-export const fleetLeaseEvents: readonly string[] = [
+export const fleetWorkloadEvents: readonly string[] = [
   'leases that met a change of members',
   'leases that met a damaged or lost disk',
   'leases that met a new founding',
+  ...featureEvents('a change of members', 'a damaged or lost disk', 'a new founding'),
   'runs in which all leases ran out',
   'extended holds that met a change of members',
   'extended holds that met a damaged or lost disk',
@@ -14,7 +16,7 @@ export const expectedFleetEvents = [
   'grants',
   'grants to remote clients',
   ...absenceEvents,
-  ...fleetLeaseEvents,
+  ...fleetWorkloadEvents,
   'grants by a crowded node',
   'views with other messages',
   'streams that a crowded node ends',

@@ -47,6 +47,7 @@ export const independentFaults: readonly string[] = [
   ...Object.keys(independentShares),
   'threads',
   'leases',
+  'features',
   'crowd',
   'disconnects',
   'machines',
@@ -97,9 +98,9 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   const hasFaults = !hasOperations || stream.chance(0.15);
   const drawnOperations = Array.from({ length: hasOperations ? stream.int(2, 4) : 0 }, () => stream.pick(operations));
   const drawnFaults: string[] = faults.filter((fault) => stream.chance(faultShares[fault]) && hasFaults);
-  // Leases raise the feature level.
-  const leases = levelPlanOf(seed) === 'never' ? 0 : 0.7;
-  const shares = { ...(hasFaults ? independentShares : {}), threads: 0.4, disconnects: 0.5, leases };
+  // These workloads raise the feature level.
+  const workloads = levelPlanOf(seed) === 'never' ? {} : { leases: 0.7, features: 0.4 };
+  const shares = { ...(hasFaults ? independentShares : {}), threads: 0.4, disconnects: 0.5, ...workloads };
   for (const [fault, share] of Object.entries(shares))
     if (new RandomStream(seed, fault).chance(share)) drawnFaults.push(fault);
   const machines = new RandomStream(seed, 'machines');

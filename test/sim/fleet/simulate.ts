@@ -6,7 +6,7 @@ import { AbsenceChecker } from '../disconnects/absence-checker.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { followLevelPlan } from '../level-plan.ts';
 import { assertRule, Violation } from '../violation.ts';
-import { startLeasesAndExtensions } from '../workloads/extensions.ts';
+import { Workloads } from '../workloads/workloads.ts';
 import { runWorld } from '../world/run-world.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
 import { ClusterWatch } from './cluster-watch.ts';
@@ -30,6 +30,7 @@ export const fleetLayer: Layer = {
   faults: fleetFaults,
   coverage: { seedsMin: 100, frequent: [], rare: expectedFleetEvents },
   run: simulateFleet,
+  faultsMsOf: (seed, { safetyMs, without = [] }) => safetyMs ?? conditionsOf(seed, without).faultsMs,
 };
 
 /** Runs a fleet of processes with `join: 'auto'` through the phases of README.md. */
@@ -64,7 +65,7 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
     withinMs: conditions.faultsMs,
     count: (event) => fleet.journal.count(event),
   });
-  const leases = startLeasesAndExtensions(fleet, {
+  const workloads = new Workloads(fleet, {
     ttlMsMax: 40_000,
     areUnrelated: (one, other) => fleet.oracle.areUnrelated(one, other),
   });
@@ -77,9 +78,9 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   fleet.faults.end();
   if (fleet.has('bare-majority')) await serveWithBareMajority(fleet);
   await recover(fleet, clients);
-  leases?.stop();
-  if (canHaveLeases(fleet)) await leases?.expectEnds();
-  leases?.check();
+  workloads.stop();
+  if (canHaveLeases(fleet)) await workloads.expectEnds();
+  workloads.check();
   if (fleet.has('disconnects')) disconnectFirstWaiter(fleet);
 }
 

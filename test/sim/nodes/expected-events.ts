@@ -1,5 +1,6 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 import { sicknessKinds } from '../sickness.ts';
+import { featureEvents } from '../workloads/workloads.ts';
 
 /** Events that must be frequent in a search of 1,000 seeds. Otherwise the search tests less than it should. */
 export const expectedEvents: readonly string[] = [
@@ -81,11 +82,12 @@ export const expectedEvents: readonly string[] = [
   'queries that wait for a slice',
 ];
 
-export const nodeLeaseEvents: readonly string[] = [
+export const nodeWorkloadEvents: readonly string[] = [
   'leases that met a change of members',
   'leases that met a damaged or lost disk',
   'leases that met a restore',
   'leases extended after a restore',
+  ...featureEvents('a change of members', 'a damaged or lost disk', 'a restore'),
   'runs in which all leases ran out',
 ];
 
@@ -93,10 +95,13 @@ export const nodeLeaseEvents: readonly string[] = [
 export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
-  ...nodeLeaseEvents,
+  ...nodeWorkloadEvents,
   'extended holds that met a change of members',
   'extended holds that met the loss of all disks',
   'extensions by workers',
+  'outages of all clients',
+  'slowdowns of all disks',
+  'stalls of over a TTL',
   'transfers for sickness',
   'moves for sickness',
   'refusals by one node behind a balancer',

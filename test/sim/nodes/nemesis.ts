@@ -139,6 +139,12 @@ export class NodeNemesis {
     const sides = world.stream('paused sides');
     return {
       members: { fault: () => this.#removeMember(), every: around(3 * timeoutMs), stream: this.#members },
+      outages: (['stallFollowers', 'slowDownDisks', 'cutOffClients'] as const).map((name) => ({
+        fault: catalogue[name],
+        every: around(20 * timeoutMs),
+        lasts: logUniform(ttl / 10, 2 * ttl),
+        stream: world.stream(name),
+      })),
       connections: {
         fault: catalogue.blockConnections,
         every: around(4 * timeoutMs),

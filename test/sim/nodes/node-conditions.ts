@@ -35,9 +35,11 @@ const separateFaults = [
   'threads',
   'sicknesses',
   'disconnects',
+  'outages',
   // No faults, but they change a run as faults do.
   'single-flight',
   'leases',
+  'features',
   'small-bounds',
   ...memberFaults,
 ] as const;
@@ -73,6 +75,7 @@ export type NodeFault = (typeof nodeFaults)[number];
 const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   compaction: 0.6,
   leases: 0.5,
+  outages: 0.2,
   'small-bounds': 0.35,
   administration: 0.25,
   'change-points': 0.7,
@@ -171,7 +174,7 @@ export interface NodeOverrides extends SeedOptions {
 
 /** Draws the conditions of `seed`. Faults in `without` are off, and everything else stays the same. */
 export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}): NodeConditions {
-  const drawn = withPossibleLeases(withWaitingClients(drawWithFirstMembers(seed, overrides), overrides));
+  const drawn = withPossibleWorkloads(withWaitingClients(drawWithFirstMembers(seed, overrides), overrides));
   if (!drawn.faults.includes('administration')) return drawn;
   const hasLongTimeouts = drawn.faults.includes('long-timeouts');
   const conditions = hasLongTimeouts ? withLongTimeouts(drawn, overrides) : drawn;
@@ -182,10 +185,10 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   return { ...conditions, nodes, administration, think: conditions.think * 2 };
 }
 
-/** Leases raise the feature level, and promise nothing beyond the bound of clock rates. */
-function withPossibleLeases(drawn: NodeConditions): NodeConditions {
+/** These workloads raise the feature level, and promise nothing beyond the bound of clock rates. */
+function withPossibleWorkloads(drawn: NodeConditions): NodeConditions {
   const arePossible = levelPlanOf(drawn.seed) !== 'never' && drawn.clockSpread <= clockSpreadMax;
-  return { ...drawn, faults: drawn.faults.filter((fault) => arePossible || fault !== 'leases') };
+  return { ...drawn, faults: drawn.faults.filter((fault) => arePossible || !['leases', 'features'].includes(fault)) };
 }
 
 /** A waiter is only passed over at the highest level and at a suitable lock, and only returns if its session lives on. */

@@ -362,7 +362,7 @@ export class NodeSimulation extends World {
     this.writeMs = (nodeId) => {
       this.diskDamage.copyIfBlank(nodeId);
       const { delay, jitter } = this.conditions.disk;
-      return this.isOver ? 1 : delay + this.#disk.exponential(jitter);
+      return this.isOver ? 1 : (cluster.diskMs.get(nodeId) ?? delay) + this.#disk.exponential(jitter);
     };
     cluster.linked = (one, other) => this.check(() => this.oldCopies.linked(one, other));
     cluster.leaving = (from, to, packet) => this.#leaving(from, to, packet);

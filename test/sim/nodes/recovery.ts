@@ -1,4 +1,4 @@
-import type { Leases } from '../workloads/leases.ts';
+import type { Workloads } from '../workloads/workloads.ts';
 import { AddressCheck } from './address-check.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import type { NodeNemesis } from './nemesis.ts';
@@ -33,7 +33,7 @@ export class Recovery {
     this.#nemesis = nemesis;
   }
 
-  async check(leases?: Leases): Promise<void> {
+  async check(workloads?: Workloads): Promise<void> {
     const simulation = this.#simulation;
     const { machines, nodeIds } = simulation;
     // Writes that are hanging need some more time.
@@ -43,11 +43,11 @@ export class Recovery {
     else if (!(await this.#recoverChangedMembers())) return simulation.count('lost majorities');
     await this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
     await simulation.leadership.awaitRest();
-    leases?.stop();
+    workloads?.stop();
     await this.#acquireAllLocks();
     const leader = simulation.cluster.leader();
     const term = this.#term();
-    await leases?.expectEnds();
+    await workloads?.expectEnds();
     await this.#await('L2', timeoutsMax.agreement, 'the tables do not agree', () => this.#tablesAgree());
     const addresses = new AddressCheck(simulation);
     await this.#awaitMs('L6', addressMs, 'not everybody knows the addresses of the nodes', () => addresses.holds());

@@ -1,5 +1,5 @@
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
-import { startLeasesAndExtensions } from '../workloads/extensions.ts';
+import { Workloads } from '../workloads/workloads.ts';
 import { runWorld } from '../world/run-world.ts';
 import { Administrator } from './administrator.ts';
 import { BareMajority } from './bare-majority.ts';
@@ -26,7 +26,7 @@ export function simulateNodes(seed: number, options: SeedOptions = {}): Promise<
   return runWorld(simulation, { layer: 'nodes', options, conditions }, async () => {
     const nemesis = new NodeNemesis(simulation);
     const disasters = new Disasters(simulation);
-    const leases = startLeasesAndExtensions(simulation, {
+    const workloads = new Workloads(simulation, {
       ttlMsMax: 10 * conditions.timings.electionTimeoutMs,
       wasForced: (token) => simulation.lockChecker.wasForced(token),
     });
@@ -38,7 +38,7 @@ export function simulateNodes(seed: number, options: SeedOptions = {}): Promise<
     nemesis.stop();
     simulation.endWork();
     if (!disasters.isRestoring) await new BareMajority(simulation, nemesis).check();
-    await new Recovery(simulation, nemesis).check(leases);
-    leases?.check();
+    await new Recovery(simulation, nemesis).check(workloads);
+    workloads.check();
   });
 }

@@ -180,7 +180,7 @@ function blockDialling({ world, stream, lastsMs }: Strike, to: string): void {
 function cutOffClients(strike: Strike): void {
   const { clients, faults, proxy, nodeIds, journal } = strike.world;
   const [ms, areRefused] = [strike.lastsMs(), strike.stream.chance(0.6)];
-  journal.note(lasting(areRefused ? 'clients are refused' : 'clients get no answer', ms));
+  journal.count('outages of all clients', lasting(areRefused ? 'clients are refused' : 'clients get no answer', ms));
   for (const { name } of clients) {
     if (areRefused) proxy.refuse(name);
     else faults.isolate(name, ms);
@@ -206,7 +206,7 @@ function stallFollowers({ world, lastsMs }: Strike): void {
 
 function slowDownDisks({ world, stream, lastsMs }: Strike): void {
   const [writeMs, ms] = [stream.logUniform(100, 800), lastsMs()];
-  world.journal.note(lasting(`writes take ${writeMs.toFixed(0)} ms`, ms));
+  world.count('slowdowns of all disks', lasting(`writes take ${writeMs.toFixed(0)} ms`, ms));
   for (const nodeId of world.nodeIds) world.faults.slowDown(nodeId, writeMs, ms);
 }
 

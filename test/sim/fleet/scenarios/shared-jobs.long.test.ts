@@ -4,7 +4,7 @@ import { RandomStream, SimulatedCluster } from '../../../../src/testing/index.ts
 import { VirtualTimeControl } from '../../../../src/testing/stepped-time.ts';
 import { testSeed } from '../../../seed.ts';
 import { followLevelPlan } from '../../level-plan.ts';
-import { type JobEvent, violationsOfJobs } from '../job-oracle.ts';
+import { type JobEvent, violationsOfJobs } from '../../workloads/job-oracle.ts';
 import { SharedMachine, type SharingProcess } from '../shared-machine.ts';
 
 const seeds = Array.from({ length: Number(process.env['HOLDFAST_SWARM_SEEDS'] ?? 3) }, (_, at) => testSeed + at);

@@ -10,7 +10,7 @@ export interface JobEvent {
   readonly token?: number | undefined;
 }
 
-/** The rules J1 to J4 of test/sim/README.md that these events violate. */
+/** The rules J1 to J4 of test/sim/fleet/README.md that these events violate. */
 export function violationsOfJobs(events: readonly JobEvent[]): readonly string[] {
   const seen = new Set<string>();
   const tokens = { start: 0, end: 0 };
