@@ -9,7 +9,7 @@ interface LoadOptions {
 }
 
 /** At full speed the callers would take the processor from the nodes. */
-const restMs = 20;
+const restMs = 100;
 
 /** Callers that acquire and release locks until they are told to stop. Their history can be checked. */
 export class Load {

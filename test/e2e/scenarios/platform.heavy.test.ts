@@ -14,9 +14,12 @@ const outageMsMax = 5_000;
 /** A new cluster waits for the longest session that a former one may have had. */
 const foundingWaitMs = 10_000;
 
+/** Shorter holds mean more grants, which take most of the processor time. */
+const holdMs = withRepetitions || printsFigures ? 40 : 150;
+
 /** 32 callers have sessions that are open from the first step to the last. Each process of the fleet has two more. */
 const clients = ['c0', 'c1'] as const;
-const clientWork: Work = { callers: 16, locks: 4, holdMs: 40, restMsMax: 0, probeRestMs: 250 };
+const clientWork: Work = { callers: 16, locks: 4, holdMs, restMsMax: 0, probeRestMs: 250 };
 const fleetWork: Work = { ...clientWork, callers: 2 };
 
 /** Starts a fleet with the default timings, takes the steps while all callers are at work, and checks what they saw. */

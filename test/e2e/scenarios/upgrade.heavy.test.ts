@@ -1,14 +1,15 @@
 import type { HoldfastClient } from 'holdfast';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { knownLevels } from '../../../src/commands/index.ts';
-import type { Release } from '../../formats/golden.ts';
+import { type Release, releases } from '../../formats/golden.ts';
+import { withRepetitions } from '../../repetitions.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 import { disagreementsIn, lockHoldingNode, untilHolding } from '../lock-holding-node.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
 
-// Each test restarts nodes nine or twelve times.
+// Each test restarts nodes up to twelve times.
 vi.setConfig({ testTimeout: 400_000 });
 
 /** The answer to a command of level 2 while a member runs release 0.1.0. */
@@ -18,6 +19,8 @@ interface Running {
   readonly cluster: ProcessCluster;
   /** The folder of its build. */
   readonly release: string;
+  /** The nodes that go back to the release after the upgrade. */
+  readonly rolledBack: readonly string[];
   readonly client: HoldfastClient;
   /** A client of the release. */
   readonly formerClient: HoldfastClient;
@@ -37,7 +40,8 @@ async function startRelease(context: TestContext, version: Release, joining?: re
   const client = await cluster.connect(options);
   const formerClient = await (await entryOf(release)).Holdfast.connect(options);
   onTestFinished(() => formerClient.close());
-  return { cluster, release, client, formerClient };
+  const rolledBack = withRepetitions || version === releases.at(-1) ? cluster.allIds : ['a'];
+  return { cluster, release, rolledBack, client, formerClient };
 }
 
 /** The locks that the nodes hold themselves, but for that of one of them, with their tokens. */
@@ -51,7 +55,7 @@ async function locksOfOthers(client: HoldfastClient, id: string): Promise<readon
  * compete for others. Returns the highest token.
  */
 async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<void>): Promise<number> {
-  const { cluster, release, client, formerClient } = running;
+  const { cluster, release, rolledBack, client, formerClient } = running;
   const held = [await client.acquireLock('held/present'), await formerClient.acquireLock('held/released')];
   let calls = 0;
   const acquireLock: HoldfastClient['acquireLock'] = (name, options) => {
@@ -60,8 +64,8 @@ async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<vo
   };
   const load = new Load({ acquireLock }, { callers: 4, locks: 2 });
 
-  for (const version of ['present', 'released', 'present'] as const) {
-    for (const id of cluster.allIds) {
+  for (const [step, version] of ['present', 'released', 'present'].entries()) {
+    for (const id of step === 0 ? cluster.allIds : rolledBack) {
       const others = await locksOfOthers(client, id);
       expect(others).toHaveLength(cluster.allIds.length - 1);
       if (version === 'present') await beforeUpgrade?.();
