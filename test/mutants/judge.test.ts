@@ -10,7 +10,12 @@ const mutant: Mutant = { id: 'x', guard: 'a guard', in: 'f', find: 'a', plant: '
 const [passes, fails, timesOut] = [undefined, 'expected 1 to be 2', 'Test timed out in 90000ms.'];
 
 /** The verdict if the runs with and without the mutant end with these messages, in this order. */
-async function verdictAfter(withMutant: (string | undefined)[], without: (string | undefined)[]): Promise<string> {
+async function verdictAfter(
+  withMutant: (string | undefined)[],
+  without: (string | undefined)[],
+  isTriedFirst = false,
+): Promise<string> {
+  const test = { path: 'test/raft/a.test.ts', name: 'a test' };
   let messages = without;
   const copy: TestedCopy = {
     path: root,
@@ -18,8 +23,8 @@ async function verdictAfter(withMutant: (string | undefined)[], without: (string
       run: async () => {
         if (messages.length === 0) throw new Error('one run too many');
         const message = messages.shift();
-        const failed = message === undefined ? undefined : { path: 'test/raft/a.test.ts', name: 'a test', message };
-        return { passed: failed === undefined ? 1 : 0, failed, broken: [] };
+        const failed = message === undefined ? undefined : { ...test, message };
+        return { passed: failed === undefined ? [test] : [], failed, broken: [] };
       },
     },
     with: (_mutant, work) => {
@@ -30,7 +35,9 @@ async function verdictAfter(withMutant: (string | undefined)[], without: (string
     },
     withBuild: (work) => work(),
   };
-  const verdict = await new Judge(copy, new Map()).verdictOn(mutant, 0).then(
+  const judge = new Judge(copy, new Map());
+  if (isTriedFirst) await judge.tryWithoutMutant([test]);
+  const verdict = await judge.verdictOn(mutant, 0).then(
     ({ isDead }) => (isDead ? 'dead' : 'lives'),
     (error: Error) => error.message,
   );
@@ -49,6 +56,11 @@ describe('a mutant', () => {
 
   it('is not judged by a test that fails without it too', async () => {
     expect(await verdictAfter([fails], [fails])).toContain('without the mutant, this does not pass');
+  });
+
+  it('needs no further run without it only if its killer has passed before', async () => {
+    expect(await verdictAfter([fails], [passes], true)).toBe('dead');
+    expect(await verdictAfter([fails], [fails, fails], true)).toContain('without the mutant, this does not pass');
   });
 
   it('is dead if a test times out twice with it, and passes without it in between', async () => {
@@ -76,7 +88,7 @@ describe('a recorded killer', () => {
         run: async (paths, { only = '.*' } = {}) => {
           if (isPlanted) runs.push(`${paths} ${only}`);
           const isKilled = isPlanted && killer !== undefined && new RegExp(only).test(killer.name);
-          return { passed: 1, failed: isKilled ? { ...killer, message: fails } : undefined, broken: [] };
+          return { passed: [recorded], failed: isKilled ? { ...killer, message: fails } : undefined, broken: [] };
         },
       },
       with: (_mutant, work) => {

@@ -34,13 +34,33 @@ export class Judge {
   readonly #copy: TestedCopy;
   readonly #record: Pick<KillerRecord, 'get' | 'set' | 'delete'>;
   /** The tests that have passed without a mutant. */
-  readonly #soundTests = new Set<string>();
+  readonly #soundTests: Set<string>;
   /** The simulator's seeds up to this one have passed without a mutant. */
   #soundSeeds = 0;
 
-  constructor(copy: TestedCopy, record: Pick<KillerRecord, 'get' | 'set' | 'delete'>) {
+  /** The judges of one run share `soundTests`. */
+  constructor(
+    copy: TestedCopy,
+    record: Pick<KillerRecord, 'get' | 'set' | 'delete'>,
+    soundTests: Set<string> = new Set(),
+  ) {
+    this.#soundTests = soundTests;
     this.#copy = copy;
     this.#record = record;
+  }
+
+  /**
+   * Runs tests of different files without a mutant, which loads the sources once instead of once for each. A test counts only
+   * if it was alone in its file, as it is with a mutant: one that needs its neighbours would fail for every mutant.
+   */
+  async tryWithoutMutant(tests: readonly TestName[]): Promise<void> {
+    const { passed } = await this.#copy.tests.run(
+      tests.map(({ path }) => path),
+      { ...only(...tests), limitMs: 900_000 },
+    );
+    for (const test of passed) {
+      if (passed.every((other) => other === test || other.path !== test.path)) this.#soundTests.add(keyOf(test));
+    }
   }
 
   /** Rejects if the runs prove nothing. The node simulator runs this many `seeds` as well. */
@@ -62,10 +82,10 @@ export class Judge {
       return undefined;
     }
     const isTimeout = timeout.test(failed.message);
-    const key = `${failed.path} ${failed.name}`;
+    const key = keyOf(failed);
     if (isTimeout || !this.#soundTests.has(key)) {
       const { passed, failed: fault } = await this.#copy.tests.run([failed.path], only(failed));
-      if (fault !== undefined || passed === 0) throw new Error(`without the mutant, this does not pass: ${key}`);
+      if (fault !== undefined || passed.length === 0) throw new Error(`without the mutant, this does not pass: ${key}`);
       this.#soundTests.add(key);
     }
     if (isTimeout) {
@@ -84,7 +104,7 @@ export class Judge {
     const again = isListed ? await tests.run([recorded.path], only(recorded)) : undefined;
     if (again?.failed !== undefined) return again.failed;
     const { failed, broken, passed } = await tests.run(killer.tests, { env });
-    if (failed === undefined && (broken.length > 0 || passed === 0))
+    if (failed === undefined && (broken.length > 0 || passed.length === 0))
       throw new Error(`no test ran (${broken.join(', ')})`);
     return failed;
   }
@@ -105,7 +125,7 @@ export class Judge {
     // The numbers of seeds in the lists of mutants apply to runs without these faults.
     const env = {
       HOLDFAST_SWARM_SEEDS: `${seeds}`,
-      HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds,leases',
+      HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds,leases,features,outages',
     };
     const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
     const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.long.test.ts'], selection);
@@ -127,8 +147,10 @@ const env = { HOLDFAST_TEST_SHRINK: 'no' };
 /** The messages of Vitest, of the product and of the tests' own waits. */
 const timeout = /timed? ?out|in time|within|deadline|waited|too long/i;
 
-/** Selects exactly this test. */
-const only = ({ name }: TestName): { only: string; env: typeof env } => ({
-  only: `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`,
+export const keyOf = ({ path, name }: TestName): string => `${path} ${name}`;
+
+/** Selects exactly these tests. */
+const only = (...tests: readonly TestName[]): { only: string; env: typeof env } => ({
+  only: tests.map(({ name }) => `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`).join('|'),
   env,
 });

@@ -4,9 +4,10 @@ import { parseArgs } from 'node:util';
 import { catalogue } from './catalogue.ts';
 import { changedFirst } from './changes.ts';
 import { Copy } from './copy.ts';
-import { Judge, type Verdict } from './judge.ts';
+import { Judge, keyOf, type Verdict } from './judge.ts';
 import { KillerRecord, recordPath } from './killer-record.ts';
 import type { Mutant } from './mutant.ts';
+import type { TestName } from './runner/messages.ts';
 
 const usage = `npm run mutants -- [OPTION...]
 
@@ -70,6 +71,18 @@ const notJudged = (error: unknown): Verdict => ({
   details: [`not judged: ${error instanceof Error ? error.message : String(error)}`],
 });
 
+/** The recorded killers, in small groups with at most one of each file. */
+function groupsOfKillers(mutants: readonly Mutant[]): TestName[][] {
+  const groups: TestName[][] = [];
+  const killers = mutants.flatMap(({ id }) => record.get(id) ?? []);
+  for (const killer of new Map(killers.map((each) => [keyOf(each), each])).values()) {
+    const group = groups.find((each) => each.length < 30 && each.every(({ path }) => path !== killer.path));
+    if (group === undefined) groups.push([killer]);
+    else group.push(killer);
+  }
+  return groups;
+}
+
 /** Has no verdict for the mutants that the time did not suffice for. */
 async function judgeAll(mutants: readonly Mutant[]): Promise<ReadonlyMap<Mutant, Verdict>> {
   const endsAtMs = numberOf('minutes') * 60_000;
@@ -77,9 +90,16 @@ async function judgeAll(mutants: readonly Mutant[]): Promise<ReadonlyMap<Mutant,
   const seedsFor = ({ killer }: Mutant): number => (values.simulator || seeds > 0 ? (killer.seeds ?? seeds) : 0);
   const waiting = [...mutants];
   const verdicts = new Map<Mutant, Verdict>();
+  const soundTests = new Set<string>();
+  // A run with a time limit may never get to most of its mutants.
+  const untried = Number.isFinite(endsAtMs) ? [] : groupsOfKillers(mutants);
   const work = async (): Promise<void> => {
     await using copy = await Copy.of(root, endsAtMs);
-    const judge = new Judge(copy, record);
+    const judge = new Judge(copy, record, soundTests);
+    for (let group = untried.shift(); group !== undefined; group = untried.shift()) {
+      // A killer that does not pass here runs alone later, and the verdict then says why.
+      await judge.tryWithoutMutant(group).catch(() => undefined);
+    }
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       const startedAtMs = performance.now();
       const verdict = await judge.verdictOn(mutant, seedsFor(mutant)).catch(notJudged);

@@ -5,7 +5,7 @@
 
 import { relative } from 'node:path';
 import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from 'vitest/node';
-import type { FailedTest, RunRequest, TestRun } from './messages.ts';
+import type { FailedTest, RunRequest, TestName, TestRun } from './messages.ts';
 
 /** Some mutants let a test wait for ever. The judge confirms each timeout, so the limit can be lower than in CI. */
 const quickMsMax = 30_000;
@@ -48,18 +48,19 @@ async function run({ paths, only, env, changed }: RunRequest): Promise<TestRun> 
   }
   const tests = testModules.flatMap(({ children }) => [...children.allTests()]);
   return {
-    passed: tests.filter((test) => test.result().state === 'passed').length,
+    passed: tests.filter((test) => test.result().state === 'passed').map(nameOf),
     failed: tests.filter((test) => test.result().state === 'failed').map(failureOf)[0],
     broken: testModules.filter((module) => module.errors().length > 0).map(({ moduleId }) => moduleId),
   };
 }
 
-const failureOf = (test: TestCase): FailedTest => ({
+const nameOf = (test: TestCase): TestName => ({
   path: relative(process.cwd(), test.module.moduleId),
   // Vitest matches patterns against the titles with only a blank between them.
   name: titlesOf(test).join(' '),
-  message: messageOf(test.result().errors?.[0]),
 });
+
+const failureOf = (test: TestCase): FailedTest => ({ ...nameOf(test), message: messageOf(test.result().errors?.[0]) });
 
 /** With its cause, because only that says that a poll has timed out. */
 const messageOf = (

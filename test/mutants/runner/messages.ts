@@ -22,7 +22,7 @@ export interface FailedTest extends TestName {
 
 /** The result of a run, which stops at the first test that fails. */
 export interface TestRun {
-  readonly passed: number;
+  readonly passed: readonly TestName[];
   readonly failed: FailedTest | undefined;
   /** Files that could not be loaded, so that none of their tests ran. */
   readonly broken: readonly string[];
