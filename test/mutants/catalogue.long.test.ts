@@ -39,6 +39,13 @@ describe('the catalogue of mutants', () => {
     expect(stale, `correct or remove these lines of ${recordPath}`).toEqual([]);
   });
 
+  it('has a recorded killer for each mutant', () => {
+    const record = new KillerRecord(at(recordPath));
+    const unrecorded = catalogue.map(({ id }) => id).filter((id) => record.get(id) === undefined);
+
+    expect(unrecorded, 'run npm run mutants -- --unrecorded').toEqual([]);
+  });
+
   it('refuses a text that is missing or occurs twice', () => {
     const mutant = { id: 'x', guard: '', in: 'f', find: 'a', plant: 'b', killer: { tests: [] } };
 

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -53,12 +54,18 @@ function numberOf(option: 'minutes' | 'jobs' | 'seeds'): number {
   return number >= 0 ? number : fail(`--${option} needs a number of at least 0, not "${values[option]}"`);
 }
 
+/** In a fixed order that parts the mutants of a list. Those of the network would otherwise let all jobs wait at once. */
+function mixed(mutants: readonly Mutant[]): readonly Mutant[] {
+  const hashOf = ({ id }: Mutant): string => createHash('sha256').update(id).digest('hex');
+  return mutants.toSorted((one, other) => hashOf(other).localeCompare(hashOf(one)));
+}
+
 function selectedMutants(): readonly Mutant[] {
   const texts = values.only.split(',');
   const named = catalogue.filter(({ id }) => texts.some((text) => id.includes(text)));
   if (named.length === 0) fail(`no mutant has "${values.only}" in its id`);
   const selected = values.unrecorded ? named.filter(isUnrecorded) : named;
-  return values.since === undefined ? selected : changedFirst(root, values.since, selected);
+  return values.since === undefined ? mixed(selected) : changedFirst(root, values.since, selected);
 }
 
 function report({ id }: Mutant, { isDead, details }: Verdict, tookMs: number): void {

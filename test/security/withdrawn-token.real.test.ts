@@ -21,7 +21,7 @@ it('a client whose token was withdrawn fails its calls with the next step, until
   await first.close();
 
   await using second = await openAccepting('another');
-  await expect(client.acquireLock('job')).rejects.toMatchObject({
+  await expect(client.acquireLock('job', { timeout: 60_000 })).rejects.toMatchObject({
     code: 'PERMISSION_DENIED',
     retryable: false,
     message: expect.stringContaining('connect again with a valid token'),

@@ -35,6 +35,14 @@ describe('a request for several locks', () => {
     expect(events.at(-1)).toMatchObject({ answer: { kind: 'granted', token: 1 } });
   });
 
+  it.each(['a', 'b', 'c'])('gets nothing while only %s has an incompatible holder', (name) => {
+    const harness = harnessWith(2);
+    const held = ['a', 'b', 'c'].map((each) => (each === name ? write(each) : read(each)));
+    harness.ask(acquireAll([1, 1], held));
+
+    expect(harness.ask(acquireAll([2, 1], ['a', 'b', 'c'].map(read), false))).toEqual({ kind: 'busy' });
+  });
+
   it('enters all queues atomically, so two such requests never deadlock', () => {
     const harness = harnessWith(3);
     const [a, b] = [exclusive('a'), exclusive('b')];

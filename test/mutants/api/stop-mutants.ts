@@ -100,7 +100,7 @@ export const stopMutants: readonly Mutant[] = [
     in: 'RevocationIndexes',
     find: ' && event.by !== undefined',
     plant: '',
-    killer: harmless,
+    killer: { tests: ['test/node/forwarding/lagging-follower-heartbeats.test.ts'] },
   },
   {
     id: 'heartbeat-overtakes-transfer',

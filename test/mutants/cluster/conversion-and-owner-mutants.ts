@@ -36,7 +36,7 @@ export const conversionAndOwnerMutants: readonly Mutant[] = [
     in: 'Requests',
     find: 'isFree &&= ',
     plant: 'isFree = ',
-    killer: byHistory,
+    killer: { tests: ['test/table/composite.test.ts'] },
   },
   {
     id: 'reentry-not-counted',
@@ -68,7 +68,7 @@ export const conversionAndOwnerMutants: readonly Mutant[] = [
     in: 'Locks',
     find: '    lock.limit = limit;\n    lock.isKept = true;\n',
     plant: '    lock.limit = Math.max(lock.limit, limit);\n    lock.isKept = true;\n',
-    killer: byHistory,
+    killer: { tests: ['test/table/semaphore.test.ts'] },
   },
   {
     id: 'hold-keeps-old-token',

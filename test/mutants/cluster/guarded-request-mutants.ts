@@ -108,7 +108,7 @@ export const guardedRequestMutants: readonly Mutant[] = [
     in: 'Registers',
     find: 'changes.floors.put(registers.floor);',
     plant: '',
-    killer: { tests: ['test/table/model/model.long.test.ts'] },
+    killer: { tests: ['test/table/registers.test.ts'] },
   },
   {
     id: 'register-not-written-down',

@@ -36,7 +36,7 @@ export const leaseMutants: readonly Mutant[] = [
     in: 'Leases',
     find: ' || nextInTurn(lock, owners) !== undefined',
     plant: '',
-    killer: model,
+    killer: { tests: ['test/table/leases.test.ts'] },
   },
   {
     id: 'lease-without-margin',
@@ -76,7 +76,7 @@ export const leaseMutants: readonly Mutant[] = [
     in: 'TimeLimits',
     find: 'limit.ms - limit.extensionMs',
     plant: 'limit.ms',
-    killer: model,
+    killer: { tests: ['test/table/leases.test.ts'] },
   },
   {
     id: 'extension-not-counted-by-the-leader',

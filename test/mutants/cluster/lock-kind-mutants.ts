@@ -135,7 +135,7 @@ const semaphores: readonly Mutant[] = [
     in: 'DistributedSemaphore',
     find: "parts: [{ name, mode: 'S', permits, limit: maxCount }],",
     plant: "parts: [{ name, mode: 'S', permits: Math.min(1, permits), limit: maxCount }],",
-    killer: { tests: ['test/api/conformance/conformance.real.test.ts'] },
+    killer: { tests: ['test/testing/conformance.test.ts'] },
   },
 ];
 
@@ -311,7 +311,7 @@ const owners: readonly Mutant[] = [
     in: 'acquire',
     find: 'owner = scope.owner, reentrant,',
     plant: 'owner = scope.owner && undefined, reentrant,',
-    killer: { tests: ['test/api/conformance/conformance.real.test.ts'] },
+    killer: { tests: ['test/testing/conformance.test.ts'] },
   },
 ];
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { acquireWith, begun, exclusive } from '../../table/table-harness.ts';
 import { grantedTo, openOn, readyCluster } from '../client.ts';
 
 /** A holder and another session at a follower that gets no entries. The holder's lock was released by force. */
@@ -64,4 +65,24 @@ describe('a follower that lacks the revocation of a hold', () => {
       { counter: 2, revoked: 1 },
     ]);
   });
+});
+
+it('a follower that lacks the end of a hold by its maxHold acknowledges the heartbeats of the holder', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const [holder, waiter] = [openOn(cluster, followers[0], 1), openOn(cluster, followers[1], 2)];
+  const follower = cluster.runtime(followers[0]);
+  follower.submit(acquireWith({ holdMsMax: 3_000 }, undefined, [holder.session, 1], exclusive('lock')));
+  cluster.time.until(() => holder.answers.has(1), 5_000, 'the grant');
+  follower.submit(begun([holder.session, 2], { name: 'lock', token: holder.token(1) }));
+  const wait = waiter.acquire('lock');
+  cluster.time.advance(200);
+  cluster.cut(leader, followers[0], 'log');
+  cluster.time.until(() => waiter.answers.get(wait)?.kind === 'granted', 5_000, 'the next grant');
+  const acknowledged: number[] = [];
+  holder.beatAcknowledged = (counter) => void acknowledged.push(counter);
+
+  holder.beat(1);
+  cluster.time.advance(1_000);
+
+  expect(acknowledged).toEqual([1]);
 });

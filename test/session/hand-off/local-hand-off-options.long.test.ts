@@ -172,9 +172,10 @@ describe('a turn', () => {
     await first?.release();
     await settle();
 
-    const guarded = lock.acquire({ guard: first });
+    const guarded = lock.tryAcquire({ guard: first }).catch((error) => error);
+    await settle();
 
-    await expect(guarded).rejects.toMatchObject({ code: 'FENCED', token: 1 });
+    expect(await guarded).toMatchObject({ code: 'FENCED', token: 1 });
     expect(got[1]).toMatchObject({ fencingToken: 1, isHeld: true });
   });
 

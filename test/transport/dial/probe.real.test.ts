@@ -7,6 +7,7 @@ import { DnsCache } from '../../../src/transport/dial/dns-cache.ts';
 import { type ProbeOutcome, probe } from '../../../src/transport/dial/probe.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 import { Subprocess } from '../../support/subprocess.ts';
+import { within } from '../../support/waiting.ts';
 import { linked, TestNode } from '../node.ts';
 
 const closing: (() => unknown)[] = [];
@@ -61,8 +62,8 @@ describe('a probe', () => {
     await deadAt(port);
 
     const alone = await probed(port, ['127.0.0.2']);
-    // The next address is tried long before the first has had all its time.
-    const both = await probed(port, ['127.0.0.2', '127.0.0.1'], 0, 600_000);
+    // The next address is tried long before the first has had all its time. The kernel gives it two minutes.
+    const both = await within(60_000, probed(port, ['127.0.0.2', '127.0.0.1'], 0, 600_000));
 
     expect(alone).toEqual({ kind: 'unreachable', text: 'no answer from 127.0.0.2 in 400 ms', cause: 'timeout' });
     expect(both).toEqual({ kind: 'reached', address: { host: '127.0.0.1', port } });
