@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from 'holdfast';
 import { checkHistory, describeVerdict, Recorder } from '../linearizability/index.ts';
+import { withRepetitions } from '../repetitions.ts';
 
 interface LoadOptions {
   readonly callers: number;
@@ -9,7 +10,7 @@ interface LoadOptions {
 }
 
 /** At full speed the callers would take the processor from the nodes. */
-const restMs = 100;
+const restMs = withRepetitions || process.env['HOLDFAST_TEST_ROUNDS'] !== undefined ? 20 : 100;
 
 /** Callers that acquire and release locks until they are told to stop. Their history can be checked. */
 export class Load {
