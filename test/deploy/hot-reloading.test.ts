@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../support/directory.ts';
 import { until } from '../support/waiting.ts';
 
 it('a reloaded module of the manual keeps its node and its locks, and its new version leads', async () => {
-  const dataDir = temporaryDirectory().path;
+  const dataDir = temporaryDirectory({ removedBy: onTestFinished }).path;
   const source = blocksOf(document('docs/hot-reloading.md'))
     .map(({ code }) => code.replace(/^import .*|^export /gm, '').replace("'./.data/dev'", 'dataDir'))
     .join('\n');
