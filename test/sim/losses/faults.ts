@@ -18,6 +18,10 @@ export interface Injected {
   readonly msMax?: number;
   /** Other statements that the fault makes true. */
   readonly also?: readonly Cause[];
+  /** Whether a majority of the nodes does not answer clients either. */
+  readonly silencesMajority?: boolean;
+  /** What it adds to a round trip of the holder at this moment. */
+  readonly delayMs?: () => number;
 }
 
 /** Each starts one cause of a loss, and lasts long enough for it. `maxHold` is set before the fault. */
@@ -62,7 +66,7 @@ export const faults = {
     const first = stream.int(0, others.length - 1);
     const rotated = [...others.slice(first), ...others.slice(0, first)];
     for (const nodeId of rotated.slice(0, (nodeIds.length + 1) / 2)) world.faults.impose(nodeId, how);
-    return { cause: 'leaderless' };
+    return { cause: 'leaderless', silencesMajority: how !== 'isolated' };
   },
 
   /** The delay of the holder's network grows, as when a queue fills. */
@@ -70,7 +74,7 @@ export const faults = {
     const [start, usual, growth] = [cluster.time.now, cluster.linkMs, stream.between(0.02, 0.12)];
     cluster.linkMs = (from, to, packet) =>
       usual(from, to, packet) + ([from, to].includes(holder.host) ? growth * (cluster.time.now - start) : 0);
-    return { cause: 'late' };
+    return { cause: 'late', delayMs: () => 2 * growth * (cluster.time.now - start) };
   },
 
   'max-hold': () => ({ cause: 'maxHold' }),

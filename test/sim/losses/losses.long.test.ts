@@ -24,6 +24,13 @@ it.each([874000454, 874001354])(
   },
 );
 
+it('a client may call all nodes unreachable if two are paused and the third answers too late', async () => {
+  const { failure, loss: message } = await simulateLoss(15043352);
+
+  expect(failure?.report).toBeUndefined();
+  expect(message).toContain('no node was reachable in time');
+});
+
 it.each(harmlessEvents)('no lock is lost by this event: %s', (event) => {
   expect([1, 2, 3, 4, 5, 6].flatMap((seed) => simulateHarmless(seed, event) ?? [])).toEqual([]);
 });

@@ -93,7 +93,8 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   journal.count(`${chosen.length > 1 ? 'mixed' : chosen[0]}: ${outcome}`, message);
   journal.count(`mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`);
   if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
-  if (named.some((each) => !hasOccurred(each, injected)))
+  const isCutOff = mode === 'client' && isLastNodeTooLate(message, injected);
+  if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
   if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
 }
@@ -133,6 +134,15 @@ function hasOccurred({ cause, ms }: NamedCause, injected: readonly Injected[]): 
   if (cause === 'stopped') return has('blocked') && has('thread stopped');
   if (cause === 'thread stopped' || cause === 'blocked') return has('stopped') && injected.length > 1;
   return false;
+}
+
+/** Most nodes do not answer at all, and a round trip to the others takes longer than the silence that the client reports. */
+function isLastNodeTooLate(message: string, injected: readonly Injected[]): boolean {
+  const silentMs = Number(/silent for at least (\d+) ms/.exec(message)?.[1] ?? Number.POSITIVE_INFINITY);
+  return (
+    injected.some(({ silencesMajority }) => silencesMajority) &&
+    injected.some(({ delayMs }) => (delayMs?.() ?? 0) >= silentMs)
+  );
 }
 
 /** D2: a loss gives one warning, with the cause that its error has. */
