@@ -204,6 +204,8 @@ export class World implements FaultTarget {
   killClient(client: Client): void {
     client.isAlive = false;
     client.clock.pause();
+    // An oracle that reads `isHeld` runs code of the client, which sends a heartbeat if it finds that the clock has jumped.
+    client.gateway.beat = () => undefined;
     this.forgetCalls(client.name);
   }
 
