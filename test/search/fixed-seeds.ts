@@ -15,10 +15,10 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   core: { seeds: [149, 249, 410, 486, 505] },
   losses: { seeds: [29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
   nodes: {
-    seeds: [4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 94, 110, 664],
+    seeds: [4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 166, 664],
     required: nodeWorkloadEvents,
   },
-  fleet: { seeds: [7, 8, 11, 13, 43], required: fleetWorkloadEvents },
+  fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
   sick: { seeds: [2, 3], required: ['pairs that were timed'] },
   limits: { seeds: [1, 2, 3], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
   overload: { seeds: [1], required: ['calls that ended unsent'] },
