@@ -1,5 +1,5 @@
 const notice =
-  /^.*HoldfastWarning: .* is not ready after 5000 ms: .*; still trying, .*\n(?:\(Use `\w+ --trace-warnings.*\n)?/gm;
+  /^.*HoldfastWarning: .* is not ready after 5000 ms: .*; still trying, .*\n?(?:\(Use `\w+ --trace-warnings.*\n?)?/gm;
 
 /**
  * Removes the notice that a node needs over five seconds to start. A new cluster can take that long on a busy machine,
