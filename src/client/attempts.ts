@@ -1,18 +1,15 @@
-import { type Clock, GrowingLimit } from '../platform/index.ts';
+import { backoffMs, type Clock, GrowingLimit } from '../platform/index.ts';
+import { dialling } from './choice/thresholds.ts';
 import type { Link, LinkOptions } from './link.ts';
 
-/** How long each step of a connection may take at first, in milliseconds, and how far that grows after timeouts. */
-const stepLimit = { firstMs: 2_000, factorMax: 8 };
-
-/** How long an attempt is the only one at its endpoint, in milliseconds. */
-const aloneMs = 1_000;
-
 /** What an attempt is dialled with. */
-export type AttemptTerms = Pick<LinkOptions, 'dialTimeoutMs' | 'attempt'>;
+export type AttemptTerms = Pick<LinkOptions, 'dialTimeoutMs' | 'answerTimeoutMs' | 'attempt'>;
 
 interface Attempt {
   readonly startedAt: number;
   readonly limitMs: number;
+  /** `accepted`: the TCP connect has succeeded. `overdue`: a later step has taken longer than `limitMs`. */
+  state: 'connecting' | 'accepted' | 'overdue';
 }
 
 interface EndpointHistory {
@@ -20,12 +17,25 @@ interface EndpointHistory {
   attempts: number;
 }
 
+/** What decides how soon an attempt may follow others at the same endpoint. */
+export interface Urgency {
+  /** Whether every connection to the endpoint leads to the same node. */
+  readonly isDirect: boolean;
+  /** Milliseconds until the deadline of a session. */
+  readonly timeLeftMs: number;
+}
+
 /**
  * The links that have been dialled and do not serve yet.
  *
- * Silence has two causes that look alike. The node may be distant or overloaded, and needs more time. Or the attempt is
- * lost, because a balancer has passed it to a node that hangs, or the network was down when it began. So each endpoint
- * has up to two attempts: one with a limit that grows after each timeout, and a later one with the first limit.
+ * The kernel accepts connections for a busy node, and the node takes one from that queue in each turn of its event loop.
+ * It also needs a turn for one that was abandoned. So an accepted attempt keeps its place.
+ *
+ * But it may be lost, because a balancer has passed it to a node that hangs. So further attempts follow beside it, with
+ * a pause that doubles for each one that waits.
+ *
+ * A TCP connect without an answer is in no queue. An endpoint has up to two: one with a limit that grows after each
+ * timeout, in case the node is distant, and one with the first limit, in case the network was down.
  */
 export class Attempts {
   readonly #clock: Clock;
@@ -40,14 +50,28 @@ export class Attempts {
     return [...this.#pending.keys()];
   }
 
+  /** The links that are not overdue. */
+  get awaited(): readonly Link[] {
+    return this.links.filter((link) => !this.isOverdue(link));
+  }
+
   has(link: Link): boolean {
     return this.#pending.has(link);
   }
 
+  isOverdue(link: Link): boolean {
+    return this.#pending.get(link)?.state === 'overdue';
+  }
+
   /** Whether another attempt at this endpoint may begin now. */
-  hasRoomAt(endpoint: string): boolean {
-    const [first, second] = this.#pendingAt(endpoint);
-    return first === undefined || (second === undefined && this.#clock.now() - first.startedAt >= aloneMs);
+  hasRoomAt(endpoint: string, urgency: Urgency): boolean {
+    const pending = this.#pendingAt(endpoint);
+    const newest = pending.at(-1);
+    if (newest === undefined) return true;
+    const connecting = pending.filter(isConnecting).length;
+    return (
+      connecting < 2 && this.#clock.now() - newest.startedAt >= pauseMsBehind(pending.length - connecting, urgency)
+    );
   }
 
   /** The terms for a link that waits as long as this endpoint has needed, and is not among the attempts. */
@@ -59,28 +83,44 @@ export class Attempts {
   /** Begins an attempt with the link that `dial` returns. Each of its steps may take at least `limitMsMin`. */
   begin(endpoint: string, limitMsMin: number, dial: (terms: AttemptTerms) => Link): void {
     const history = this.#historyOf(endpoint);
-    const firstMs = Math.max(limitMsMin, stepLimit.firstMs);
+    const firstMs = Math.max(limitMsMin, dialling.stepLimit.firstMs);
     const hasPatientOne = this.#pendingAt(endpoint).some(({ limitMs }) => limitMs > firstMs);
     const limitMs = hasPatientOne ? firstMs : Math.max(firstMs, history.limit.ms);
-    const link = dial({ dialTimeoutMs: limitMs, attempt: history.attempts });
+    const link = dial({ dialTimeoutMs: limitMs, answerTimeoutMs: dialling.keepMs, attempt: history.attempts });
     history.attempts += 1;
-    this.#pending.set(link, { startedAt: this.#clock.now(), limitMs });
+    this.#pending.set(link, { startedAt: this.#clock.now(), limitMs, state: 'connecting' });
   }
 
   /** The limit for each step of this attempt, in milliseconds. */
   limitOf(link: Link): number {
-    return this.#pending.get(link)?.limitMs ?? stepLimit.firstMs;
+    return this.#pending.get(link)?.limitMs ?? dialling.stepLimit.firstMs;
+  }
+
+  ageOf(link: Link): number {
+    const now = this.#clock.now();
+    return now - (this.#pending.get(link)?.startedAt ?? now);
+  }
+
+  accepted(link: Link): void {
+    const attempt = this.#pending.get(link);
+    if (attempt?.state === 'connecting') attempt.state = 'accepted';
+  }
+
+  markOverdue(link: Link): void {
+    const attempt = this.#pending.get(link);
+    if (attempt !== undefined) attempt.state = 'overdue';
+    this.#growLimit(link);
   }
 
   /** The node of this link serves. If it has answered quickly, its endpoint gets the first limit again. */
   succeeded(link: Link): void {
     const history = this.#historyOf(link.endpoint);
-    if (this.#ageOf(link) < aloneMs) history.limit.reset();
+    if (this.ageOf(link) < dialling.pause.minMs) history.limit.reset();
     this.delete(link);
   }
 
   failed(link: Link): void {
-    if (link.view === undefined) this.#historyOf(link.endpoint).limit.took(this.#ageOf(link));
+    this.#growLimit(link);
     this.delete(link);
   }
 
@@ -93,21 +133,29 @@ export class Attempts {
     for (const endpoint of this.#histories.keys()) if (!isDialled(endpoint)) this.#histories.delete(endpoint);
   }
 
-  #ageOf(link: Link): number {
-    const now = this.#clock.now();
-    return now - (this.#pending.get(link)?.startedAt ?? now);
+  #growLimit(link: Link): void {
+    if (link.view === undefined) this.#historyOf(link.endpoint).limit.took(this.ageOf(link));
   }
 
+  /** The oldest first. */
   #pendingAt(endpoint: string): readonly Attempt[] {
     return [...this.#pending].flatMap(([link, attempt]) => (link.endpoint === endpoint ? [attempt] : []));
   }
 
   #historyOf(endpoint: string): EndpointHistory {
-    const history = this.#histories.get(endpoint) ?? {
-      limit: new GrowingLimit(stepLimit.firstMs, stepLimit.factorMax),
-      attempts: 0,
-    };
+    const { firstMs, factorMax } = dialling.stepLimit;
+    const history = this.#histories.get(endpoint) ?? { limit: new GrowingLimit(firstMs, factorMax), attempts: 0 };
     this.#histories.set(endpoint, history);
     return history;
   }
+}
+
+const isConnecting = ({ state }: Attempt): boolean => state === 'connecting';
+
+/** Behind 1, 2, 3 and 4 accepted attempts: 1, 1, 2 and 4 s. At a direct endpoint, it begins with 4 s. */
+function pauseMsBehind(accepted: number, { isDirect, timeLeftMs }: Urgency): number {
+  const { pause } = dialling;
+  if (accepted === 0) return pause.minMs;
+  const steps = isDirect ? accepted + 1 : accepted - 2;
+  return Math.max(pause.minMs, Math.min(backoffMs(pause, steps), timeLeftMs));
 }

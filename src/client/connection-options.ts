@@ -50,6 +50,8 @@ export interface ConnectionEvents {
   sessions(): readonly SessionKey[];
   /** How many requests have no final answer. */
   openRequests(): number;
+  /** About how many milliseconds are left until the next deadline of a session. Infinite if there is none. */
+  timeLeftMs(): number;
 }
 
 /** The node that serves a client. */

@@ -11,6 +11,7 @@ import { ClusterReplacement } from './cluster-replacement.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
 import type { Confirmation, Link, LinkEvents, LinkFailure, LinkOptions } from './link.ts';
+import { LowDiskWatch } from './low-disk-watch.ts';
 import { Meter } from './meter.ts';
 import { describeSickness, Move } from './move.ts';
 import { NodeSearch, noLeader } from './node-search.ts';
@@ -49,6 +50,7 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #events: ConnectionEvents;
   readonly #sick: SickNodes;
+  readonly #lowDisks: LowDiskWatch;
   readonly #placement: Placement;
   readonly #results: ResultWatch;
   readonly #meter: Meter;
@@ -64,10 +66,6 @@ export class Connection {
   /** See `crowdWaitMsFor`. It is kept while no node serves. */
   #crowdWaitMs = 0;
   #hasBeenServed = false;
-  /** The node id of each candidate that had too little disk space, before the first node served. */
-  readonly #lowDisks: string[] = [];
-  /** Since when this client has only been served by nodes with too little disk space. */
-  #diskLowSince: number | undefined;
 
   constructor(options: ConnectionOptions, events: ConnectionEvents) {
     const { clock, random, pingIntervalMs } = options;
@@ -75,6 +73,7 @@ export class Connection {
     this.#events = events;
     this.#clusterId = options.clusterId;
     this.#sick = new SickNodes(clock);
+    this.#lowDisks = new LowDiskWatch(clock);
     this.#placement = new Placement(clock, random, pingIntervalMs, this.#sick);
     this.#results = new ResultWatch({
       clock,
@@ -92,6 +91,8 @@ export class Connection {
     this.#search = new NodeSearch({
       options,
       events: this.#linkEvents(),
+      overdue: (link, failure) => this.#onOverdue(link, failure),
+      timeLeftMs: () => events.timeLeftMs(),
       rankOf: this.#placement.rankOf,
       isSick: (nodeId) => this.#sick.has(nodeId),
       clusterAt: (endpoint) => this.replacement.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
@@ -107,6 +108,7 @@ export class Connection {
       meter: this.#meter,
       serving: () => this.#comparableLink,
       openRequests: () => events.openRequests(),
+      kept: () => this.#search.closeOverdue(),
       dial: (endpoint, isUrgent) => this.#search.dialSpare(endpoint, isUrgent),
     });
     this.replacement = new ClusterReplacement({
@@ -209,7 +211,7 @@ export class Connection {
     const target = this.#move?.target ?? this.#spare.link;
     const mayLeave = target?.view?.isDiskLow === false && this.#events.mayMove() && !this.#placement.isRefused;
     const graceMs = failover.lowDiskWaitMs + (mayLeave ? failover.attachWaitMs + view.spreadMs : this.#crowdWaitMs);
-    return this.#options.clock.now() - (this.#diskLowSince ?? 0) >= graceMs;
+    return this.#lowDisks.lowMs >= graceMs;
   }
 
   /** Why no node serves this client, with the reason for each endpoint. */
@@ -292,7 +294,7 @@ export class Connection {
     // From here on only this cluster is accepted: another one may be started at the same addresses. A node accepts a
     // client of another cluster only if its own one succeeds that cluster.
     this.#clusterId ??= link.clusterId;
-    if (this.#search.isCandidate(link)) this.#search.setDeadline(link);
+    this.#search.setDeadline(link);
   }
 
   #onClusterView(link: Link, view: NodeView): void {
@@ -332,13 +334,9 @@ export class Connection {
       return isSameNode ? search.giveUp(link, noLeader) : search.setDeadline(link, failover.leaderWaitMs);
     }
     // A client that has been served takes any node, because its heartbeats cannot wait.
-    if (view.isDiskLow && !this.#hasBeenServed && this.#mayChoose && view.members.length > 1) {
-      this.#lowDisks.push(view.nodeId);
-      if (this.#lowDisks.length <= failover.lowDisksMax) return search.giveUp(link, lowDisk);
-      // A balancer may have chosen the same node each time.
-      const isMajority = new Set(this.#lowDisks).size > view.members.length / 2;
-      if (isMajority || search.endpoints.balancers.length === 0) this.#diskLowSince = Number.NEGATIVE_INFINITY;
-    }
+    const mayPassOver = !this.#hasBeenServed && this.#mayChoose;
+    const isBehindBalancer = search.endpoints.balancers.length > 0;
+    if (mayPassOver && this.#lowDisks.passesOver(view, isBehindBalancer)) return search.giveUp(link, lowDisk);
     const mayStay = this.#isIn('failing') && mayAllHaveStalled(this.#meter.measure(this.#link, this.#spare.link), view);
     if (!mayStay) return this.#takeCandidate(link);
     search.setDeadline(link);
@@ -413,6 +411,16 @@ export class Connection {
     }
     const ready = link === serving ? this.#search.candidates.find((each) => this.#canServe(each)) : undefined;
     if (ready !== undefined && this.#isIn('searching')) this.#takeCandidate(ready);
+    this.#continueSearch(link, failure, wasSearching);
+  }
+
+  #onOverdue(link: Link, failure: LinkFailure): void {
+    this.#placement.failed(link.endpoint);
+    this.#search.endpoints.failed(link.endpoint, failure);
+    this.#continueSearch(link, failure, false);
+  }
+
+  #continueSearch(link: Link, failure: LinkFailure, wasSearching: boolean): void {
     if (this.#isIn('searching')) this.#fallBackOnSpare();
     if (this.#needsNode && (this.#hasBeenServed || this.#options.isUsedAtOnce === true)) {
       this.replacement.failed(link.endpoint, failure, link.clusterId !== undefined);
@@ -555,12 +563,10 @@ export class Connection {
   }
 
   #learnFrom(link: Link, view: NodeView): void {
-    const { clock, pingIntervalMs } = this.#options;
     this.#search.endpoints.learn(view, link.endpoint);
-    this.#crowdWaitMs = crowdWaitMsFor(pingIntervalMs, view.spreadMs);
+    this.#crowdWaitMs = crowdWaitMsFor(this.#options.pingIntervalMs, view.spreadMs);
     if (this.#canServe(link)) this.#level = Math.max(this.#level, view.level ?? firstLevel);
-    if (view.isDiskLow) this.#diskLowSince ??= clock.now();
-    else this.#diskLowSince = undefined;
+    this.#lowDisks.servedBy(view);
   }
 
   /** Returns whether the node belongs to another cluster than the former ones. */

@@ -1,5 +1,6 @@
 import { type BackoffRange, backoffMs, type Clock, isAddress, jittered, type Random } from '../platform/index.ts';
 import type { ClusterView } from '../protocol/index.ts';
+import { dialling } from './choice/thresholds.ts';
 import type { LinkFailure } from './link.ts';
 
 /** Whom a client dials. */
@@ -87,6 +88,11 @@ export class Endpoints {
     return this.#given.some(isWanted) || this.#learned.some(isWanted);
   }
 
+  /** Whether `endpoint` is known to lead to one node only. */
+  isDirect(endpoint: string): boolean {
+    return this.#isFixed || this.#members.some(({ address }) => address === endpoint);
+  }
+
   /** Whether another connection to `endpoint` would lead to the node that has sent `view` through it. */
   leadsOnlyTo(endpoint: string, view: ClusterView | undefined): boolean {
     return (
@@ -96,14 +102,17 @@ export class Endpoints {
 
   /**
    * The endpoint to try next, and how long to wait before. Each later round has a random order, which distributes
-   * clients over the nodes.
+   * clients over the nodes. `timeLeftMs`: until the deadline of a session.
    */
-  next(isSick: (nodeId: string) => boolean = () => false): { readonly endpoint: string; readonly pauseMs: number } {
+  next(
+    isSick: (nodeId: string) => boolean = () => false,
+    timeLeftMs: number = Number.POSITIVE_INFINITY,
+  ): { readonly endpoint: string; readonly pauseMs: number } {
     const first = this.#round.shift();
     if (first !== undefined) return { endpoint: first, pauseMs: 0 };
     this.#round = this.#ordered(isSick);
     this.#isFirstRound = false;
-    const pauseMs = this.#rounds === 0 ? 0 : this.#pauseMs(this.#isFixed ? fixedPause : roundPause);
+    const pauseMs = this.#rounds === 0 ? 0 : this.#pauseMs(this.#isFixed ? fixedPause : roundPause, timeLeftMs);
     this.#rounds += 1;
     return { endpoint: this.#round.shift() ?? this.#given[0] ?? '', pauseMs };
   }
@@ -197,10 +206,11 @@ export class Endpoints {
   }
 
   /** A random time from half of the pause to all of it. */
-  #pauseMs(range: BackoffRange): number {
+  #pauseMs(range: BackoffRange, timeLeftMs: number): number {
     // Somebody with a wrong token should not wait long for the verdict.
     const isVerdictDue = this.#denials > 0 && this.#denials < refusalsForVerdict;
-    return jittered(this.#random, backoffMs(range, isVerdictDue ? 0 : this.#rounds - 1));
+    const usualMs = backoffMs(range, isVerdictDue ? 0 : this.#rounds - 1);
+    return jittered(this.#random, Math.max(range.minMs, Math.min(usualMs, dialling.shareOfTimeLeft * timeLeftMs)));
   }
 
   #shuffled(endpoints: readonly string[]): string[] {

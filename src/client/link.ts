@@ -67,9 +67,10 @@ export interface LinkOptions {
   readonly token?: string | undefined;
   /** In milliseconds. The link is closed if no message arrives for three such intervals after a ping. */
   readonly pingIntervalMs: number;
-  /** How long each step of the connection may take, in milliseconds. */
+  /** For these four, see `ConnectOptions`. */
   readonly dialTimeoutMs: number;
-  /** See `ConnectOptions`. */
+  readonly answerTimeoutMs?: number | undefined;
+  readonly progressed?: ((link: Link) => void) | undefined;
   readonly attempt: number;
   readonly dial: Dial;
 }
@@ -131,6 +132,8 @@ export class Link {
       tls: options.tls,
       token: options.token,
       dialTimeoutMs: options.dialTimeoutMs,
+      answerTimeoutMs: options.answerTimeoutMs,
+      progressed: () => options.progressed?.(this),
       attempt: options.attempt,
       opened: ({ clusterId, levels }) => {
         this.#clusterId = clusterId;

@@ -2,6 +2,8 @@ import { knownLevels } from '../commands/index.ts';
 import type { EndpointFailure, Failure } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import { Attempts, type AttemptTerms } from './attempts.ts';
+import { isElecting } from './choice/node-view.ts';
+import { dialling } from './choice/thresholds.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { Endpoints, type Targets } from './endpoints.ts';
 import { Link, type LinkEvents, type LinkFailure, type LinkOptions } from './link.ts';
@@ -10,6 +12,10 @@ interface NodeSearchDeps {
   readonly options: ConnectionOptions;
   /** For all links that are dialled. A candidate that is given up is reported as closed. */
   readonly events: LinkEvents;
+  /** A candidate is late. Its endpoint counts as failed, but its connection stays, and may still serve. */
+  readonly overdue: (candidate: Link, failure: LinkFailure) => void;
+  /** See `ConnectionEvents`. */
+  readonly timeLeftMs: () => number;
   /** See `Placement`. */
   readonly rankOf: (endpoint: string) => number;
   readonly isSick: (nodeId: string) => boolean;
@@ -73,16 +79,16 @@ export class NodeSearch {
   redirect(targets: Targets, serving: Link | undefined): void {
     this.#endpoints = this.#endpointsOf(targets);
     if (serving?.view !== undefined) this.#endpoints.learn(serving.view, serving.endpoint);
-    this.#stopExcept((endpoint) => this.#endpoints.includes(endpoint));
+    this.#stopExcept(({ endpoint }) => this.#endpoints.includes(endpoint));
   }
 
   /** Dials one endpoint after the other, until `finish`. It waits while a candidate is given time to find a leader. */
   run(): void {
     this.#deps.searching();
     if (this.#wait?.kind === 'pause' || this.#endpoints.isEmpty) return;
-    if (this.#attempts.links.some(awaitsElection)) return;
+    if (this.#attempts.awaited.some(awaitsElection)) return;
     if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.runLater();
-    const { endpoint, pauseMs } = this.#endpoints.next(this.#deps.isSick);
+    const { endpoint, pauseMs } = this.#endpoints.next(this.#deps.isSick, this.#deps.timeLeftMs());
     if (pauseMs === 0) this.#tryEndpoint(endpoint);
     else this.#startWait('pause', pauseMs, () => this.#tryEndpoint(endpoint));
   }
@@ -90,27 +96,32 @@ export class NodeSearch {
   /** Like `run`, after a head start for the links that may answer. */
   runLater(): void {
     this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => {
-      if (this.#attempts.links.length === 0 || !this.#deps.isPatient()) this.run();
+      if (this.#attempts.awaited.length === 0 || !this.#deps.isPatient()) this.run();
     });
   }
 
   /** Like `run`, but it does not end the head start of a dial. */
   resume(): void {
-    if (this.#wait === undefined || this.#attempts.links.length === 0) this.run();
+    if (this.#wait === undefined || this.#attempts.awaited.length === 0) this.run();
   }
 
   /** Ends the search. Only the attempt for a spare link goes on. */
   finish(): void {
-    this.#stopExcept((endpoint) => endpoint === this.#spareEndpoint);
+    this.#stopExcept(({ endpoint }) => endpoint === this.#spareEndpoint);
+  }
+
+  /** The client has its spare link. A node that is slow to answer must not take its place. */
+  closeOverdue(): void {
+    this.#stopExcept((candidate) => !this.#attempts.isOverdue(candidate));
   }
 
   close(): void {
     this.#stopExcept(() => false);
   }
 
-  /** Dials once. Unless it `isUrgent`, that is left out while there is any other candidate. */
+  /** Dials once. Unless it `isUrgent`, that is left out while any other candidate is awaited. */
   dialSpare(endpoint: string, isUrgent: boolean): void {
-    const hasRoom = isUrgent ? this.#attempts.hasRoomAt(endpoint) : this.#attempts.links.length === 0;
+    const hasRoom = (isUrgent || this.#attempts.awaited.length === 0) && this.#hasRoomAt(endpoint);
     if (!hasRoom) return;
     this.#spareEndpoint = endpoint;
     this.#dial(endpoint);
@@ -124,12 +135,12 @@ export class NodeSearch {
     return this.#attempts.has(link);
   }
 
-  /** Gives the candidate up after `ms`, by default after the limit for a step of its connection. */
+  /** The candidate has completed a step, and is late if the next one takes `ms`. Does nothing for other links. */
   setDeadline(candidate: Link, ms: number = this.#attempts.limitOf(candidate)): void {
+    if (!this.isCandidate(candidate)) return;
+    this.#attempts.accepted(candidate);
     this.#clearDeadline(candidate);
-    const timer = this.#deps.options.clock.after(ms, () => {
-      this.giveUp(candidate, candidate.view === undefined ? noResponse : noLeader);
-    });
+    const timer = this.#deps.options.clock.after(ms, () => this.#onDeadline(candidate));
     this.#deadlines.set(candidate, timer);
   }
 
@@ -168,9 +179,33 @@ export class NodeSearch {
 
   /** The endpoint of an open link is dialled as well, if it may lead to other nodes. */
   #mayDial(endpoint: string): boolean {
-    const isTakenBy = (link: Link | undefined): boolean =>
-      link?.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, link.view);
-    return !this.#deps.links().some(isTakenBy) && this.#attempts.hasRoomAt(endpoint);
+    return !this.#isTaken(endpoint, this.#deps.links()) && this.#hasRoomAt(endpoint);
+  }
+
+  #hasRoomAt(endpoint: string): boolean {
+    const urgency = { isDirect: this.#endpoints.isDirect(endpoint), timeLeftMs: this.#deps.timeLeftMs() };
+    return !this.#isTaken(endpoint, this.#attempts.links) && this.#attempts.hasRoomAt(endpoint, urgency);
+  }
+
+  /** Whether one of these links has reached the only node at this endpoint. */
+  #isTaken(endpoint: string, links: readonly (Link | undefined)[]): boolean {
+    return links.some(
+      (link) =>
+        link?.view !== undefined && link.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, link.view),
+    );
+  }
+
+  /** A node that only lacks a leader keeps its candidates too: new connections would delay those of its peers. */
+  #onDeadline(candidate: Link): void {
+    const { view, endpoint } = candidate;
+    const ageMs = this.#attempts.ageOf(candidate);
+    const failure = failureOfLate(candidate, this.#attempts.limitOf(candidate));
+    const mayYetServe = view === undefined || (isElecting(view) && this.#endpoints.leadsOnlyTo(endpoint, view));
+    if (!mayYetServe || ageMs >= dialling.keepMs) return this.giveUp(candidate, failure);
+    const timer = this.#deps.options.clock.after(dialling.keepMs - ageMs, () => this.giveUp(candidate, failure));
+    this.#deadlines.set(candidate, timer);
+    this.#attempts.markOverdue(candidate);
+    this.#deps.overdue(candidate, failure);
   }
 
   #startWait(kind: 'pause' | 'head-start', ms: number, next: () => void): void {
@@ -182,10 +217,10 @@ export class NodeSearch {
     this.#wait = { kind, timer };
   }
 
-  #stopExcept(isKept: (endpoint: string) => boolean): void {
+  #stopExcept(isKept: (candidate: Link) => boolean): void {
     this.#wait?.timer.cancel();
     this.#wait = undefined;
-    for (const candidate of this.#attempts.links.filter(({ endpoint }) => !isKept(endpoint))) {
+    for (const candidate of this.#attempts.links.filter((each) => !isKept(each))) {
       this.#clearDeadline(candidate);
       this.#attempts.delete(candidate);
       candidate.close();
@@ -215,8 +250,15 @@ export class NodeSearch {
   ): LinkOptions {
     const { clock, insecure, tls, token, label, pingIntervalMs, dial } = this.#deps.options;
     const hello = { clusterId, label, requireLeader, levels: knownLevels };
-    return { ...terms, endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dial };
+    const progressed = (link: Link): void => this.setDeadline(link);
+    return { endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dial, progressed, ...terms };
   }
+}
+
+function failureOfLate({ view, clusterId }: Link, limitMs: number): LinkFailure {
+  if (view !== undefined) return noLeader;
+  if (clusterId !== undefined) return noResponse;
+  return { kind: 'timeout', text: `no answer within ${limitMs} ms`, code: undefined };
 }
 
 /** A candidate that follows a leader and is still not ready has a fault of its own, so others are worth dialling. */

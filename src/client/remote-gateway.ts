@@ -23,6 +23,7 @@ import {
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
 import type { ClusterView, ServerMessage } from '../protocol/index.ts';
+import { marginOf } from '../session/index.ts';
 import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -111,6 +112,7 @@ export class RemoteGateway implements Gateway {
         mayMove: () => this.#administration.isIdle,
         sessions: () => [...this.#sessions.values()].filter(({ closesWith }) => closesWith === undefined),
         openRequests: () => [...this.#sessions.values()].reduce((sum, { open }) => sum + open.size, 0),
+        timeLeftMs: () => this.#timeLeftMs,
       },
     );
     const takeId = (): number => this.#nextId();
@@ -255,6 +257,7 @@ export class RemoteGateway implements Gateway {
   beat(session: SessionId, counter: number): void {
     const known = this.#sessions.get(session);
     if (known === undefined) return;
+    if (known.unacknowledgedBeat !== counter) known.beatAt = this.#clock.now();
     known.unacknowledgedBeat = counter;
     if (known.isAttached) this.#connection.send({ kind: 'beat', session, counter });
   }
@@ -294,6 +297,14 @@ export class RemoteGateway implements Gateway {
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     this.#administration.administer(request, done);
+  }
+
+  get #timeLeftMs(): number {
+    const now = this.#clock.now();
+    const deadlines = [...this.#sessions.values()]
+      .filter(({ closesWith }) => closesWith === undefined)
+      .map(({ confirmedAt, ttlMs }) => confirmedAt + ttlMs - marginOf(ttlMs));
+    return Math.min(...deadlines.filter((deadline) => deadline > now)) - now;
   }
 
   get #reportedBlockage(): Failure | undefined {
@@ -388,7 +399,7 @@ export class RemoteGateway implements Gateway {
     const opening = this.#openings.get(id);
     if (opening === undefined) return;
     this.#openings.delete(id);
-    const session = new RemoteSession(sessionId, { nonce: opening.request.nonce, listener: opening.listener });
+    const session = new RemoteSession(sessionId, opening, this.#clock.now());
     session.isAttached = true;
     this.#sessions.set(sessionId, session);
     opening.done({ ok: true, session: sessionId });
@@ -412,8 +423,10 @@ export class RemoteGateway implements Gateway {
 
   #acknowledged(id: SessionId, counter: number): void {
     const session = this.#sessions.get(id);
-    if (session?.unacknowledgedBeat === counter) session.unacknowledgedBeat = undefined;
-    session?.listener.beatAcknowledged(counter);
+    if (session === undefined) return;
+    if (session.unacknowledgedBeat === counter) session.unacknowledgedBeat = undefined;
+    session.confirmedAt = session.beatAt;
+    session.listener.beatAcknowledged(counter);
   }
 
   #answered({ session, sequence, answer }: ServerMessage & { readonly kind: 'answer' }): void {
@@ -490,7 +503,12 @@ export class RemoteGateway implements Gateway {
 class RemoteSession {
   readonly id: SessionId;
   readonly nonce: string;
+  readonly ttlMs: number;
   readonly listener: SessionListener;
+  /** When the last heartbeat was made. */
+  beatAt: number;
+  /** That time at the last acknowledgement. It only paces the dials: `SessionLease` has the exact deadline. */
+  confirmedAt: number;
   /** Requests without a final answer, in the order in which they were made. */
   readonly open: ChurnMap<Sequence, SessionRequest> = new ChurnMap();
   /** By token: holds whose handles listen for `contended`. */
@@ -504,9 +522,12 @@ class RemoteSession {
   /** Whether that message may have reached a node. */
   isEndSent: boolean = false;
 
-  constructor(id: SessionId, opening: { readonly nonce: string; readonly listener: SessionListener }) {
+  constructor(id: SessionId, opening: Opening, now: number) {
     this.id = id;
-    this.nonce = opening.nonce;
+    this.nonce = opening.request.nonce;
+    this.ttlMs = opening.request.ttlMs;
+    this.beatAt = now;
+    this.confirmedAt = now;
     this.listener = opening.listener;
   }
 }

@@ -26,6 +26,8 @@ export interface SpareLinkDeps {
   readonly openRequests: () => number;
   /** See `NodeSearch.dialSpare`. A link that can serve comes back through `keep`. */
   readonly dial: (endpoint: string, isUrgent: boolean) => void;
+  /** Such a link has become the spare one. */
+  readonly kept?: () => void;
 }
 
 /**
@@ -82,6 +84,7 @@ export class SpareLink {
     this.drop();
     this.#link = link;
     link.isSpare = true;
+    this.#deps.kept?.();
     if (measured.spare.isAvoided) placement.failed(link.endpoint);
     else placement.reached(link.endpoint);
     this.#chooseAndAct({ kind: 'spare-opened' });

@@ -85,7 +85,7 @@ export const folders: readonly Folder[] = [
     types: 'storage transport',
     packages: ['msgpackr'],
   }),
-  folder('client', { values: 'commands platform gateway protocol transport', types: 'metrics' }),
+  folder('client', { values: 'commands platform gateway protocol transport session', types: 'metrics' }),
   folder('server', { values: 'commands platform gateway protocol access', types: 'transport node' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform access transport node options.ts',

@@ -42,6 +42,17 @@ export function thresholdsFor(intervalMs: number, spreadMs: number, nearestMs: n
 /** How much longer the clients of a loaded node wait. They all meet the same delay, and dials would lengthen it. */
 export const crowdWaitMsFor = (intervalMs: number, spreadMs: number): number => Math.min(spreadMs, 2 * intervalMs);
 
+export const dialling = {
+  /** After this time for one step of a connection, its endpoint counts as failed. The time grows after each timeout. */
+  stepLimit: { firstMs: 2_000, factorMax: 8 },
+  /** How long an accepted attempt keeps its place. A node with turns of 50 ms needs 26 s for a full queue of 511. */
+  keepMs: 30_000,
+  /** The pause before a further attempt, while others at the same endpoint have no answer. */
+  pause: { minMs: 1_000, maxMs: 8_000 },
+  /** After refusals, a client pauses for at most this share of the time until the deadline of its session. */
+  shareOfTimeLeft: 0.25,
+} as const;
+
 export const pings = {
   /** A link is closed if no message arrives for this many intervals after a ping. */
   missesMax: 3,

@@ -13,6 +13,7 @@ type ProbeOptions = Pick<
  *
  * A search waits for all its probes, so the limit must not grow for a machine that is dead. Therefore a probe that has
  * timed out is reported at once, but keeps its connection for a while. Only a late answer raises the limit.
+ * If that connection waits in the queue of a busy node, the next search uses it, because a new one would wait behind it.
  */
 export class StatusProbes {
   readonly #options: ProbeOptions;
@@ -28,7 +29,10 @@ export class StatusProbes {
   /** Calls `done` once, with undefined if no node answers in time. After `close`, it is not called. */
   ask(address: string, done: (status: NodeStatus | undefined) => void): void {
     if (this.#isClosed) return;
-    const isAlone = ![...this.#open].some((other) => other.address === address);
+    const others = [...this.#open].filter((other) => other.address === address);
+    const queued = others.find(({ isQueued }) => isQueued);
+    if (queued !== undefined) return queued.resume(done);
+    const isAlone = others.length === 0;
     const probe: StatusProbe = new StatusProbe(address, this.#options, {
       limitMs: this.#limitsMs.get(address) ?? stepLimit.firstMs,
       mayLinger: isAlone,
@@ -71,6 +75,8 @@ class StatusProbe {
   readonly #gateway: RemoteGateway;
   #state: 'awaited' | 'lingering' | 'over' = 'awaited';
   #isFirstAttemptOpen = true;
+  #connection: 'connecting' | 'accepted' | 'open' = 'connecting';
+  #done: ProbeTerms['done'];
   #timer: Timer | undefined;
   #stepStartedAt: number;
   #slowestStepMs = 0;
@@ -79,6 +85,7 @@ class StatusProbe {
     this.address = address;
     this.#options = options;
     this.#terms = terms;
+    this.#done = terms.done;
     this.#stepStartedAt = options.clock.now();
     this.#beginStep();
     this.#gateway = new RemoteGateway({
@@ -92,8 +99,21 @@ class StatusProbe {
       pingIntervalMs: stepLimit.firstMs,
     });
     this.#gateway.start(() => {
+      this.#connection = 'open';
       this.#gateway.query({ kind: 'status' }, (outcome) => this.#end(outcome.ok ? statusIn(outcome.value) : undefined));
     });
+  }
+
+  /** Whether it has timed out in the queue of the node. It has not asked yet, so its answer will be a new one. */
+  get isQueued(): boolean {
+    return this.#state === 'lingering' && this.#connection === 'accepted';
+  }
+
+  /** Waits again, for another caller. */
+  resume(done: ProbeTerms['done']): void {
+    this.#state = 'awaited';
+    this.#done = done;
+    this.#startTimer();
   }
 
   cancel(): void {
@@ -107,7 +127,11 @@ class StatusProbe {
       if (this.#state === 'lingering') this.#end(undefined);
       call.handlers.closed(reason);
     };
-    const progressed = (): void => this.#beginStep();
+    const progressed = (): void => {
+      if (this.#connection === 'connecting') this.#connection = 'accepted';
+      this.#beginStep();
+      call.progressed?.();
+    };
     return { ...call, dialTimeoutMs: stepLimit.maxMs, progressed, handlers: { ...call.handlers, closed } };
   }
 
@@ -116,18 +140,21 @@ class StatusProbe {
     const { clock } = this.#options;
     this.#slowestStepMs = Math.max(this.#slowestStepMs, clock.now() - this.#stepStartedAt);
     this.#stepStartedAt = clock.now();
+    this.#startTimer();
+  }
+
+  #startTimer(): void {
+    const limitMs = this.#state === 'awaited' ? this.#terms.limitMs : stepLimit.maxMs;
     this.#timer?.cancel();
-    this.#timer = clock.after(this.#state === 'awaited' ? this.#terms.limitMs : stepLimit.maxMs, () =>
-      this.#timedOut(),
-    );
+    this.#timer = this.#options.clock.after(limitMs, () => this.#timedOut());
   }
 
   #timedOut(): void {
-    const { limitMs, mayLinger, done } = this.#terms;
+    const { limitMs, mayLinger } = this.#terms;
     if (this.#state !== 'awaited' || !mayLinger || !this.#isFirstAttemptOpen) return this.#end(undefined);
     this.#state = 'lingering';
     this.#timer = this.#options.clock.after(stepLimit.maxMs - limitMs, () => this.#end(undefined));
-    done(undefined);
+    this.#done(undefined);
   }
 
   #end(status: NodeStatus | undefined): void {
@@ -138,7 +165,7 @@ class StatusProbe {
     this.#gateway.close();
     const lastStepMs = this.#options.clock.now() - this.#stepStartedAt;
     this.#terms.ended(status && Math.max(this.#slowestStepMs, lastStepMs));
-    if (isAwaited) this.#terms.done(status);
+    if (isAwaited) this.#done(status);
   }
 }
 

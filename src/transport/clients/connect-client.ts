@@ -33,8 +33,10 @@ export interface ConnectOptions {
   readonly tls?: TlsSecurity | undefined;
   /** Proves to the node who this client is. It is sent only over encrypted connections and on loopback. */
   readonly token?: string | undefined;
-  /** Maximum time for each step until the node accepts the stream, in milliseconds. Default: 2,000. */
+  /** Maximum time for the TCP connect, in milliseconds. Default: 2,000. */
   readonly dialTimeoutMs?: number | undefined;
+  /** The same for each later step, until the node accepts the stream. Default: `dialTimeoutMs`. */
+  readonly answerTimeoutMs?: number | undefined;
   /** A step has succeeded, such as a TCP connect or a TLS handshake, and the time for the next one begins. */
   readonly progressed?: (() => void) | undefined;
   /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
@@ -69,6 +71,7 @@ class Connecting {
   readonly #options: ConnectOptions;
   readonly #limits: TransportLimits;
   readonly #dialTimeoutMs: number;
+  readonly #answerTimeoutMs: number;
   #limit: Timer | undefined;
   #isOver = false;
   #client: Client | undefined;
@@ -82,6 +85,7 @@ class Connecting {
     this.#options = options;
     this.#limits = { ...defaultTransportLimits, ...options.limits };
     this.#dialTimeoutMs = options.dialTimeoutMs ?? defaultTransportTiming.helloMs;
+    this.#answerTimeoutMs = options.answerTimeoutMs ?? this.#dialTimeoutMs;
     const { clock } = options;
     this.channel = new SessionStream({
       clock,
@@ -100,12 +104,13 @@ class Connecting {
 
   /** The node may be gone, and finding that out with gRPC takes much longer. */
   #reachLocally(path: string): void {
-    this.#limitStep();
+    this.#limitStep(this.#dialTimeoutMs);
     const socket = connect({ path });
     this.#cancelProbe = () => socket.destroy();
     socket.on('error', (error) => this.#fail(error.message));
     socket.once('connect', () => {
       this.#cancelProbe = () => undefined;
+      this.#progressed();
       // The file system protects the socket, so no token is needed.
       this.#open(dialLocally({ path, socket }, this.#limits, dialTiming, { clock: this.#options.clock }), undefined);
     });
@@ -116,7 +121,8 @@ class Connecting {
     const reaching = {
       clock: options.clock,
       limitMs: this.#dialTimeoutMs,
-      handshakeMs: this.#dialTimeoutMs,
+      handshakeMs: this.#answerTimeoutMs,
+      handshakeBegins: options.progressed,
       attempt: options.attempt,
       keepsSocket: true,
       security: { insecure: options.insecure, tls: options.tls },
@@ -153,12 +159,11 @@ class Connecting {
 
   #progressed(): void {
     if (this.#isOver) return;
-    this.#limitStep();
+    this.#limitStep(this.#answerTimeoutMs);
     this.#options.progressed?.();
   }
 
-  #limitStep(): void {
-    const limitMs = this.#dialTimeoutMs;
+  #limitStep(limitMs: number): void {
     this.#limit?.cancel();
     this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`, 'timeout'));
   }

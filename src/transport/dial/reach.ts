@@ -29,6 +29,8 @@ export interface ReachOptions {
   readonly limitMs: number;
   /** Timeout of the TLS handshake. */
   readonly handshakeMs: number;
+  /** The TCP connect has succeeded, and the TLS handshake begins. */
+  readonly handshakeBegins?: (() => void) | undefined;
   readonly security: Security;
   readonly distrust: ExpectedServer['distrust'];
   /** The IP address to try in place of those of the host. TLS and gRPC still name the host. */
@@ -63,6 +65,7 @@ export function reach(address: Address, options: ReachOptions, done: (outcome: R
       socket?.destroy();
       return done(exposed === undefined ? unencrypted : { kind: 'distrusted', text: exposed.message });
     }
+    options.handshakeBegins?.();
     const keepIf = keepsSocket ? (certificate: X509Certificate) => distrust(certificate) === undefined : undefined;
     const handshake = { certificates, clock, limitMs: handshakeMs, host: address.host, socket, keepIf };
     current = probeTls(found.address, handshake, (outcome) => {
