@@ -36,6 +36,8 @@ export interface NodeLimits {
   readonly checkpointRows: number;
   /** A checkpoint is taken after this many applied entries. */
   readonly checkpointEntries: number;
+  /** A checkpoint is taken after this many commands, which a start must execute again. One entry can have hundreds. */
+  readonly checkpointCommands: number;
   /** A checkpoint is taken after this many bytes of log entries. */
   readonly checkpointBytes: number;
   /** Entries that stay in the log before a checkpoint, so that a peer that lags a little does not need a snapshot. */
@@ -62,6 +64,7 @@ export const defaultNodeLimits: NodeLimits = {
   querySliceMs: 5,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,
+  checkpointCommands: 10_000,
   checkpointBytes: 16 * 1024 * 1024,
   keptEntries: 4_096,
   keptBytes: 64 * 1024 * 1024,

@@ -46,6 +46,7 @@ export class Applier {
   #position: Position;
   #configuration: ConfigurationAt;
   #entriesSinceCheckpoint = 0;
+  #commandsSinceCheckpoint = 0;
   #bytesSinceCheckpoint = 0;
   readonly #recorder: EventRecorder;
   readonly #losses: LossRecorder;
@@ -84,6 +85,10 @@ export class Applier {
     return this.#entriesSinceCheckpoint;
   }
 
+  get commandsSinceCheckpoint(): number {
+    return this.#commandsSinceCheckpoint;
+  }
+
   get bytesSinceCheckpoint(): number {
     return this.#bytesSinceCheckpoint;
   }
@@ -107,6 +112,7 @@ export class Applier {
   /** The rows changed since the last call, encoded so that later changes do not affect them. */
   takeChanges(): readonly RowChange[] {
     this.#entriesSinceCheckpoint = 0;
+    this.#commandsSinceCheckpoint = 0;
     this.#bytesSinceCheckpoint = 0;
     return this.#table.takeChanges().map(rowChangeOf);
   }
@@ -117,6 +123,7 @@ export class Applier {
     this.#position = head.position;
     this.#configuration = head.configuration;
     this.#entriesSinceCheckpoint = 0;
+    this.#commandsSinceCheckpoint = 0;
     this.#bytesSinceCheckpoint = 0;
     this.#handlers.observer?.installed(head, this.#table);
     this.#recorder.replacedBy(table, head.position.index);
@@ -156,6 +163,7 @@ export class Applier {
         return;
       case 'commands': {
         const { stamp, commands } = decodeBatch(entry.payload);
+        this.#commandsSinceCheckpoint += commands.length;
         for (const command of commands) {
           this.#checkLevel(command);
           this.#recorder.begins(entry.index, command);

@@ -49,6 +49,7 @@ export class Checkpoints {
   #isDue(applier: Applier): boolean {
     return (
       applier.entriesSinceCheckpoint >= this.#limits.checkpointEntries ||
+      applier.commandsSinceCheckpoint >= this.#limits.checkpointCommands ||
       applier.bytesSinceCheckpoint >= this.#limits.checkpointBytes ||
       applier.table.changedRows >= this.#limits.checkpointRows
     );
