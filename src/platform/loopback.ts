@@ -7,7 +7,7 @@ import { BlockList, isIP } from 'node:net';
 export function isLoopback(host: string): boolean {
   const literal = literalOf(host);
   const family = isIP(literal);
-  if (family !== 0) return loopback.check(literal, family === 4 ? 'ipv4' : 'ipv6');
+  if (family !== 0) return family === 4 ? literal.startsWith('127.') : loopback.check(literal, 'ipv6');
   return /^localhost\.?$/i.test(host);
 }
 

@@ -66,7 +66,6 @@ export class GrpcTransport implements PeerTransport {
     this.#peers.register(this.#listener.server);
     if (options.clients !== undefined) {
       this.#clients = new ClientStreams(this.#listener, this.#context, options.clients);
-      this.#clients.register(this.#listener.server);
     }
   }
 

@@ -1,17 +1,20 @@
-import { type Server, status } from '@grpc/grpc-js';
+import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import type { ReservePart, Timer } from '../../platform/index.ts';
 import { encryptionNeeded } from '../../platform/index.ts';
 import { decodeClientHello, encodeRefusal, encodeServerHello } from '../codec/handshake.ts';
 import { headersWith, levelsIn, tokenIn } from '../codec/headers.ts';
 import type { ConnectionListener } from '../listen/connection-listener.ts';
-import { clientService, hostOf, type IncomingCall } from '../streams/grpc.ts';
+import { hostOf } from '../streams/grpc.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
 import { clientName } from '../tls/certificate-names.ts';
 import type { ClientAcceptor, ClientHello, ClientProof, Refused } from '../transport.ts';
+import { AcceptedCall, type AcceptedCallHandlers } from './accepted-call.ts';
 import { SessionStream } from './session-stream.ts';
 
 /** How often a node with clients checks that file descriptors are left, in milliseconds. */
 const reserveCheckMs = 500;
+
+const ignoring: AcceptedCallHandlers = { message: () => undefined, ended: () => undefined };
 
 const raiseLimit = 'raise its limit of open files (ulimit -n)';
 
@@ -24,7 +27,7 @@ export class ClientStreams {
   readonly #context: Omit<StreamContext, 'handlers'>;
   readonly #acceptor: ClientAcceptor;
   /** The oldest first. */
-  readonly #open = new Map<SessionStream, IncomingCall>();
+  readonly #open = new Map<SessionStream, AcceptedCall>();
   #reserveCheck: Timer | undefined;
   #isClosed = false;
 
@@ -32,10 +35,7 @@ export class ClientStreams {
     this.#listener = listener;
     this.#context = context;
     this.#acceptor = acceptor;
-  }
-
-  register(server: Server): void {
-    server.addService(clientService, { session: (call: IncomingCall) => this.#greet(call) });
+    listener.serveClients((call) => this.#awaitHello(call));
   }
 
   /** Ends all streams and refuses new ones. */
@@ -46,44 +46,47 @@ export class ClientStreams {
   }
 
   /** Waits for the client's introduction. The node is not involved before it arrives. */
-  #greet(call: IncomingCall): void {
+  #awaitHello(unstarted: ServerInterceptingCallInterface): void {
     const { clock, timing } = this.#context;
     const limitMs = timing.inboundHelloMs;
     const limit = clock.after(limitMs, () => this.#fail(call, `no introduction within ${limitMs} ms`));
-    // Every stream needs an error listener for its whole life. Without one, an error would end the process.
-    call.on('error', () => limit.cancel());
-    call.once('cancelled', () => limit.cancel());
-    call.once('end', () => limit.cancel());
-    call.once('data', (bytes: Buffer) => {
-      limit.cancel();
-      const greeting = decodeClientHello(bytes);
-      if (greeting.kind === 'hello') {
-        const proof = this.#proofOf(call);
-        if ('code' in proof) return this.#refuse(call, proof);
-        const { clusterId, label, requireLeader } = greeting.hello;
-        return this.#judge(call, { clusterId, label, requireLeader, levels: levelsIn(call.metadata), proof });
-      }
-      if (greeting.kind === 'refused' && greeting.byUs) return this.#refuse(call, greeting.refused);
-      this.#fail(call, greeting.kind === 'bad' ? greeting.bad : 'a refusal where an introduction was expected');
+    const call: AcceptedCall = new AcceptedCall(unstarted, {
+      message: (bytes) => {
+        limit.cancel();
+        this.#greet(call, bytes);
+      },
+      ended: () => limit.cancel(),
     });
   }
 
+  #greet(call: AcceptedCall, bytes: Buffer): void {
+    const greeting = decodeClientHello(bytes);
+    if (greeting.kind === 'hello') {
+      const proof = this.#proofOf(call);
+      if ('code' in proof) return this.#refuse(call, proof);
+      const { clusterId, label, requireLeader } = greeting.hello;
+      return this.#judge(call, { clusterId, label, requireLeader, levels: levelsIn(call.headers), proof });
+    }
+    if (greeting.kind === 'refused' && greeting.byUs) return this.#refuse(call, greeting.refused);
+    this.#fail(call, greeting.kind === 'bad' ? greeting.bad : 'a refusal where an introduction was expected');
+  }
+
   /** Returns a refusal if the connection must be encrypted and is not. */
-  #proofOf(call: IncomingCall): ClientProof | Refused {
+  #proofOf(call: AcceptedCall): ClientProof | Refused {
     const { tls, insecure } = this.#context.security;
-    const { isEncrypted, certificate, certificateError } = this.#listener.proofOf(call);
+    const { isEncrypted, certificate, certificateError } = this.#listener.proofOf(call.connection);
     if (tls !== undefined && !isEncrypted && !insecure) {
       return { code: 'UNAUTHENTICATED', text: encryptionNeeded() };
     }
     return {
       certificate: certificate === undefined ? undefined : clientName(certificate),
-      token: tokenIn(call.metadata),
+      token: tokenIn(call.headers),
       isNeeded: isEncrypted,
       certificateError,
     };
   }
 
-  #judge(call: IncomingCall, hello: ClientHello): void {
+  #judge(call: AcceptedCall, hello: ClientHello): void {
     const { limits } = this.#context;
     if (this.#isClosed) return this.#refuse(call, { code: 'SHUTTING_DOWN', text: 'this node is shutting down' });
     if (this.#open.size >= limits.clientStreamsMax) {
@@ -117,37 +120,32 @@ export class ClientStreams {
     if (calls.length === 0) return;
     const text = `this process has almost no file descriptors left, and disconnects ${calls.length} of its clients`;
     this.#context.notices.warn('descriptors', 'all', `${text}: ${raiseLimit}, or look for what leaves files open`);
-    for (const call of calls) this.#listener.disconnect(call);
+    for (const call of calls) this.#listener.disconnect(call.connection);
   }
 
-  #accept(call: IncomingCall, hello: ClientHello): void {
+  #accept(call: AcceptedCall, hello: ClientHello): void {
     const { clock, limits, timing } = this.#context;
     const stream = new SessionStream({
       clock,
       limits,
       closeGraceMs: timing.closeGraceMs,
       abort: (why) => {
-        this.#context.notices.warn('client-cut', hostOf(call), `client stream cut: ${why}`);
-        this.#listener.disconnect(call);
+        this.#context.notices.warn('client-cut', hostOf(call.connection), `client stream cut: ${why}`);
+        this.#listener.disconnect(call.connection);
       },
     });
     const answer = this.#acceptor.accept(hello, stream);
     if ('code' in answer) return this.#refuse(call, answer);
     const { handlers } = answer;
-    const onEnd = this.#listener.welcome(call);
+    const onEnd = this.#listener.welcome(call.connection);
     this.#open.set(stream, call);
     this.#watchReserve();
-    // A broken connection may look like an orderly end of the stream.
-    const gone = (): void => stream.ended('the client ended the stream or its connection', undefined);
-    call.on('data', (bytes: Buffer) => stream.receive(bytes));
-    call.on('end', () => {
-      // The client has finished sending. This side must also end the call.
-      gone();
-      call.end();
-    });
-    call.on('cancelled', () => gone());
-    call.on('error', (error: Error) => stream.ended(error.message, undefined));
-    call.sendMetadata(headersWith(answer.hello.levels));
+    call.handlers = {
+      message: (bytes) => stream.receive(bytes),
+      // A broken connection may look like an orderly end of the stream.
+      ended: () => stream.ended('the client ended the stream or its connection', undefined),
+    };
+    call.sendHeaders(headersWith(answer.hello.levels));
     call.write(encodeServerHello(answer.hello));
     stream.open(call);
     stream.attach({
@@ -161,15 +159,17 @@ export class ClientStreams {
     });
   }
 
-  #refuse(call: IncomingCall, refused: Refused): void {
-    this.#listener.recognise(call);
-    this.#context.notices.refused('client-refused', hostOf(call), refused);
+  #refuse(call: AcceptedCall, refused: Refused): void {
+    this.#listener.recognise(call.connection);
+    this.#context.notices.refused('client-refused', hostOf(call.connection), refused);
+    call.handlers = ignoring;
     call.write(encodeRefusal(refused));
     call.end();
   }
 
-  #fail(call: IncomingCall, why: string): void {
-    this.#context.notices.warn('bad-input', hostOf(call), `client stream closed: ${why}`);
-    call.emit('error', { code: status.INVALID_ARGUMENT, details: 'bad input' });
+  #fail(call: AcceptedCall, why: string): void {
+    this.#context.notices.warn('bad-input', hostOf(call.connection), `client stream closed: ${why}`);
+    call.handlers = ignoring;
+    call.endForBadInput();
   }
 }

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
-import { connect } from 'node:net';
-import type { Client, Metadata } from '@grpc/grpc-js';
+import { connect, type Socket } from 'node:net';
+import type { Client } from '@grpc/grpc-js';
 import type { LevelRange } from '../../commands/index.ts';
 import { type Address, type Clock, isLoopback, type Timer } from '../../platform/index.ts';
 import { decodeServerHello, encodeClientHello } from '../codec/handshake.ts';
@@ -8,7 +8,9 @@ import { addToken, headersWith, levelsIn } from '../codec/headers.ts';
 import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts';
 import { requireAddress } from '../errors.ts';
 import { defaultTransportLimits, defaultTransportTiming, type TransportLimits } from '../limits.ts';
-import { cancelSoon, dial, dialLocally, type OutgoingCall, openClientStream } from '../streams/grpc.ts';
+import { authorityOf, clientOptions, dial, dialLocally } from '../streams/grpc.ts';
+import type { SocketWatch } from '../streams/grpc-sockets.ts';
+import type { FrameSink } from '../streams/outbox.ts';
 import { isValidFor, shownNames } from '../tls/certificate-names.ts';
 import type { TlsSecurity } from '../tls/security.ts';
 import type {
@@ -19,6 +21,7 @@ import type {
   Refused,
   ServerHello,
 } from '../transport.ts';
+import { type CallTerms, callOnSocket, callThrough, type HangUp } from './dialled-call.ts';
 import { SessionStream } from './session-stream.ts';
 
 export interface ConnectOptions {
@@ -61,10 +64,13 @@ export function connectClient(options: ConnectOptions): ClientChannel {
 
 const localPrefix = 'unix:';
 
-const otherProtocolText =
-  'this port speaks HTTP or another protocol, as a health port or a dashboard does: use the listen address of a node';
-
 const dialTiming = { redialMsMax: defaultTransportTiming.redialMsMax };
+
+interface CallRoute {
+  readonly socket: Socket | undefined;
+  readonly authority: string;
+  readonly token?: string | undefined;
+}
 
 class Connecting {
   readonly channel: SessionStream;
@@ -74,8 +80,8 @@ class Connecting {
   readonly #answerTimeoutMs: number;
   #limit: Timer | undefined;
   #isOver = false;
-  #client: Client | undefined;
-  #call: OutgoingCall | undefined;
+  #isGreeted = false;
+  #endCall: HangUp | undefined;
   /** The levels of the node. Its headers arrive before its introduction. */
   #levels: LevelRange | undefined;
   #cancelProbe = (): void => undefined;
@@ -109,10 +115,8 @@ class Connecting {
     this.#cancelProbe = () => socket.destroy();
     socket.on('error', (error) => this.#fail(error.message));
     socket.once('connect', () => {
-      this.#cancelProbe = () => undefined;
-      this.#progressed();
       // The file system protects the socket, so no token is needed.
-      this.#open(dialLocally({ path, socket }, this.#limits, dialTiming, { clock: this.#options.clock }), undefined);
+      this.#open({ socket, authority: 'localhost' }, (watch) => dialLocally(path, this.#limits, dialTiming, watch));
     });
   }
 
@@ -145,16 +149,9 @@ class Connecting {
 
   #dial(reached: ReachedAddress): void {
     const { token } = this.#options;
-    const isSafe = reached.tls !== undefined || isLoopback(reached.address.host);
-    // The connection belongs to the client of gRPC from here on.
-    this.#cancelProbe = () => undefined;
-    this.#progressed();
-    const watch = {
-      clock: this.#options.clock,
-      progressed: () => this.#progressed(),
-      otherProtocol: () => this.#fail(otherProtocolText),
-    };
-    this.#open(dial(reached, this.#limits, dialTiming, watch), isSafe ? token : undefined);
+    const maySend = token !== undefined && (reached.tls !== undefined || isLoopback(reached.address.host));
+    const route = { socket: reached.socket, authority: authorityOf(reached), token: maySend ? token : undefined };
+    this.#open(route, (watch) => dial(reached, this.#limits, dialTiming, watch));
   }
 
   #progressed(): void {
@@ -168,38 +165,44 @@ class Connecting {
     this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`, 'timeout'));
   }
 
-  #open(client: Client, token: string | undefined): void {
-    this.#client = client;
-    const headers = headersWith(this.#options.hello.levels);
-    if (token !== undefined) addToken(headers, token);
-    const call = openClientStream(client, headers);
-    this.#call = call;
-    call.on('error', (error) => this.#ended(error.message));
-    call.on('end', () => this.#ended('the node ended the stream'));
-    call.on('metadata', (headers: Metadata) => {
-      this.#levels = levelsIn(headers);
-    });
-    call.once('data', (bytes: Buffer) => this.#greet(call, bytes));
-    call.write(encodeClientHello(this.#options.hello));
+  /** `connectAgain` is needed only if there is no socket, or gRPC cannot take it. */
+  #open({ socket, authority, token }: CallRoute, connectAgain: (watch: SocketWatch) => Client): void {
+    const { clock, hello } = this.#options;
+    // The connection belongs to the call from here on.
+    this.#cancelProbe = () => undefined;
+    this.#progressed();
+    const terms: CallTerms = {
+      clock,
+      headers: headersWith(hello.levels),
+      hello: encodeClientHello(hello),
+      answered: (headers) => {
+        this.#levels = levelsIn(headers);
+      },
+      message: (bytes, writer) => (this.#isGreeted ? this.channel.receive(bytes) : this.#greet(writer, bytes)),
+      ended: (text) => this.#fail(text),
+    };
+    if (token !== undefined) addToken(terms.headers, token);
+    this.#endCall =
+      socket && callOnSocket({ socket, authority, options: clientOptions(this.#limits, dialTiming) }, terms);
+    if (this.#endCall !== undefined) return;
+    socket?.destroy();
+    this.#endCall = callThrough(connectAgain({ clock, progressed: () => this.#progressed() }), terms);
   }
 
-  #greet(call: OutgoingCall, bytes: Buffer): void {
+  #greet(writer: FrameSink, bytes: Buffer): void {
+    if (this.#isOver) return;
+    this.#isGreeted = true;
     const greeting = decodeServerHello(bytes);
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
     if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, undefined, greeting.refused);
     this.#limit?.cancel();
-    call.on('data', (more: Buffer) => this.channel.receive(more));
     this.#options.opened?.({ ...greeting.hello, levels: this.#levels });
-    this.channel.open(call);
+    this.channel.open(writer);
   }
 
   #fail(text: string, kind?: ChannelEnd['kind'], refused?: Refused): void {
     this.channel.ended(text, refused, kind);
     this.#hangUp();
-  }
-
-  #ended(text: string): void {
-    this.channel.ended(text, undefined);
   }
 
   #closed(reason: ChannelEnd): void {
@@ -212,9 +215,7 @@ class Connecting {
     this.#isOver = true;
     this.#limit?.cancel();
     this.#cancelProbe();
-    if (this.#call !== undefined) cancelSoon(this.#call, this.#options.clock);
-    this.#call = undefined;
-    this.#client?.close();
-    this.#client = undefined;
+    this.#endCall?.();
+    this.#endCall = undefined;
   }
 }

@@ -29,7 +29,6 @@ export class LocalServer {
     this.#path = path;
     this.#listener = new ConnectionListener(context);
     this.#clients = new ClientStreams(this.#listener, context, clients);
-    this.#clients.register(this.#listener.server);
   }
 
   /** Rejects with a `TransportError`. */

@@ -1,8 +1,7 @@
-import type { Writable } from 'node:stream';
 import type { Clock, Timer } from '../../platform/index.ts';
 import { decodeValue, encodeValue } from '../codec/msgpack.ts';
 import type { TransportLimits } from '../limits.ts';
-import { Outbox } from '../streams/outbox.ts';
+import { type FrameSink, Outbox } from '../streams/outbox.ts';
 import type { ChannelEnd, ClientChannel, ClientChannelHandlers, Refused, Value } from '../transport.ts';
 
 export interface SessionStreamOptions {
@@ -38,7 +37,7 @@ export class SessionStream implements ClientChannel {
   }
 
   /** The handshake is complete. Messages that were sent earlier are transmitted at this point. */
-  open(stream: Writable): void {
+  open(stream: FrameSink): void {
     if (this.#state !== 'opening') return;
     this.#state = 'open';
     this.#outbox.open(stream);

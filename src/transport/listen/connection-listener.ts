@@ -18,7 +18,7 @@ import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { type Caller, connectionOf, nameOf } from '../streams/connection-names.ts';
 import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
-import { serverOptions } from '../streams/grpc.ts';
+import { clientService, type ServeClient, serverOptions } from '../streams/grpc.ts';
 import { http2ServersOf } from '../streams/grpc-internals.ts';
 import type { ReceiveWindows } from '../streams/receive-windows.ts';
 import {
@@ -73,6 +73,7 @@ export class ConnectionListener {
   #accepted = 0;
   readonly #injector: ReturnType<Server['createConnectionInjector']>;
   #serveBulk: ((socket: Socket) => void) | undefined;
+  #serveClient: ServeClient | undefined;
   #isClosed = false;
 
   constructor(options: {
@@ -87,7 +88,7 @@ export class ConnectionListener {
     this.#clock = options.clock;
     this.#timing = options.timing;
     this.#log = options.notices;
-    this.server = new Server(serverOptions(options.limits));
+    this.server = new Server(serverOptions(options.limits, (call) => this.#serveClient?.(call)));
     this.#limits = options.limits;
     this.#reserve = new DescriptorReserve({
       clock: options.clock,
@@ -161,6 +162,12 @@ export class ConnectionListener {
         resolve(bound !== null && typeof bound === 'object' ? bound.port : 0);
       });
     });
+  }
+
+  /** The calls of clients are passed to `serve`. Without it, gRPC refuses them. */
+  serveClients(serve: ServeClient): void {
+    this.#serveClient = serve;
+    this.server.addService(clientService, {});
   }
 
   /** Bulk connections are passed to `serve`. All others belong to the gRPC server. */

@@ -5,7 +5,7 @@ interface RemoteEnd {
   readonly remotePort?: number | undefined;
 }
 
-/** The other side of an accepted connection: a call of gRPC, or the name of a connection without gRPC. */
+/** The other side of an accepted connection: a stream of gRPC, or the name of the connection. */
 export type Caller = { readonly metadata: Metadata } | string;
 
 /** The name of an accepted connection, which is unique among the open ones. */

@@ -3,11 +3,13 @@
  * all their checks, and a warning says once what is lost.
  */
 
-import type { Http2Server } from 'node:http2';
+import type { Http2Server, Http2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { types } from 'node:util';
-import type { ChannelCredentials, Client, Server } from '@grpc/grpc-js';
+import { CallCredentials, type ChannelCredentials, type ChannelOptions, type Client, type Server } from '@grpc/grpc-js';
+import type { Transport } from '@grpc/grpc-js/build/src/transport.js';
+import * as transports from '@grpc/grpc-js/build/src/transport.js';
 import { report, silentLogger } from '../../platform/index.ts';
 
 export interface SocketEvents {
@@ -15,48 +17,51 @@ export interface SocketEvents {
   secured(): void;
 }
 
-/**
- * Reports the sockets that gRPC connects with these credentials, and spares `ready` a second handshake. Returns false if
- * that is not possible.
- */
-export function watchSockets(
-  credentials: ChannelCredentials,
-  ready: Socket | undefined,
-  events: SocketEvents,
-): boolean {
+export type { Transport };
+export type TransportCall = ReturnType<Transport['createCall']>;
+
+/** Reports the sockets that gRPC connects with these credentials. */
+export function watchSockets(credentials: ChannelCredentials, events: SocketEvents): void {
   const loss = 'a connection whose handshake hangs can keep the process running';
-  return afterEachCall(credentials, '_createSecureConnector', loss, (connector) => {
-    const isWatched = replaceMethod(connector, 'connect', loss, (secure) => async (socket: Socket) => {
-      if (socket === ready) return { socket, secure: socket instanceof TLSSocket };
+  afterEachCall(credentials, '_createSecureConnector', loss, (connector) => {
+    replaceMethod(connector, 'connect', loss, (secure) => async (socket: Socket) => {
       events.connected(socket);
       const result = await secure(socket);
       events.secured();
       return result;
     });
-    if (!isWatched && ready !== undefined) unusable.add(ready.destroy());
   });
 }
 
-/** Lets gRPC take `socket` where it would make a TCP connection. */
-export function handOver(client: Client, socket: Socket): void {
-  const loss = 'clients connect twice';
-  const unused = [socket];
-  const take = async (): Promise<Socket> => unused.pop() ?? Promise.reject(new Error('the connection has ended'));
-  watchConnectors(client, loss, (connector) =>
-    replaceMethod(connector, 'tcpConnect', loss, (connect) => (unusable.has(socket) ? connect : take)),
-  );
+/**
+ * Starts gRPC's transport on `socket`, and reports its HTTP/2 session before that reads. Returns undefined if that is not
+ * possible.
+ */
+export function connectTransport(
+  socket: Socket,
+  options: ChannelOptions,
+  created: (session: Http2Session) => void,
+): { readonly transport: Promise<Transport>; cancel(): void } | undefined {
+  const loss = 'clients connect twice, and use more processor time';
+  const { Http2SubchannelConnector } = transports;
+  if (typeof Http2SubchannelConnector !== 'function') return void warnOnce('Http2SubchannelConnector', loss);
+  // The socket is connected, and each call names its own authority. So this target is never used.
+  const target = { scheme: 'unix', path: 'holdfast' };
+  const connector = new Http2SubchannelConnector(target);
+  if (!replaceMethod(connector, 'tcpConnect', loss, () => async () => socket)) return undefined;
+  watchSession(connector, 'a port of another protocol is not named as such', created);
+  const secured = {
+    waitForReady: async () => undefined,
+    connect: async () => ({ socket, secure: socket instanceof TLSSocket }),
+    getCallCredentials: () => CallCredentials.createEmpty(),
+    destroy: () => undefined,
+  };
+  return { transport: connector.connect(target, secured, options), cancel: () => connector.shutdown() };
 }
 
 /** Reports each HTTP/2 session of `client` before it reads. */
 export function watchSessions(client: Client, loss: string, created: (session: object) => void): void {
-  watchConnectors(client, loss, (connector) =>
-    afterEachCall(connector, 'createSession', loss, () => {
-      const session = partOf(connector, 'session');
-      if (session !== undefined) created(session);
-      // It is null if the socket has closed meanwhile.
-      else if (!('session' in connector)) warnOnce('session', loss);
-    }),
-  );
+  watchConnectors(client, loss, (connector) => watchSession(connector, loss, created));
 }
 
 /** The HTTP/2 servers behind the connection injectors of `server`, of which it must have one. */
@@ -67,8 +72,14 @@ export function http2ServersOf(server: Server): readonly Http2Server[] {
   return found;
 }
 
-/** Sockets on which gRPC would make a second handshake. */
-const unusable = new WeakSet<Socket>();
+function watchSession(connector: object, loss: string, created: (session: Http2Session) => void): void {
+  afterEachCall(connector, 'createSession', loss, () => {
+    const session = partOf(connector, 'session');
+    if (isHttp2Session(session)) created(session);
+    // It is null if the socket has closed meanwhile.
+    else if (!('session' in connector)) warnOnce('session', loss);
+  });
+}
 
 /** Reports the objects with which gRPC connects, before it uses them. The client must have a pool of its own. */
 function watchConnectors(client: Client, loss: string, found: (connector: object) => void): void {
@@ -114,6 +125,8 @@ function partOf(whole: unknown, name: string): object | undefined {
 }
 
 const isObject = (value: unknown): value is object => Object(value) === value;
+
+const isHttp2Session = (value: unknown): value is Http2Session => isObject(value) && 'ref' in value && 'on' in value;
 
 const isHttp2Server = (value: unknown): value is Http2Server =>
   isObject(value) && 'updateSettings' in value && 'on' in value;

@@ -1,19 +1,20 @@
-import type { Socket } from 'node:net';
 import type {
   ChannelOptions,
   Client,
   ClientDuplexStream,
   Metadata,
   ServerDuplexStream,
+  ServerInterceptingCallInterface,
   ServerOptions,
   ServiceDefinition,
 } from '@grpc/grpc-js';
+import { ServerInterceptingCall } from '@grpc/grpc-js';
 import { type Address, type Clock, formatAddress } from '../../platform/index.ts';
 import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
 import type { ReachedAddress } from '../dial/reach.ts';
 import type { TransportLimits } from '../limits.ts';
 import { channelCredentials } from '../tls/security.ts';
-import { connectionOf, nameConnection } from './connection-names.ts';
+import { type Caller, connectionOf, nameConnection } from './connection-names.ts';
 import { ClosingClient, type SocketWatch } from './grpc-sockets.ts';
 
 /** A stream on the side that opened it, and on the side that accepted it. Each gRPC message contains one frame. */
@@ -28,7 +29,7 @@ const peerMethods: Readonly<Record<StreamClass, string>> = {
   forward: '/holdfast.v1.Peer/Forward',
 };
 const identifyMethod = '/holdfast.v1.Process/Identify';
-const clientMethod = '/holdfast.v1.Client/Session';
+export const clientMethod = '/holdfast.v1.Client/Session';
 
 /** gRPC's own limit is slightly higher, so that this package can report oversized messages with a clear text. */
 const messageSlackBytes = 1_024;
@@ -70,13 +71,13 @@ export const openClientStream = (client: Client, headers: Metadata): OutgoingCal
  * Cancels a call after the events that are pending. If its connection has just ended, and Node.js has not read that yet, a
  * reset of one stream can make HTTP/2 send empty frames for another one for ever, which blocks the process.
  */
-export const cancelSoon = (call: OutgoingCall, clock: Clock): void => clock.soon(() => call.cancel());
+export const cancelSoon = (call: Pick<OutgoingCall, 'cancel'>, clock: Clock): void => clock.soon(() => call.cancel());
 
 /**
  * The remote host without its port. The port changes with each connection and would defeat the rate limit of the log.
  */
-export function hostOf(call: IncomingCall): string {
-  const peer = connectionOf(call);
+export function hostOf(caller: Caller): string {
+  const peer = connectionOf(caller);
   return peer.slice(0, peer.lastIndexOf(':'));
 }
 
@@ -88,7 +89,7 @@ interface DialTiming {
 
 /** Creates a client with one connection to an IP address that has just been reached. */
 export function dial(
-  { address, serverName, tls, socket }: ReachedAddress,
+  { address, serverName, tls }: ReachedAddress,
   limits: TransportLimits,
   timing: DialTiming,
   watch: SocketWatch,
@@ -96,20 +97,20 @@ export function dial(
   const options = clientOptions(limits, timing);
   // Proxies route by these names. By default gRPC sends the IP address, which TLS does not allow.
   if (tls !== undefined) options['grpc.ssl_target_name_override'] = serverName ?? 'holdfast';
-  if (serverName !== undefined) options['grpc.default_authority'] = `${serverName}:${address.port}`;
-  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch, socket);
+  if (serverName !== undefined) options['grpc.default_authority'] = authorityOf({ address, serverName });
+  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch);
 }
 
-/** Creates a client that uses `socket`, a new connection to the Unix domain socket at `path`. */
-export const dialLocally = (
-  { path, socket }: { readonly path: string; readonly socket: Socket },
-  limits: TransportLimits,
-  timing: DialTiming,
-  watch: SocketWatch,
-): Client =>
-  new ClosingClient(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing), watch, socket);
+/** The name by which a call asks for its server. It cannot have the zone of an IPv6 address. */
+export function authorityOf({ address, serverName }: Pick<ReachedAddress, 'address' | 'serverName'>): string {
+  return formatAddress({ host: serverName ?? address.host.replace(/%.*/, ''), port: address.port });
+}
 
-function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
+/** Creates a client with one connection to the Unix domain socket at `path`. */
+export const dialLocally = (path: string, limits: TransportLimits, timing: DialTiming, watch: SocketWatch): Client =>
+  new ClosingClient(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing), watch);
+
+export function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
   return {
     ...messageOptions(limits),
     ...(timing.keepaliveMs === undefined ? undefined : keepaliveOptions(timing.keepaliveMs)),
@@ -143,8 +144,17 @@ function targetOf(address: Address): string {
   return zone === undefined ? `ipv6:${full}` : `ipv6:${formatAddress({ ...address, host })},${full}`;
 }
 
-export const serverOptions = (limits: TransportLimits): ServerOptions => ({
-  interceptors: [nameConnection],
+/** Gets the call of a client before gRPC has started it. */
+export type ServeClient = (call: ServerInterceptingCallInterface) => void;
+
+/** Only an interceptor gets a call without a stream of Node.js around it. So the calls of clients never reach a handler. */
+export const serverOptions = (limits: TransportLimits, serveClient: ServeClient): ServerOptions => ({
+  interceptors: [
+    (definition, call) =>
+      definition.path === clientMethod
+        ? new ServerInterceptingCall(call, { start: () => serveClient(call) })
+        : nameConnection(definition, call),
+  ],
   ...messageOptions(limits),
   'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
 });

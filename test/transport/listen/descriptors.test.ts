@@ -41,7 +41,6 @@ class Listening extends Waitable implements ClientAcceptor {
     };
     const listener = new ConnectionListener(context);
     const streams = new ClientStreams(listener, context, this);
-    streams.register(listener.server);
     const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
     onTestFinished(async () => {
       streams.close();

@@ -52,7 +52,7 @@ it('each missing part is named in one warning', async () => {
   const lacking = Object.defineProperty(credentials.createInsecure(), '_createSecureConnector', { value: undefined });
   const server = Object.defineProperty(new Server(), 'http2Servers', { value: undefined });
   const use = (): void => {
-    expect(watchSockets(lacking, undefined, { connected: () => undefined, secured: () => undefined })).toBe(false);
+    watchSockets(lacking, { connected: () => undefined, secured: () => undefined });
     expect(http2ServersOf(server)).toEqual([]);
   };
 
