@@ -300,6 +300,7 @@ export class Connection {
   #onClusterView(link: Link, view: NodeView): void {
     if (this.#search.isCandidate(link)) this.#onCandidateView(link, view);
     else if (link === this.#link) this.#onServingView(link, view);
+    else this.#spare.changed();
     if (isStopping(link)) this.#onStopAnnounced(link, view);
   }
 
@@ -363,6 +364,7 @@ export class Connection {
 
   #onPong(link: Link, roundTripMs: number): void {
     if (link.view !== undefined) this.#placement.measured(link.view.nodeId, roundTripMs);
+    if (link !== this.#link) this.#spare.changed();
     if (link === this.#link && this.#isIn('failing')) this.#stayAt(link);
   }
 

@@ -20,6 +20,7 @@ import type {
 import { decodeView, type NodeView } from './choice/node-view.ts';
 import { pings } from './choice/thresholds.ts';
 import { type ClusterFacts, factsIn } from './cluster-facts.ts';
+import { Ticker } from './ticker.ts';
 
 /** Why a link has ended or could not be opened. */
 export interface LinkFailure extends Omit<EndpointFailure, 'endpoint'> {
@@ -67,6 +68,8 @@ export interface LinkOptions {
   readonly token?: string | undefined;
   /** In milliseconds. The link is closed if no message arrives for three such intervals after a ping. */
   readonly pingIntervalMs: number;
+  /** Ticks at that interval. Default: one of its own. */
+  readonly ticker?: Ticker | undefined;
   /** For these four, see `ConnectOptions`. */
   readonly dialTimeoutMs: number;
   readonly answerTimeoutMs?: number | undefined;
@@ -92,6 +95,7 @@ export class Link {
   isSpare = false;
   readonly #clock: Clock;
   readonly #pingIntervalMs: number;
+  readonly #ticker: Ticker;
   readonly #events: LinkEvents;
   readonly #channel: ClientChannel;
   readonly #batcher: FrameBatcher;
@@ -101,6 +105,7 @@ export class Link {
   #viewedAt = 0;
   #facts: ClusterFacts | undefined;
   #levels: LevelRange | undefined;
+  /** Takes the place of the ticker after a pause of this process. */
   #timer: Timer | undefined;
   #isClosed = false;
   #clusterId: string | undefined;
@@ -123,6 +128,7 @@ export class Link {
     this.endpoint = options.endpoint;
     this.#clock = options.clock;
     this.#pingIntervalMs = options.pingIntervalMs;
+    this.#ticker = options.ticker ?? new Ticker(options.clock, options.pingIntervalMs);
     this.#events = events;
     this.#channel = options.dial({
       endpoint: options.endpoint,
@@ -303,27 +309,28 @@ export class Link {
 
   /** Counts the intervals without an answer to a ping. A pause of this process counts as one, however long it was. */
   #schedulePing(): void {
-    const intervalMs = this.#isAfterPause ? Math.min(pings.afterPauseMs, this.#pingIntervalMs) : this.#pingIntervalMs;
-    // The wall clock also shows a suspend. If it has only been set forward, a few early pings do no harm.
-    const dueAt = this.#clock.wall() + intervalMs;
-    this.#timer = this.#clock.after(intervalMs, () => {
-      if (this.#clock.wall() - dueAt > pings.missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
-      this.#quiet += 1;
-      if (this.#hasWaited(pings.owingIntervals.usual)) this.#lateAt = this.#clock.now();
-      // If this process was busy, the answer has arrived, and is read first. After a pause, it may be an old one.
-      if (this.#isPingDue && !this.#isAfterPause) this.#clock.soon(() => this.#pingIfDue(intervalMs));
-      else this.#pingIfDue(intervalMs);
-    });
+    if (!this.#isAfterPause) return this.#ticker.next(this.#onTick);
+    this.#timer = this.#clock.after(Math.min(pings.afterPauseMs, this.#pingIntervalMs), () => this.#onTick(0));
   }
 
-  #pingIfDue(intervalMs: number): void {
+  readonly #onTick = (lateMs: number): void => {
+    // If the wall clock has only been set forward, a few early pings do no harm.
+    if (lateMs > pings.missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
+    this.#quiet += 1;
+    if (this.#hasWaited(pings.owingIntervals.usual)) this.#lateAt = this.#clock.now();
+    // If this process was busy, the answer has arrived, and is read first. After a pause, it may be an old one.
+    if (this.#isPingDue && !this.#isAfterPause) this.#clock.soon(() => this.#pingIfDue());
+    else this.#pingIfDue();
+  };
+
+  #pingIfDue(): void {
     if (this.#isClosed) return;
     if (!this.#isPingDue) return this.#schedulePing();
     this.#misses += 1;
     if (this.#misses > pings.missesMax) {
       const silent = this.#isAfterPause
         ? 'since a pause of this process'
-        : `for at least ${Math.round(pings.missesMax * intervalMs)} ms`;
+        : `for at least ${Math.round(pings.missesMax * this.#pingIntervalMs)} ms`;
       this.#closed({ kind: 'timeout', text: `silent ${silent}`, code: undefined });
       return this.#channel.close();
     }
@@ -347,6 +354,7 @@ export class Link {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#ticker.cancel(this.#onTick);
     this.#waiting.length = 0;
     this.#events.closed(this, failure);
   }

@@ -7,6 +7,7 @@ import { dialling } from './choice/thresholds.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { Endpoints, type Targets } from './endpoints.ts';
 import { Link, type LinkEvents, type LinkFailure, type LinkOptions } from './link.ts';
+import { Ticker } from './ticker.ts';
 
 interface NodeSearchDeps {
   readonly options: ConnectionOptions;
@@ -47,6 +48,7 @@ const headStartMs = 250;
 export class NodeSearch {
   readonly #deps: NodeSearchDeps;
   readonly #attempts: Attempts;
+  readonly #ticker: Ticker;
   readonly #deadlines = new Map<Link, Timer>();
   #endpoints: Endpoints;
   /** The endpoint that was dialled last for a spare link. */
@@ -56,6 +58,7 @@ export class NodeSearch {
 
   constructor(deps: NodeSearchDeps) {
     this.#deps = deps;
+    this.#ticker = new Ticker(deps.options.clock, deps.options.pingIntervalMs);
     this.#attempts = new Attempts(deps.options.clock);
     this.#endpoints = this.#endpointsOf(deps.options);
   }
@@ -251,7 +254,19 @@ export class NodeSearch {
     const { clock, insecure, tls, token, label, pingIntervalMs, dial } = this.#deps.options;
     const hello = { clusterId, label, requireLeader, levels: knownLevels };
     const progressed = (link: Link): void => this.setDeadline(link);
-    return { endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dial, progressed, ...terms };
+    return {
+      endpoint,
+      hello,
+      clock,
+      insecure,
+      tls,
+      token,
+      pingIntervalMs,
+      ticker: this.#ticker,
+      dial,
+      progressed,
+      ...terms,
+    };
   }
 }
 

@@ -118,6 +118,12 @@ export class Placement {
     return best?.id === view.nodeId ? undefined : best;
   }
 
+  /** Whether the client is at the best of all members, where time alone gives it no reason to move. */
+  isAtBest(view: NodeView): boolean {
+    const { members, nodeId } = view;
+    return this.#byRank(members)[0]?.id === nodeId && !this.wantsLeader(view) && !this.isDistant(nodeId);
+  }
+
   isDistant(nodeId: string): boolean {
     return (this.#roundTrips.get(nodeId) ?? 0) > Math.min(...this.#roundTrips.values()) + home.distantMs;
   }

@@ -5,7 +5,7 @@ import { isSpareAhead } from './choice/comparison.ts';
 import type { Decision, DialTarget, MoveReason } from './choice/decision.ts';
 import { isServed, isServingSlow, isUsableAsSpare, type LateResult, type Measurements } from './choice/measurements.ts';
 import type { NodeView } from './choice/node-view.ts';
-import { isReviewUrgent } from './choice/review.ts';
+import { isReviewUrgent, isSettled } from './choice/review.ts';
 import { postponement, spareLink } from './choice/thresholds.ts';
 import type { Confirmation, Link } from './link.ts';
 import type { Meter } from './meter.ts';
@@ -46,6 +46,10 @@ export class SpareLink {
   #lead: { readonly since: number; readonly timer: Timer } | undefined;
   /** Runs until the next review, from the first time that a node serves. */
   #timer: Timer | undefined;
+  /** The last review has found nothing to wait for, so there is no next one until `changed`. */
+  #isResting = false;
+  /** That of the last review. */
+  #spreadMs = 0;
   #reviewsAt = 0;
   /** The next review has been brought forward. Drawing its time again could put it off for ever. */
   #isHurried = false;
@@ -64,6 +68,7 @@ export class SpareLink {
 
   /** Call it when a node serves, when its view has changed, and when the client has become busy. */
   consider(): void {
+    this.changed();
     if (this.#isHurried) return;
     const measured = this.#measure();
     if (!isServed(measured) || !measured.serving.view.isReady) return;
@@ -71,6 +76,11 @@ export class SpareLink {
     this.#isHurried = isReviewUrgent(measured);
     if (this.#isHurried) this.#reviewAfter(0, view.spreadMs);
     else if (this.#timer === undefined) this.#reviewAfter(this.#deps.pingIntervalMs, view.spreadMs);
+  }
+
+  /** Something has changed that a review looks at. */
+  changed(): void {
+    if (this.#isResting) this.#reviewAfter(0, this.#deps.pingIntervalMs + this.#spreadMs);
   }
 
   /** Makes this link the spare one, in place of a former one, or closes it if it is of no use. */
@@ -135,6 +145,7 @@ export class SpareLink {
     this.#link = undefined;
     this.#endLead();
     if (link !== undefined) link.isSpare = false;
+    this.changed();
     return link;
   }
 
@@ -166,9 +177,9 @@ export class SpareLink {
   }
 
   close(): void {
-    this.#timer?.cancel();
     this.restart();
     this.drop();
+    this.#timer?.cancel();
   }
 
   #measure(): Measurements {
@@ -246,6 +257,7 @@ export class SpareLink {
   #reviewAfter(ms: number, spreadMs: number): void {
     const { clock, random } = this.#deps;
     this.#timer?.cancel();
+    this.#isResting = false;
     const waitMs = ms + jittered(random, spreadMs, 0);
     this.#reviewsAt = clock.now() + waitMs;
     this.#timer = clock.after(waitMs, () => {
@@ -256,6 +268,7 @@ export class SpareLink {
   }
 
   #reviewSooner(spreadMs: number): void {
+    this.changed();
     const isSooner = this.#deps.clock.now() + postponement.minMs + spreadMs < this.#reviewsAt;
     if (isSooner) this.#reviewAfter(postponement.minMs, spreadMs);
   }
@@ -266,6 +279,10 @@ export class SpareLink {
     const link = serving();
     const view = link?.view;
     if (link === undefined || view?.isReady !== true) return;
+    this.#spreadMs = view.spreadMs;
+    this.#isResting = placement.isAtBest(view) && isSettled(this.#measure());
+    if (this.#link !== undefined) this.#slowReviews = 0;
+    if (this.#isResting) return;
     this.#reviewAfter(pingIntervalMs, view.spreadMs);
     // The node may have been overloaded when its round trip was measured.
     if (placement.isDistant(view.nodeId) && !placement.wantsLeader(view)) link.ping();

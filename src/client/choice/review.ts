@@ -1,12 +1,28 @@
 // Choices that can wait: keeping a spare link, and going home or to the leader.
 
 import { type Decision, type DialTarget, dropSpare, probe, stay } from './decision.ts';
-import { destinationOf, isOnTrial, isServingSlow, isUsableAsSpare, prefersSpare, type Served } from './measurements.ts';
+import {
+  destinationOf,
+  isOnTrial,
+  isServingSlow,
+  isUsableAsSpare,
+  type Measurements,
+  prefersSpare,
+  type Served,
+} from './measurements.ts';
 import { spareLink } from './thresholds.ts';
 
 /** Whether the next review is brought forward. Not for a leader that was sick, whose trials must be spread over time. */
 export function isReviewUrgent(measured: Served): boolean {
   return (measured.wantsLeader && destinationOf(measured)?.wasSick === false) || measured.serving.view.isDiskLow;
+}
+
+/** Whether the client has the links that it needs, and neither node has anything to prove. */
+export function isSettled(measured: Measurements): boolean {
+  const { serving, spare } = measured;
+  if (serving === undefined || serving.trialsLeft > 0) return false;
+  if (spare === undefined) return serving.view.members.length < 2;
+  return spare.trialsLeft === 0 && isUsableAsSpare(measured, spare);
 }
 
 /** Comes before each review, which then replaces a link that was dropped. */
