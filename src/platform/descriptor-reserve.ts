@@ -38,6 +38,9 @@ export const waitingConnectionsMin: number = 4;
 /** Counting can take a microsecond for each descriptor, so a measurement is used for a millisecond per this many. */
 const descriptorsPerMs = 50;
 
+/** A measurement is also used until the reserve could be reached at that rate, for at most this many milliseconds. */
+const farFromLimitMs = 250;
+
 /**
  * The file descriptors that connections must leave free for the log, for peers, and for the application that embeds the
  * node: a quarter of the limit of the process, and at most 1,024. The count comes from the system, so it includes other
@@ -75,7 +78,9 @@ export class DescriptorReserve {
       this.#use = { limit, open: limit };
     } else this.#use = found === 'unknown' ? undefined : found;
     this.#connectionsWhenMeasured = connections();
-    this.#validUntil = clock.now() + (this.#use?.open ?? reserveMax) / descriptorsPerMs;
+    const { open, limit } = this.#use ?? { open: reserveMax, limit: 0 };
+    const untilShortMs = Math.min((limit - open - reserveMax) / descriptorsPerMs, farFromLimitMs);
+    this.#validUntil = clock.now() + Math.max(open / descriptorsPerMs, untilShortMs);
   }
 }
 

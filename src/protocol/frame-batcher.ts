@@ -12,12 +12,12 @@ const frameMessagesMax = 256;
  */
 export class FrameBatcher {
   readonly #channel: ClientChannel;
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'soon'>;
   #frame: Value[] = [];
   #isScheduled = false;
   #isSlow = false;
 
-  constructor(channel: ClientChannel, clock: Clock) {
+  constructor(channel: ClientChannel, clock: Pick<Clock, 'soon'>) {
     this.#channel = channel;
     this.#clock = clock;
   }

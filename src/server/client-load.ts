@@ -19,6 +19,9 @@ const tlsFactor = 3;
 const sheddingMs = 250;
 const retryAfterMs = 500;
 
+/** Up to this share of `turnFramesMax` is carried over from earlier turns, so that a lone frame needs no callback to reset the count. */
+const carriedShare = 1 / 32;
+
 const clientsMin = 4;
 
 /** This many new connections at a time are exempt from the longer waits of a crowd, each for this many milliseconds. */
@@ -92,7 +95,7 @@ export class ClientLoad {
   /** A frame of a client has arrived. */
   received(): void {
     this.#turnFrames += 1;
-    if (this.#turnFrames === 1) this.#clock.soon(this.#turnEnded);
+    if (this.#turnFrames === Math.ceil(this.#turnFramesMax * carriedShare)) this.#clock.soon(this.#turnEnded);
     else if (this.#turnFrames > this.#turnFramesMax) this.#shedsUntil = this.#clock.now() + sheddingMs;
   }
 

@@ -20,6 +20,7 @@ import {
   type ClientMessage,
   type ClusterView,
   FrameBatcher,
+  isCrowded,
   messagesOf,
   parseClientMessage,
   type ServerMessage,
@@ -59,7 +60,8 @@ export interface ClientStreamDeps {
   readonly clock: Clock;
   readonly channel: ClientChannel;
   readonly permissions: ClientPermissions;
-  /** These three are shared by all streams of the node. */
+  /** These four are shared by all streams of the node. */
+  readonly turnEnd?: Pick<Clock, 'soon'>;
   readonly views: { readonly current: ClusterView | undefined };
   readonly heartbeats: Pick<HeartbeatBatcher, 'beat'>;
   readonly load: Pick<ClientLoad, 'retryAfterMs'>;
@@ -98,6 +100,8 @@ interface AttachedSession {
   /** Whether earlier requests may have gone through another stream. */
   readonly isOlder: boolean;
   session: SessionId | undefined;
+  /** When its last heartbeat arrived. */
+  beatAt: number | undefined;
   readonly listener: SessionListener;
   readonly open: Set<Sequence>;
 }
@@ -129,7 +133,7 @@ export class ClientStream {
   constructor(deps: ClientStreamDeps) {
     this.#deps = deps;
     this.#exemption = deps.exemption;
-    this.#batcher = new FrameBatcher(deps.channel, deps.clock);
+    this.#batcher = new FrameBatcher(deps.channel, deps.turnEnd ?? deps.clock);
     const send = (message: ServerMessage): void => this.#send(message);
     const node = new VisibleQueries(
       deps.node,
@@ -234,8 +238,7 @@ export class ClientStream {
       case 'forget':
         return this.#forget(message.session, message.sequence);
       case 'beat':
-        if (this.#sessions.has(message.session)) this.#deps.heartbeats.beat(message.session, message.counter);
-        return;
+        return this.#beat(message.session, message.counter);
       case 'end':
       case 'abandon':
         if (this.#sessions.has(message.session)) node.end(message.session, message.kind === 'abandon');
@@ -257,6 +260,15 @@ export class ClientStream {
       default:
         message satisfies never;
     }
+  }
+
+  #beat(session: SessionId, counter: number): void {
+    const member = this.#sessions.get(session);
+    if (member === undefined) return;
+    const now = this.#deps.clock.now();
+    const knowsOfCrowd = this.#exemption === undefined && isCrowded(this.#sentView);
+    this.#deps.heartbeats.beat(session, counter, knowsOfCrowd ? now - (member.beatAt ?? now) : 0);
+    member.beatAt = now;
   }
 
   #reportFullLeader(): void {
@@ -414,6 +426,7 @@ export class ClientStream {
     const member: AttachedSession = {
       isOlder,
       session: undefined,
+      beatAt: undefined,
       open: new Set(),
       listener: {
         answered: (sequence, answer) => {

@@ -1,8 +1,14 @@
 import type { SessionId } from '../commands/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 
-/** The shortest time between two batches, in milliseconds. */
-const pauseMs = 50;
+/**
+ * The time between two batches, in milliseconds. Each is half of the time after which a client finds an answer late: any
+ * client, and one with the default TTL at a crowded node.
+ */
+const pauseMs = { min: 50, max: 125 };
+
+/** A heartbeat may wait for this share of the time since the former one. */
+const shareOfInterval = 1 / 16;
 
 /**
  * Gathers the heartbeats of all clients of a node. Each batch costs a message to the leader and a round of its quorum, so
@@ -14,6 +20,7 @@ export class HeartbeatBatcher {
   readonly #pass: (session: SessionId, counter: number) => void;
   readonly #waiting = new Map<SessionId, number>();
   #passedAt = Number.NEGATIVE_INFINITY;
+  #dueAt = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
 
   constructor(clock: Clock, pass: (session: SessionId, counter: number) => void) {
@@ -21,15 +28,16 @@ export class HeartbeatBatcher {
     this.#pass = pass;
   }
 
-  beat(session: SessionId, counter: number): void {
+  /** `intervalMs`: the time between the heartbeats of a client that knows of a crowd. 0 for any other. */
+  beat(session: SessionId, counter: number, intervalMs = 0): void {
     this.#waiting.set(session, counter);
-    if (this.#timer !== undefined) return;
-    const waitMs = this.#passedAt + pauseMs - this.#clock.now();
+    const dueAt = this.#passedAt + Math.max(pauseMs.min, Math.min(shareOfInterval * intervalMs, pauseMs.max));
+    if (dueAt >= this.#dueAt) return;
+    const waitMs = dueAt - this.#clock.now();
+    this.#timer?.cancel();
     if (waitMs <= 0) return this.#flush();
-    this.#timer = this.#clock.after(waitMs, () => {
-      this.#timer = undefined;
-      this.#flush();
-    });
+    this.#dueAt = dueAt;
+    this.#timer = this.#clock.after(waitMs, () => this.#flush());
   }
 
   close(): void {
@@ -38,6 +46,7 @@ export class HeartbeatBatcher {
 
   #flush(): void {
     this.#passedAt = this.#clock.now();
+    this.#dueAt = Number.POSITIVE_INFINITY;
     for (const [session, counter] of this.#waiting) this.#pass(session, counter);
     this.#waiting.clear();
   }

@@ -17,6 +17,7 @@ import { ClientPermissions } from './client-permissions.ts';
 import { ClientStream, type ServingNode } from './client-stream.ts';
 import { HeartbeatBatcher } from './heartbeat-batcher.ts';
 import { Pacer } from './pacer.ts';
+import { TurnEnd } from './turn-end.ts';
 import { ViewFeed } from './view-feed.ts';
 
 export interface LockServiceOptions {
@@ -70,6 +71,7 @@ export class LockService implements ClientAcceptor {
   readonly #access: AccessControl;
   readonly #load: ClientLoad;
   readonly #heartbeats: HeartbeatBatcher;
+  readonly #turnEnd: TurnEnd;
   readonly #views: ViewFeed;
   readonly #dismissals: Pacer<ClientStream>;
   readonly #streams = new Map<ClientStream, ClientChannel>();
@@ -96,6 +98,7 @@ export class LockService implements ClientAcceptor {
     this.#options = options;
     this.#access = options.access ?? new AccessControl(undefined);
     this.#load = new ClientLoad(options.clock, options.loadLimits, options.hasTls);
+    this.#turnEnd = new TurnEnd(options.clock);
     this.#views = new ViewFeed(options.clock, this.#load);
     this.#dismissals = new Pacer(options.clock, (stream) => this.#dismiss(stream));
     this.#heartbeats = new HeartbeatBatcher(options.clock, (session, counter) =>
@@ -259,6 +262,7 @@ export class LockService implements ClientAcceptor {
       channel,
       clock: this.#options.clock,
       permissions: new ClientPermissions({ access, credentials: proof ?? {}, denied }),
+      turnEnd: this.#turnEnd,
       views: this.#views,
       heartbeats: this.#heartbeats,
       load: this.#load,
