@@ -229,7 +229,7 @@ export class NodeLifecycle {
   #load(restored: Restored, stored: TableLoader): void {
     warnOfOtherMembers(this.#options.members, restored, this.#options.logger);
     const table = stored.finish();
-    if (table.ok && table.value.founders === undefined) this.#logged = findBootstrap(restored.entries);
+    if (table.ok && table.value.founders === undefined) this.#logged = findBootstrap(restored);
     if (table.ok) this.#join(restored, table.value);
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
     else this.#quarantine(table.error.message);

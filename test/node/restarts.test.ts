@@ -47,6 +47,34 @@ describe('restarts and snapshots', () => {
     expect(cluster.runtime(lagging).digest()?.digest).toBe(cluster.runtime(leader).digest()?.digest);
   });
 
+  it('execute few commands again after a crash, however many there were in each entry', () => {
+    const cluster = new SimulatedCluster(['solo'], { limits: { checkpointCommands: 250 } });
+    cluster.startAll();
+    cluster.untilReady();
+    const client = openOn(cluster, 'solo', 1, { ttlMs: 3_600_000, isHome: false });
+    for (let burst = 0; burst < 20; burst += 1) {
+      const sequences = Array.from({ length: 100 }, () => client.acquire('x', false));
+      cluster.time.until(() => sequences.every((each) => client.answers.has(each)), 5_000, 'it answers');
+    }
+    cluster.kill('solo');
+    let replayed = 0;
+    const ignore = (): void => undefined;
+    cluster.observerOf = () => ({
+      began: ignore,
+      stepped: ignore,
+      asked: ignore,
+      installed: ignore,
+      applied: (_, events) => {
+        replayed += events.filter(({ kind }) => kind === 'answered').length;
+      },
+    });
+
+    cluster.start('solo');
+    cluster.untilReady();
+
+    expect(replayed).toBe(200);
+  });
+
   it('load the same table from checkpoint and log', () => {
     const cluster = new SimulatedCluster(['solo'], { limits: { checkpointEntries: 16, keptEntries: 4 } });
     cluster.startAll();

@@ -9,9 +9,9 @@ export interface LoggedBootstrap {
   readonly isUsed: boolean;
 }
 
-export function findBootstrap(entries: readonly Entry[]): LoggedBootstrap {
+export function findBootstrap(restored: Restored): LoggedBootstrap {
   let isUsed = false;
-  for (const entry of entries) {
+  for (const entry of entriesAfterCheckpoint(restored)) {
     for (const command of commandsIn(entry)) {
       if (command.kind === 'founders') return { founders: command, isUsed: true };
       isUsed ||= command.kind === 'open';
@@ -21,11 +21,15 @@ export function findBootstrap(entries: readonly Entry[]): LoggedBootstrap {
 }
 
 /** The starts of nodes that the stored log has and the stored lock table does not, in the order of the log. */
-export function findStarts({ checkpoint, entries }: Restored): readonly Started[] {
-  return entries
-    .filter(({ index }) => index > checkpoint.position.index)
-    .flatMap((entry) => commandsIn(entry).filter((command) => command.kind === 'started'));
+export function findStarts(restored: Restored): readonly Started[] {
+  return entriesAfterCheckpoint(restored).flatMap((entry) =>
+    commandsIn(entry).filter((command) => command.kind === 'started'),
+  );
 }
+
+/** The table has the effects of the earlier ones, which can have a million commands. */
+const entriesAfterCheckpoint = ({ checkpoint, entries }: Restored): readonly Entry[] =>
+  entries.filter(({ index }) => index > checkpoint.position.index);
 
 /** Empty if the entry cannot be decoded. */
 function commandsIn(entry: Entry): readonly Command[] {
