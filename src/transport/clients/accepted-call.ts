@@ -16,6 +16,7 @@ export class AcceptedCall extends CallWriter {
   handlers: AcceptedCallHandlers;
   readonly #call: ServerInterceptingCallInterface;
   #headers: Metadata | undefined;
+  #wantedReads = 0;
   #status = { code: status.OK, details: 'OK' };
 
   /** No handler is called within this call. */
@@ -27,11 +28,11 @@ export class AcceptedCall extends CallWriter {
     call.start({
       onReceiveMetadata: (headers) => {
         this.#headers = headers;
-        call.startRead();
+        this.#readNext();
       },
       onReceiveMessage: (bytes: Buffer) => {
         this.handlers.message(bytes);
-        call.startRead();
+        this.#readNext();
       },
       onReceiveHalfClose: () => {
         this.handlers.ended();
@@ -60,5 +61,12 @@ export class AcceptedCall extends CallWriter {
 
   protected finish(): void {
     this.#call.sendStatus(this.#status);
+  }
+
+  /** gRPC delivers a waiting message within `startRead`. Thousands can wait, so this loops instead of recursing. */
+  #readNext(): void {
+    this.#wantedReads += 1;
+    if (this.#wantedReads > 1) return;
+    for (; this.#wantedReads > 0; this.#wantedReads -= 1) this.#call.startRead();
   }
 }

@@ -65,9 +65,14 @@ export function callOnSocket({ socket, authority, options }: ReadySocket, terms:
       terms.clock.soon(() => transport.shutdown());
     };
   };
-  const report = (): void => terms.clock.soon(() => terms.ended('the connection was closed without an answer'));
-  // The session may know a better reason, and tells it when the socket has closed.
-  connecting.transport.then(start).catch(() => (socket.closed ? report() : socket.destroy().once('close', report)));
+  connecting.transport.then(start).catch((error: unknown) => {
+    // gRPC rejects with a text if the connection has ended.
+    const text = error instanceof Error ? `gRPC: ${error.message}` : 'the connection was closed without an answer';
+    const report = (): void => terms.clock.soon(() => terms.ended(text));
+    // The session may know a better reason, and tells it when the socket has closed.
+    if (socket.closed) report();
+    else socket.destroy().once('close', report);
+  });
   return () => {
     isOver = true;
     close();

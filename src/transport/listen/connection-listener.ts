@@ -167,6 +167,7 @@ export class ConnectionListener {
   /** The calls of clients are passed to `serve`. Without it, gRPC refuses them. */
   serveClients(serve: ServeClient): void {
     this.#serveClient = serve;
+    // This only makes the path known. The interceptor of `serverOptions` takes the calls.
     this.server.addService(clientService, {});
   }
 

@@ -7,9 +7,15 @@ import type { Http2Server, Http2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { types } from 'node:util';
-import { CallCredentials, type ChannelCredentials, type ChannelOptions, type Client, type Server } from '@grpc/grpc-js';
-import type { Transport } from '@grpc/grpc-js/build/src/transport.js';
-import * as transports from '@grpc/grpc-js/build/src/transport.js';
+import {
+  CallCredentials,
+  type ChannelCredentials,
+  type ChannelOptions,
+  Client,
+  credentials as grpcCredentials,
+  type Server,
+} from '@grpc/grpc-js';
+import type { Http2SubchannelConnector, Transport } from '@grpc/grpc-js/build/src/transport.js';
 import { report, silentLogger } from '../../platform/index.ts';
 
 export interface SocketEvents {
@@ -43,11 +49,9 @@ export function connectTransport(
   created: (session: Http2Session) => void,
 ): { readonly transport: Promise<Transport>; cancel(): void } | undefined {
   const loss = 'clients connect twice, and use more processor time';
-  const { Http2SubchannelConnector } = transports;
-  if (typeof Http2SubchannelConnector !== 'function') return void warnOnce('Http2SubchannelConnector', loss);
-  // The socket is connected, and each call names its own authority. So this target is never used.
-  const target = { scheme: 'unix', path: 'holdfast' };
-  const connector = new Http2SubchannelConnector(target);
+  connectorClass ??= findConnectorClass();
+  if (connectorClass === undefined) return void warnOnce('connector', loss);
+  const connector = new connectorClass(noTarget);
   if (!replaceMethod(connector, 'tcpConnect', loss, () => async () => socket)) return undefined;
   watchSession(connector, 'a port of another protocol is not named as such', created);
   const secured = {
@@ -56,7 +60,7 @@ export function connectTransport(
     getCallCredentials: () => CallCredentials.createEmpty(),
     destroy: () => undefined,
   };
-  return { transport: connector.connect(target, secured, options), cancel: () => connector.shutdown() };
+  return { transport: connector.connect(noTarget, secured, options), cancel: () => connector.shutdown() };
 }
 
 /** Reports each HTTP/2 session of `client` before it reads. */
@@ -72,6 +76,36 @@ export function http2ServersOf(server: Server): readonly Http2Server[] {
   return found;
 }
 
+/** The socket is connected, and each call names its own authority. So nothing ever connects to this target. */
+const noTarget = { scheme: 'unix', path: 'holdfast' };
+
+let connectorClass: typeof Http2SubchannelConnector | undefined;
+
+/** Takes it from an idle client. An import of its file would fail if that has moved, and bundlers could make a second copy. */
+function findConnectorClass(): typeof connectorClass {
+  const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_channelz': 0, 'grpc.enable_http_proxy': 0 };
+  const credentials = grpcCredentials.createInsecure();
+  const client = new Client(`${noTarget.scheme}:${noTarget.path}`, credentials, options);
+  try {
+    const pool = poolOf(client);
+    const create = partOf(pool, 'getOrCreateSubchannel');
+    const subchannel: unknown =
+      typeof create === 'function' && create.call(pool, noTarget, noTarget, options, credentials);
+    const found = partOf(partOf(subchannel, 'connector'), 'constructor');
+    return isConnectorClass(found) ? found : undefined;
+  } catch {
+    return undefined;
+  } finally {
+    client.close();
+  }
+}
+
+const isConnectorClass = (value: unknown): value is typeof Http2SubchannelConnector =>
+  ['connect', 'shutdown'].every((name) => typeof partOf(partOf(value, 'prototype'), name) === 'function');
+
+const poolOf = (client: Client): object | undefined =>
+  partOf(partOf(client.getChannel(), 'internalChannel'), 'subchannelPool');
+
 function watchSession(connector: object, loss: string, created: (session: Http2Session) => void): void {
   afterEachCall(connector, 'createSession', loss, () => {
     const session = partOf(connector, 'session');
@@ -83,8 +117,7 @@ function watchSession(connector: object, loss: string, created: (session: Http2S
 
 /** Reports the objects with which gRPC connects, before it uses them. The client must have a pool of its own. */
 function watchConnectors(client: Client, loss: string, found: (connector: object) => void): void {
-  const pool = partOf(partOf(client.getChannel(), 'internalChannel'), 'subchannelPool');
-  afterEachCall(pool, 'getOrCreateSubchannel', loss, (subchannel) => {
+  afterEachCall(poolOf(client), 'getOrCreateSubchannel', loss, (subchannel) => {
     const connector = partOf(subchannel, 'connector');
     if (connector === undefined) warnOnce('connector', loss);
     else found(connector);
