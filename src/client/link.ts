@@ -20,7 +20,7 @@ import type {
 import { decodeView, type NodeView } from './choice/node-view.ts';
 import { pings } from './choice/thresholds.ts';
 import { type ClusterFacts, factsIn } from './cluster-facts.ts';
-import { Ticker } from './ticker.ts';
+import { Ticker, tickAfter } from './ticker.ts';
 
 /** Why a link has ended or could not be opened. */
 export interface LinkFailure extends Omit<EndpointFailure, 'endpoint'> {
@@ -105,7 +105,7 @@ export class Link {
   #viewedAt = 0;
   #facts: ClusterFacts | undefined;
   #levels: LevelRange | undefined;
-  /** Takes the place of the ticker after a pause of this process. */
+  /** Takes the place of the ticker after a ping, whose answer gets a whole interval. */
   #timer: Timer | undefined;
   #isClosed = false;
   #clusterId: string | undefined;
@@ -309,8 +309,9 @@ export class Link {
 
   /** Counts the intervals without an answer to a ping. A pause of this process counts as one, however long it was. */
   #schedulePing(): void {
-    if (!this.#isAfterPause) return this.#ticker.next(this.#onTick);
-    this.#timer = this.#clock.after(Math.min(pings.afterPauseMs, this.#pingIntervalMs), () => this.#onTick(0));
+    if (this.#misses === 0 && !this.#isAfterPause) return this.#ticker.next(this.#onTick);
+    const intervalMs = this.#isAfterPause ? Math.min(pings.afterPauseMs, this.#pingIntervalMs) : this.#pingIntervalMs;
+    this.#timer = tickAfter(this.#clock, intervalMs, this.#onTick);
   }
 
   readonly #onTick = (lateMs: number): void => {

@@ -23,7 +23,7 @@ import {
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
 import type { ClusterView, ServerMessage } from '../protocol/index.ts';
-import { marginOf } from '../session/index.ts';
+import { heartbeatIntervalOf, marginOf } from '../session/index.ts';
 import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -424,8 +424,10 @@ export class RemoteGateway implements Gateway {
   #acknowledged(id: SessionId, counter: number): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
+    const laterBeats = (session.unacknowledgedBeat ?? counter) - counter;
+    const madeAt = session.beatAt - laterBeats * heartbeatIntervalOf(session.ttlMs);
+    session.confirmedAt = Math.max(session.confirmedAt, madeAt);
     if (session.unacknowledgedBeat === counter) session.unacknowledgedBeat = undefined;
-    session.confirmedAt = session.beatAt;
     session.listener.beatAcknowledged(counter);
   }
 
@@ -507,7 +509,7 @@ class RemoteSession {
   readonly listener: SessionListener;
   /** When the last heartbeat was made. */
   beatAt: number;
-  /** That time at the last acknowledgement. It only paces the dials: `SessionLease` has the exact deadline. */
+  /** About when the newest acknowledged one was made. It only paces the dials: `SessionLease` has the exact deadline. */
   confirmedAt: number;
   /** Requests without a final answer, in the order in which they were made. */
   readonly open: ChurnMap<Sequence, SessionRequest> = new ChurnMap();

@@ -26,8 +26,8 @@ export interface SpareLinkDeps {
   readonly openRequests: () => number;
   /** See `NodeSearch.dialSpare`. A link that can serve comes back through `keep`. */
   readonly dial: (endpoint: string, isUrgent: boolean) => void;
-  /** Such a link has become the spare one. */
-  readonly kept?: () => void;
+  /** Called when the client has a new spare link. */
+  readonly kept: () => void;
 }
 
 /**
@@ -48,7 +48,7 @@ export class SpareLink {
   #timer: Timer | undefined;
   /** The last review has found nothing to wait for, so there is no next one until `changed`. */
   #isResting = false;
-  /** That of the last review. */
+  /** The spread time that the node in use had at the last review. */
   #spreadMs = 0;
   #reviewsAt = 0;
   /** The next review has been brought forward. Drawing its time again could put it off for ever. */
@@ -94,7 +94,7 @@ export class SpareLink {
     this.drop();
     this.#link = link;
     link.isSpare = true;
-    this.#deps.kept?.();
+    this.#deps.kept();
     if (measured.spare.isAvoided) placement.failed(link.endpoint);
     else placement.reached(link.endpoint);
     this.#chooseAndAct({ kind: 'spare-opened' });

@@ -3,6 +3,11 @@ import type { Clock, Timer } from '../platform/index.ts';
 /** `lateMs`: by the wall clock, which also shows a suspend. */
 type Tick = (lateMs: number) => void;
 
+export function tickAfter(clock: Clock, ms: number, tick: Tick): Timer {
+  const dueAt = clock.wall() + ms;
+  return clock.after(ms, () => tick(clock.wall() - dueAt));
+}
+
 /** One timer for all links of a client, so that its process wakes up once in each interval. */
 export class Ticker {
   readonly #clock: Clock;
@@ -26,9 +31,7 @@ export class Ticker {
   }
 
   #start(): void {
-    const dueAt = this.#clock.wall() + this.#intervalMs;
-    this.#timer = this.#clock.after(this.#intervalMs, () => {
-      const lateMs = this.#clock.wall() - dueAt;
+    this.#timer = tickAfter(this.#clock, this.#intervalMs, (lateMs) => {
       for (const tick of this.#waiting.splice(0)) tick(lateMs);
     });
   }

@@ -38,8 +38,8 @@ export const waitingConnectionsMin: number = 4;
 /** Counting can take a microsecond for each descriptor, so a measurement is used for a millisecond per this many. */
 const descriptorsPerMs = 50;
 
-/** A measurement is also used until the reserve could be reached at that rate, for at most this many milliseconds. */
-const farFromLimitMs = 250;
+/** While this many descriptors are free, a measurement is used for at least this many milliseconds. */
+const plenty = { free: 8 * reserveMax, ms: 250 };
 
 /**
  * The file descriptors that connections must leave free for the log, for peers, and for the application that embeds the
@@ -79,8 +79,7 @@ export class DescriptorReserve {
     } else this.#use = found === 'unknown' ? undefined : found;
     this.#connectionsWhenMeasured = connections();
     const { open, limit } = this.#use ?? { open: reserveMax, limit: 0 };
-    const untilShortMs = Math.min((limit - open - reserveMax) / descriptorsPerMs, farFromLimitMs);
-    this.#validUntil = clock.now() + Math.max(open / descriptorsPerMs, untilShortMs);
+    this.#validUntil = clock.now() + Math.max(open / descriptorsPerMs, limit - open >= plenty.free ? plenty.ms : 0);
   }
 }
 

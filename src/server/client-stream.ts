@@ -61,7 +61,7 @@ export interface ClientStreamDeps {
   readonly channel: ClientChannel;
   readonly permissions: ClientPermissions;
   /** These four are shared by all streams of the node. */
-  readonly turnEnd?: Pick<Clock, 'soon'>;
+  readonly turnEnd: Pick<Clock, 'soon'>;
   readonly views: { readonly current: ClusterView | undefined };
   readonly heartbeats: Pick<HeartbeatBatcher, 'beat'>;
   readonly load: Pick<ClientLoad, 'retryAfterMs'>;
@@ -133,7 +133,7 @@ export class ClientStream {
   constructor(deps: ClientStreamDeps) {
     this.#deps = deps;
     this.#exemption = deps.exemption;
-    this.#batcher = new FrameBatcher(deps.channel, deps.turnEnd ?? deps.clock);
+    this.#batcher = new FrameBatcher(deps.channel, deps.turnEnd);
     const send = (message: ServerMessage): void => this.#send(message);
     const node = new VisibleQueries(
       deps.node,

@@ -2,8 +2,8 @@ import type { SessionId } from '../commands/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 
 /**
- * The time between two batches, in milliseconds. Each is half of the time after which a client finds an answer late: any
- * client, and one with the default TTL at a crowded node.
+ * The time between two batches, in milliseconds. No client finds an answer late before 100 ms. At a crowded node and with the
+ * default TTL, none does before 250 ms. Gathering may take half of that.
  */
 const pauseMs = { min: 50, max: 125 };
 

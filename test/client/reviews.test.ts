@@ -30,6 +30,7 @@ function client(changes: Partial<NodeView>, isSlow = false) {
     meter,
     logger: silentLogger,
     serving: () => link,
+    kept: () => undefined,
     openRequests: () => 0,
     dial: () => seen.dialSeconds.push(Math.round(clock.time.now / 1_000)),
   });

@@ -114,3 +114,20 @@ it('the first heartbeat after a pause is passed on at once, and later ones toget
 
   expect([atOnce, passed]).toEqual([['1/1'], ['1/1', '2/2', '3/1']]);
 });
+
+it.each([
+  ['waits for a sixteenth of its interval', [1_600], 100],
+  ['waits for 125 ms at most', [60_000], 125],
+  ['with a short interval waits as long as any other', [200], 50],
+  ['is passed on with one that cannot wait so long', [2_000, 0, 2_000], 50],
+])('a heartbeat in a crowd %s', (_, intervalsMs, waitMs) => {
+  const clock = new VirtualClock();
+  const passedAt: number[] = [];
+  const batcher = new HeartbeatBatcher(clock, () => passedAt.push(Math.round(clock.time.now)));
+
+  batcher.beat(9, 1);
+  for (const [session, intervalMs] of intervalsMs.entries()) batcher.beat(session, 1, intervalMs);
+  clock.pass(1_000);
+
+  expect(passedAt).toEqual([0, ...intervalsMs.map(() => waitMs)]);
+});

@@ -34,6 +34,7 @@ export class StreamHarness {
   /** `levelMax`: the highest feature level that the client knows. */
   constructor(levelMax: number = knownLevels.max) {
     this.stream = new ClientStream({
+      turnEnd: this.clock,
       node: new Proxy(this.cluster.node, {
         get: (node, key) => {
           if (key === 'hasRoom') return this.hasRoom;

@@ -25,8 +25,8 @@ export const endpointMutants: readonly Mutant[] = [
     id: 'endpoint-one-attempt',
     guard: 'an attempt that hangs does not block its endpoint',
     in: 'Attempts',
-    find: 'first.startedAt >= aloneMs',
-    plant: 'first.startedAt >= Number.POSITIVE_INFINITY',
+    find: 'connecting < 2',
+    plant: 'connecting < 0',
     killer: balancers,
   },
   {

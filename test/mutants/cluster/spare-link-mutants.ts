@@ -46,7 +46,7 @@ export const spareLinkMutants: readonly Mutant[] = [
     id: 'spare-node-vouches',
     guard: 'a node acknowledges no heartbeat by itself',
     in: 'ClientStream',
-    find: 'this.#deps.heartbeats.beat(message.session, message.counter);',
+    find: 'this.#beat(message.session, message.counter);',
     plant: 'this.#send(message);',
     killer: spare,
   },
@@ -134,8 +134,8 @@ export const spareLinkMutants: readonly Mutant[] = [
     id: 'shed-heartbeat',
     guard: 'an overloaded node sheds no heartbeat',
     in: 'ClientStream',
-    find: 'if (this.#sessions.has(message.session)) this.#deps.heartbeats',
-    plant: 'if (this.#sessions.has(message.session) && !this.#deps.load.retryAfterMs) this.#deps.heartbeats',
+    find: 'this.#deps.heartbeats.beat(',
+    plant: 'if (!this.#deps.load.retryAfterMs) this.#deps.heartbeats.beat(',
     killer: overload,
   },
   {
@@ -213,7 +213,7 @@ export const spareLinkMutants: readonly Mutant[] = [
   {
     id: 'sick-full-node-taken',
     guard: 'a new client passes over a node that would refuse it',
-    in: 'Connection',
+    in: 'LowDiskWatch',
     find: 'this.#lowDisks.length <= failover.lowDisksMax',
     plant: 'this.#lowDisks.length < 0',
     killer: sick,
