@@ -1,5 +1,5 @@
 import { CommandProcess } from '../processes/command-process.ts';
-import { cpuUsOf } from '../processes/cost.ts';
+import { cpuUsOf, residentMiBOf } from '../processes/cost.ts';
 import { sum } from '../statistics.ts';
 import { share } from '../workloads/contended.ts';
 import type { Cluster } from './cluster.ts';
@@ -37,6 +37,10 @@ export class Fleet {
 
   get cpuUs(): number {
     return sum(this.#generators.map(({ pid }) => cpuUsOf(pid)));
+  }
+
+  get residentMiB(): number {
+    return sum(this.#generators.map(({ pid }) => residentMiBOf(pid)));
   }
 
   /** Gives all processes the same command. */

@@ -9,6 +9,7 @@ import type { FaultName, Sizes } from './settings.ts';
 export interface FleetRun extends Run {
   readonly sizes: Sizes;
   readonly faults: readonly FaultName[];
+  readonly withoutObservers: boolean;
   readonly services: readonly Service[];
 }
 

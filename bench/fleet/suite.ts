@@ -14,6 +14,7 @@ interface Settings extends Sizes {
   readonly subjects: readonly ServiceName[] | undefined;
   readonly faults: readonly FaultName[];
   readonly tls: boolean;
+  readonly withoutObservers: boolean;
   readonly quick: boolean;
 }
 
@@ -34,6 +35,7 @@ export const fleetSuite: Suite<Settings> = {
     subjects: someOf(serviceNames, 'the subjects'),
     faults: someOf(faultNames, 'the faults in failover'),
     tls: toggle('Holdfast uses TLS in failover'),
+    withoutObservers: toggle('idle leaves out the cluster with observers'),
     quick: toggle('only shows that the parts work'),
     clients: count('clients in failover'),
     activePercent: count('how many in a hundred of them make pairs', 0),
@@ -49,12 +51,21 @@ export const fleetSuite: Suite<Settings> = {
     killAfterMs: count('time for each stop of a rolling update'),
     clientsPerProcess: count('clients in one process, at most'),
   },
-  defaults: { ...fullSizes, peers: false, subjects: undefined, faults: faultNames, tls: false, quick: false },
+  defaults: {
+    ...fullSizes,
+    peers: false,
+    subjects: undefined,
+    faults: faultNames,
+    tls: false,
+    withoutObservers: false,
+    quick: false,
+  },
   defaultsFor: ({ quick }) => (quick === true ? quickSizes : {}),
   measure: async (run, settings) => {
     const chosen = chosenParts(run, parts);
     if (settings.tls && chosen.some((part) => part !== failover)) throw new UsageError('--tls needs --only failover');
-    const fleetRun = { ...run, sizes: settings, faults: settings.faults, services: chosenServices(run, settings) };
+    const { faults, withoutObservers } = settings;
+    const fleetRun = { ...run, sizes: settings, faults, withoutObservers, services: chosenServices(run, settings) };
     for (const part of chosen) await attempt(run, part.name, () => part.measure(fleetRun));
   },
 };

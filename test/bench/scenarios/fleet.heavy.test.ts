@@ -22,6 +22,8 @@ describe('the benchmark of many clients', () => {
 
     expect(table).toMatch(/idle +\| holdfast \| holdfast with 3 observers /);
     expect(table).toMatch(/20 idle clients: CPU of the busiest node \[% of a core\] +\| +[\d.]+ \| +\d/);
+    expect(table).toMatch(/CPU of each client \[us\/s\] +\| +\d/);
+    expect(table).toMatch(/until all hold \[ms\] +\| +(?!0 )\d/);
     expect(stderr).toMatch(/with 3 observers: open files (\d+\/){5}\d+/);
     expect(table).toMatch(/opened and closed: sessions\/s +\| +\d/);
   });
