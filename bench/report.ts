@@ -11,6 +11,7 @@ const comparedSubjects = [
   ['holdfast-thread', 'holdfast'],
   ['holdfast', 'etcd'],
   ['holdfast', 'zookeeper'],
+  ['holdfast', 'redlock-always'],
 ] as const;
 
 const ratioTables = {

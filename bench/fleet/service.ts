@@ -5,17 +5,20 @@ import type { ServerCommand } from '../processes/server.ts';
 import { etcd } from '../subjects/etcd.ts';
 import { makeCertificates } from '../subjects/feature.ts';
 import type { Peer } from '../subjects/peer.ts';
+import { redlockPeer } from '../subjects/redlock.ts';
 import { zookeeperPeer } from '../subjects/zookeeper.ts';
 import type { Target } from './generator/messages.ts';
 import { retried } from './generator/waiting.ts';
 
-export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper';
+export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper' | 'redlock-always';
 
 /** How the servers of a service are started and watched. The first three vote. */
 export interface Service {
   readonly name: ServiceName;
   /** Further servers, which wait until `admit` has been called with the addresses of the voters. */
   readonly observers?: { readonly count: number; admit(endpoints: readonly string[]): Promise<void> };
+  /** Its clients can only make pairs. */
+  readonly lacksSessions?: boolean;
   /** Ports that each server needs; the first is for clients. */
   readonly portsEach: number;
   /** Each of `folders` and `ports` is for one server. */
@@ -105,6 +108,16 @@ export const zookeeperService = (packages: string): Service => ({
   target: () => ({ kind: 'zookeeper', packages }),
   isReady: async ([port = 0]) => /^Mode: (leader|follower)$/m.test(await fourLetters(port, 'srvr')),
   isLeader: async ([port = 0]) => /^Mode: leader$/m.test(await fourLetters(port, 'srvr')),
+});
+
+/** The servers are independent, and each client waits until they are ready. */
+export const redlockService = (packages: string): Service => ({
+  name: 'redlock-always',
+  lacksSessions: true,
+  ...serversOf(redlockPeer(packages, 'always')),
+  target: () => ({ kind: 'redlock', packages }),
+  isReady: async () => true,
+  isLeader: async () => false,
 });
 
 /** Throws if the service is not installed. */

@@ -10,6 +10,9 @@ export interface Sizes {
   readonly activePercent: number;
   readonly idleClients: number;
   readonly connectClients: number;
+  /** Of `pairs`, and for how long their load does not count. */
+  readonly callers: number;
+  readonly warmMs: number;
   /** Of `crowd`. */
   readonly sessions: number;
   /** Runs of each fault with this checkout, and with each other subject. */
@@ -34,6 +37,9 @@ export const fullSizes: Sizes = {
   activePercent: 10,
   idleClients: 5_000,
   connectClients: 500,
+  callers: 256,
+  // Busy clients of Holdfast take about 15 s to move to the leader.
+  warmMs: 25_000,
   sessions: 100_000,
   runs: 10,
   otherRuns: 1,
@@ -52,6 +58,8 @@ export const quickSizes: Sizes = {
   clients: 20,
   idleClients: 20,
   connectClients: 20,
+  callers: 8,
+  warmMs: 500,
   sessions: 1_100,
   runs: 1,
   rounds: 1,

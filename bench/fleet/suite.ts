@@ -5,7 +5,15 @@ import { connect } from './connect.ts';
 import { crowd } from './crowd.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
-import { etcdService, holdfastService, type Service, type ServiceName, zookeeperService } from './service.ts';
+import { pairs } from './pairs.ts';
+import {
+  etcdService,
+  holdfastService,
+  redlockService,
+  type Service,
+  type ServiceName,
+  zookeeperService,
+} from './service.ts';
 import { sessions } from './sessions.ts';
 import { type FaultName, faultNames, fullSizes, quickSizes, type Sizes } from './settings.ts';
 
@@ -18,9 +26,9 @@ interface Settings extends Sizes {
   readonly quick: boolean;
 }
 
-const parts = [failover, idle, connect, sessions, crowd];
+const parts = [failover, idle, connect, pairs, sessions, crowd];
 
-const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'etcd', 'zookeeper'];
+const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'etcd', 'zookeeper', 'redlock-always'];
 
 export const fleetSuite: Suite<Settings> = {
   name: 'fleet',
@@ -31,7 +39,7 @@ export const fleetSuite: Suite<Settings> = {
   comparison: 'medians',
   needsLinux: true,
   options: {
-    peers: toggle('also etcd and ZooKeeper'),
+    peers: toggle('also etcd and ZooKeeper, and Redlock in pairs'),
     subjects: someOf(serviceNames, 'the subjects'),
     faults: someOf(faultNames, 'the faults in failover'),
     tls: toggle('Holdfast uses TLS in failover'),
@@ -41,6 +49,8 @@ export const fleetSuite: Suite<Settings> = {
     activePercent: count('how many in a hundred of them make pairs', 0),
     idleClients: count('clients in idle'),
     connectClients: count('clients in each round of connect'),
+    callers: count('clients in pairs'),
+    warmMs: count('load before the first sample of pairs', 0),
     sessions: count('sessions in crowd'),
     runs: count('runs of each fault'),
     otherRuns: count('the same for the other subjects'),
@@ -65,19 +75,31 @@ export const fleetSuite: Suite<Settings> = {
     const chosen = chosenParts(run, parts);
     if (settings.tls && chosen.some((part) => part !== failover)) throw new UsageError('--tls needs --only failover');
     const { faults, withoutObservers } = settings;
-    const fleetRun = { ...run, sizes: settings, faults, withoutObservers, services: chosenServices(run, settings) };
-    for (const part of chosen) await attempt(run, part.name, () => part.measure(fleetRun));
+    const all = chosenServices(run, settings);
+    for (const part of chosen) {
+      const services = all.filter(({ lacksSessions }) => part === pairs || lacksSessions !== true);
+      await attempt(run, part.name, () =>
+        part.measure({ ...run, sizes: settings, faults, withoutObservers, services }),
+      );
+    }
   },
 };
 
 function chosenServices(run: Run, { subjects, peers, tls }: Settings): readonly Service[] {
-  const isAskedFor = { holdfast: true, other: run.otherRoot !== undefined, etcd: peers, zookeeper: peers };
+  const isAskedFor = {
+    holdfast: true,
+    other: run.otherRoot !== undefined,
+    etcd: peers,
+    zookeeper: peers,
+    'redlock-always': peers && chosenParts(run, parts).includes(pairs),
+  };
   return (subjects ?? serviceNames.filter((name) => isAskedFor[name])).map((name) => serviceNamed(run, name, tls));
 }
 
 function serviceNamed({ root, otherRoot }: Run, name: ServiceName, hasTls: boolean): Service {
   if (name === 'etcd') return etcdService(peerPackagesOf(root));
   if (name === 'zookeeper') return zookeeperService(peerPackagesOf(root));
+  if (name === 'redlock-always') return redlockService(peerPackagesOf(root));
   const built = name === 'holdfast' ? root : otherRoot;
   if (built === undefined) throw new UsageError('the subject "other" needs --compare');
   return holdfastService(name, built, hasTls);

@@ -1,4 +1,6 @@
+import { openRedlock } from '../../adapters/redlock.ts';
 import { answerCommands, endWithParent } from '../../processes/answer-commands.ts';
+import { type Caller, Callers } from './callers.ts';
 import { Churn, openingsPerConnection } from './churn.ts';
 import type { Connect } from './client.ts';
 import { etcdChurn, etcdClients } from './etcd.ts';
@@ -17,10 +19,20 @@ endWithParent();
 
 async function clientsOfTarget(): Promise<Connect> {
   if (target.kind === 'holdfast') return await holdfastClients(target, endpoints);
+  if (target.kind === 'redlock') return () => Promise.reject(new Error('Redlock has no sessions'));
   return (target.kind === 'etcd' ? etcdClients : zookeeperClients)(target.packages, endpoints);
 }
 
-const holders = new Holders(await clientsOfTarget(), prefix);
+const connect = await clientsOfTarget();
+
+function connectCaller(): Promise<Caller> {
+  if (target.kind !== 'redlock') return connect();
+  const ports = endpoints.map((endpoint) => Number(endpoint.split(':')[1]));
+  return openRedlock({ kind: 'redlock', packages: target.packages, ports, ttlMs });
+}
+
+const holders = new Holders(connect, prefix);
+const callers = new Callers(connectCaller, prefix);
 const pairs = new PairMaker();
 
 /** Loaded when it is needed, because it brings a second copy of the library. */
@@ -50,6 +62,8 @@ answerCommands<Commands, Answers>({
   activity: async () => ({ ...pairs.take(), sessions: churn.takeCount() }),
   audit: () => holders.audit(),
   retake: () => holders.retake().then(done),
+  startCallers: ({ count }) => callers.start(count).then(done),
+  countPairs: async () => ({ pairs: callers.countPairs() }),
   churn: (command) => churn.run(command),
   openSessions: async ({ count }) => (await light()).open(count).then(done),
   confirmSessions: async ({ sinceMs }) => (await light()).confirm(sinceMs),

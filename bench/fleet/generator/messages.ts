@@ -11,7 +11,7 @@ export type Target =
       readonly tls?: string | undefined;
     }
   | {
-      readonly kind: 'etcd' | 'zookeeper';
+      readonly kind: 'etcd' | 'zookeeper' | 'redlock';
       /** The folder in which the client is installed. */
       readonly packages: string;
     };
@@ -39,6 +39,10 @@ export interface Commands {
   readonly audit: Nothing;
   /** Those that the last audit found without a lock take it again. */
   readonly retake: Nothing;
+  /** Connects clients, each of which then makes one pair after the other. */
+  readonly startCallers: { readonly count: number };
+  /** The pairs of these clients so far. Fails if one of their calls has. */
+  readonly countPairs: Nothing;
   /** Opens and closes sessions over connections that it keeps for the next such command. */
   readonly churn: { readonly connections: number; readonly windowMs: number };
   /** Opens sessions over light connections, and sends their heartbeats from then on. */
@@ -55,6 +59,8 @@ export interface Answers {
   readonly activity: Activity & { readonly sessions: number };
   readonly audit: Losses;
   readonly retake: Nothing;
+  readonly startCallers: Nothing;
+  readonly countPairs: { readonly pairs: number };
   readonly churn: { readonly closed: number; readonly elapsedMs: number };
   readonly openSessions: Nothing;
   readonly confirmSessions: SessionsReport;

@@ -28,6 +28,13 @@ describe('the benchmark of many clients', () => {
     expect(table).toMatch(/opened and closed: sessions\/s +\| +\d/);
   });
 
+  it('counts the pairs of callers that each have a client', async () => {
+    const { stdout: table } = await measure('--only', 'pairs', '--window-ms', '2000');
+
+    expect(table).toMatch(/8 clients: pairs\/s +\| +(?!0 )\d/);
+    expect(table).toMatch(/CPU of the clients for a pair \[us\] +\| +\d/);
+  });
+
   it('keeps light sessions through a killed leader, and times a dashboard', async () => {
     const { stdout: table } = await measure('--only', 'crowd');
 
