@@ -10,8 +10,6 @@ import type { Service } from './service.ts';
 
 const askEveryMs = 100;
 
-const voterCount = 3;
-
 /** Under a storm of connections, a server can take this long to start or to be elected. */
 const answerMsMax = 120_000;
 
@@ -95,7 +93,7 @@ export class ClusterNode {
   }
 }
 
-/** Three voters and the observers of the service, in processes of their own. */
+/** The voters and the observers of the service, in processes of their own. */
 export class Cluster {
   readonly nodes: readonly ClusterNode[];
   readonly target: Target;
@@ -106,12 +104,13 @@ export class Cluster {
   private constructor(nodes: readonly ClusterNode[], target: Target) {
     this.nodes = nodes;
     this.target = target;
-    this.hasSpares = target.kind === 'holdfast';
+    this.hasSpares = target.kind === 'holdfast' && nodes.length > 1;
     this.#filesAtStart = this.#openFiles;
   }
 
   /** Runs `work` with a new cluster, whose files are below `parent`. */
   static async with<T>(service: Service, parent: string, work: (cluster: Cluster) => Promise<T>): Promise<T> {
+    const voterCount = service.voters ?? 3;
     const folder = await mkdtemp(join(parent, `${service.name}-`));
     const folders = Array.from({ length: voterCount + (service.observers?.count ?? 0) }, (_, at) =>
       join(folder, `${at}`),

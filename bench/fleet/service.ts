@@ -12,9 +12,13 @@ import { retried } from './generator/waiting.ts';
 
 export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper' | 'redlock-always';
 
-/** How the servers of a service are started and watched. The first three vote. */
+export const isHoldfast = ({ name }: Service): boolean => name === 'holdfast' || name === 'other';
+
+/** How the servers of a service are started and watched. */
 export interface Service {
   readonly name: ServiceName;
+  /** How many servers vote. Default: three. */
+  readonly voters?: number;
   /** Further servers, which wait until `admit` has been called with the addresses of the voters. */
   readonly observers?: { readonly count: number; admit(endpoints: readonly string[]): Promise<void> };
   /** Its clients can only make pairs. */
@@ -52,7 +56,10 @@ export function holdfastService(name: ServiceName, root: string, hasTls = false)
     portsEach: 2,
     commands: async (folders, ports) => {
       if (hasTls) makeCertificates(certificatesOf(folders), { root, nodeIds });
-      const members = nodeIds.map((id, at) => `${id}=127.0.0.1:${ports[at]?.[0]}`).join(',');
+      const members = nodeIds
+        .slice(0, folders.length)
+        .map((id, at) => `${id}=127.0.0.1:${ports[at]?.[0]}`)
+        .join(',');
       return folders.map((folder, at) => {
         const [id = '', [port, healthPort] = []] = [[...nodeIds, ...observerIds][at], ports[at]];
         const flags = {

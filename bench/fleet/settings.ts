@@ -4,7 +4,7 @@ export type FaultName = (typeof faultNames)[number];
 
 /** How much each part measures. Times are milliseconds. */
 export interface Sizes {
-  /** Of `failover`. */
+  /** Of `failover` and `restart`. */
   readonly clients: number;
   /** How many in a hundred of those make pairs. With 0, no sessions are opened either. */
   readonly activePercent: number;
@@ -15,7 +15,7 @@ export interface Sizes {
   readonly warmMs: number;
   /** Of `crowd`. */
   readonly sessions: number;
-  /** Runs of each fault with this checkout, and with each other subject. */
+  /** Runs of each fault with this checkout, and with each other subject. In `restart`, all have `runs`. */
   readonly runs: number;
   readonly otherRuns: number;
   /** Samples of all other figures. */
@@ -24,9 +24,9 @@ export interface Sizes {
   readonly windowMs: number;
   /** For how long the number of connections must be steady. */
   readonly steadyMs: number;
-  /** Between the restarts of a rolling update. */
+  /** Between the restarts of a rolling update, and before each of `restart`. */
   readonly pauseMs: number;
-  /** A node that takes longer to stop in a rolling update is killed. */
+  /** A node that takes longer to stop is killed. */
   readonly killAfterMs: number;
   /** Clients in one process, at most. */
   readonly clientsPerProcess: number;

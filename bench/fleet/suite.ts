@@ -6,6 +6,7 @@ import { crowd } from './crowd.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { pairs } from './pairs.ts';
+import { restart } from './restart.ts';
 import {
   etcdService,
   holdfastService,
@@ -26,7 +27,7 @@ interface Settings extends Sizes {
   readonly quick: boolean;
 }
 
-const parts = [failover, idle, connect, pairs, sessions, crowd];
+const parts = [failover, restart, idle, connect, pairs, sessions, crowd];
 
 const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'etcd', 'zookeeper', 'redlock-always'];
 
@@ -45,20 +46,20 @@ export const fleetSuite: Suite<Settings> = {
     tls: toggle('Holdfast uses TLS in failover'),
     withoutObservers: toggle('idle leaves out the cluster with observers'),
     quick: toggle('only shows that the parts work'),
-    clients: count('clients in failover'),
+    clients: count('clients in failover and restart'),
     activePercent: count('how many in a hundred of them make pairs', 0),
     idleClients: count('clients in idle'),
     connectClients: count('clients in each round of connect'),
     callers: count('clients in pairs'),
     warmMs: count('load before the first sample of pairs', 0),
     sessions: count('sessions in crowd'),
-    runs: count('runs of each fault'),
-    otherRuns: count('the same for the other subjects'),
+    runs: count('runs of each fault, and restarts in restart'),
+    otherRuns: count('runs of each fault for the other subjects'),
     rounds: count('samples of all other figures'),
     windowMs: count('the time of a sample'),
     steadyMs: count('for how long the number of connections must be steady'),
-    pauseMs: count('pause between the restarts of a rolling update', 0),
-    killAfterMs: count('time for each stop of a rolling update'),
+    pauseMs: count('pause between the restarts of a rolling update or a single node', 0),
+    killAfterMs: count('time for each graceful stop'),
     clientsPerProcess: count('clients in one process, at most'),
   },
   defaults: {

@@ -35,6 +35,15 @@ describe('the benchmark of many clients', () => {
     expect(table).toMatch(/CPU of the clients for a pair \[us\] +\| +\d/);
   });
 
+  it('stops and kills a single node in turn, and waits for its holders', async () => {
+    const { stdout: table } = await measure('--only', 'restart', '--runs', '3', '--clients', '8');
+
+    expect(table).toMatch(/stop: runs +\| +2 /);
+    expect(table).toMatch(/kill: runs +\| +1 /);
+    expect(table).toMatch(/kill: holders neither served nor lost +\| +0 /);
+    expect(table).toMatch(/kill: away, from the exit until ready \[s\] +\| +(?!0 )\d/);
+  });
+
   it('keeps light sessions through a killed leader, and times a dashboard', async () => {
     const { stdout: table } = await measure('--only', 'crowd');
 
