@@ -59,7 +59,7 @@ function measure(run: FleetRun, service: Service): Promise<void> {
       reportAt(scene, 'no fault')('lost locks', '', lost);
       let hasLosers = lost > 0;
       for (const fault of run.faults) {
-        const all = await repeated(name === 'holdfast' ? runs : otherRuns, async (round) => {
+        const all = await repeated(name === 'holdfast' || name === 'mixed' ? runs : otherRuns, async (round) => {
           if (hasLosers) await retake(scene);
           const outcome = await runOnce(scene, fault, round);
           hasLosers = outcome.lost > 0;

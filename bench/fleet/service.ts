@@ -10,9 +10,9 @@ import { zookeeperPeer } from '../subjects/zookeeper.ts';
 import type { Target } from './generator/messages.ts';
 import { retried } from './generator/waiting.ts';
 
-export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper' | 'redlock-always';
+export type ServiceName = 'holdfast' | 'other' | 'mixed' | 'etcd' | 'zookeeper' | 'redlock-always';
 
-export const isHoldfast = ({ name }: Service): boolean => name === 'holdfast' || name === 'other';
+export const isHoldfast = ({ name }: Service): boolean => ['holdfast', 'other', 'mixed'].includes(name);
 
 /** How the servers of a service are started and watched. */
 export interface Service {
@@ -47,7 +47,7 @@ async function jsonAt<T>(url: string, request: RequestInit = {}): Promise<T> {
 }
 
 /** `holdfast serve` of the checkout at `root`, with default options. The second port is that of the health checks. */
-export function holdfastService(name: ServiceName, root: string, hasTls = false): Service {
+export function holdfastService(name: ServiceName, root: string, hasTls = false, clientsRoot: string = root): Service {
   const certificatesOf = ([first = '']: readonly string[]): string => join(first, 'certificates');
   const readiness = ([, healthPort]: readonly number[]): Promise<{ status: string; role: string }> =>
     jsonAt(urlOf(healthPort, '/readyz'));
@@ -75,7 +75,11 @@ export function holdfastService(name: ServiceName, root: string, hasTls = false)
         return { command: process.execPath, args, cwd: folder, log: join(folder, 'log') };
       });
     },
-    target: (folders) => ({ kind: 'holdfast', root, tls: hasTls ? join(certificatesOf(folders), 'bench') : undefined }),
+    target: (folders) => ({
+      kind: 'holdfast',
+      root: clientsRoot,
+      tls: hasTls ? join(certificatesOf(folders), 'bench') : undefined,
+    }),
     isReady: async (ports) => (await readiness(ports)).status === 'ok',
     isLeader: async (ports) => (await readiness(ports)).role === 'leader',
   };

@@ -29,7 +29,7 @@ interface Settings extends Sizes {
 
 const parts = [failover, restart, idle, connect, pairs, sessions, crowd];
 
-const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'etcd', 'zookeeper', 'redlock-always'];
+const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'mixed', 'etcd', 'zookeeper', 'redlock-always'];
 
 export const fleetSuite: Suite<Settings> = {
   name: 'fleet',
@@ -90,6 +90,7 @@ function chosenServices(run: Run, { subjects, peers, tls }: Settings): readonly 
   const isAskedFor = {
     holdfast: true,
     other: run.otherRoot !== undefined,
+    mixed: false,
     etcd: peers,
     zookeeper: peers,
     'redlock-always': peers && chosenParts(run, parts).includes(pairs),
@@ -102,6 +103,6 @@ function serviceNamed({ root, otherRoot }: Run, name: ServiceName, hasTls: boole
   if (name === 'zookeeper') return zookeeperService(peerPackagesOf(root));
   if (name === 'redlock-always') return redlockService(peerPackagesOf(root));
   const built = name === 'holdfast' ? root : otherRoot;
-  if (built === undefined) throw new UsageError('the subject "other" needs --compare');
-  return holdfastService(name, built, hasTls);
+  if (built === undefined) throw new UsageError(`the subject "${name}" needs --compare`);
+  return holdfastService(name, name === 'mixed' ? root : built, hasTls, built);
 }
