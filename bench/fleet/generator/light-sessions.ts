@@ -49,11 +49,14 @@ interface LightSession {
 /** Many sessions on each connection, directly on the gateway: they hold nothing, and cost the generator little. */
 export class LightSessions {
   readonly #endpoints: readonly string[];
+  readonly #tls: string | undefined;
   readonly #sessions: LightSession[] = [];
   #longestGapMs = 0;
 
-  constructor(endpoints: readonly string[]) {
+  /** `tls` is the directory with the certificate of the clients. */
+  constructor(endpoints: readonly string[], tls: string | undefined) {
     this.#endpoints = endpoints;
+    this.#tls = tls;
   }
 
   async connectForChurn(): Promise<OpenAndClose> {
@@ -77,11 +80,12 @@ export class LightSessions {
   }
 
   #connect(): Promise<RemoteGateway> {
-    const { endpoints, label, logger } = checkClientOptions({ endpoints: this.#endpoints });
+    const { endpoints, label, logger, tls } = checkClientOptions({ endpoints: this.#endpoints, tls: this.#tls });
     const gateway = new RemoteGateway({
       endpoints,
       label,
       logger,
+      tls: tls && { certificates: () => tls.current },
       insecure: false,
       clusterId: undefined,
       requireLeader: true,

@@ -38,7 +38,8 @@ const pairs = new PairMaker();
 /** Loaded when it is needed, because it brings a second copy of the library. */
 let loading: Promise<LightSessions> | undefined;
 const light = (): Promise<LightSessions> => {
-  loading ??= import('./light-sessions.ts').then(({ LightSessions }) => new LightSessions(endpoints));
+  const tls = target.kind === 'holdfast' ? target.tls : undefined;
+  loading ??= import('./light-sessions.ts').then(({ LightSessions }) => new LightSessions(endpoints, tls));
   return loading;
 };
 

@@ -9,8 +9,8 @@ const measure = (...args: readonly string[]): Promise<{ stdout: string; stderr: 
   promisify(execFile)(process.execPath, [program, 'fleet', '--quick', ...args]);
 
 describe('the benchmark of many clients', () => {
-  it('kills and freezes the leader, and counts the lost locks', async () => {
-    const { stdout: table } = await measure('--only', 'failover', '--faults', 'kill,freeze');
+  it('kills and freezes the leader of a cluster with TLS, and counts the lost locks', async () => {
+    const { stdout: table } = await measure('--only', 'failover', '--faults', 'kill,freeze', '--tls');
 
     expect(table).toMatch(/kill: runs with a loss +\| +[01] /);
     expect(table).toMatch(/freeze: sessions opened and closed \[\/s\] +\| +(?!0 )\d/);
