@@ -1,4 +1,5 @@
 import type { Dial } from '../client/index.ts';
+import type { Timer } from '../platform/index.ts';
 import type {
   ClientAcceptor,
   ClientChannel,
@@ -11,9 +12,12 @@ import type { NodeClock } from './node-clock.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-type ListeningProcess = Pick<SimulatedProcess, 'nodeId' | 'clock' | 'clients' | 'isAlive'> & {
+type ListeningProcess = Pick<SimulatedProcess, 'nodeId' | 'clock' | 'clients' | 'queue' | 'isAlive'> & {
   readonly service: ClientAcceptor;
 };
+
+/** A connection when its node takes it from the queue. `late`: it has waited for longer than its `dialTimeoutMs`. */
+export type Dequeued = 'in-time' | 'late' | 'abandoned';
 
 /** What client streams need from the simulated network. Hosts are node ids and names of clients. */
 export interface ClientNetworkDeps {
@@ -25,6 +29,8 @@ export interface ClientNetworkDeps {
   delayMs(from: string, to: string): number;
   /** Called when a message reaches its host. The callee delivers it, at once or later. Default: at once. */
   arriving?(from: string, to: string, deliver: () => void): void;
+  /** Called when a node takes a connection that had to wait. */
+  dequeued?(how: Dequeued): void;
 }
 
 /** One end of a stream. Messages for it wait while its machine is stopped. */
@@ -54,11 +60,16 @@ const endOf = (host: string, clock: NodeClock, handlers?: ClientChannelHandlers)
 /** Interval of retransmissions while the connection is cut, as in TCP. */
 const retryMs = 50;
 
+/** When a TCP connect that has met a full queue is first repeated. The time doubles with each repetition. */
+const connectRetryMs = 1_000;
+
 const dialTimeoutMs = 2_000;
 
 /**
  * Connects a client on `host` to nodes. A stream delivers all messages in order until one side closes it or its process
  * dies. While the network between the hosts is cut, messages wait and neither side is notified.
+ *
+ * The TCP connect and the introduction share one round trip. The connect also succeeds while the process is paused.
  */
 export function clientDial(deps: ClientNetworkDeps, host: string, clock: NodeClock): Dial {
   return (options) => new SimulatedStream(deps, endOf(host, clock, options.handlers), options).channel;
@@ -69,6 +80,10 @@ class SimulatedStream {
   readonly #deps: ClientNetworkDeps;
   readonly #client: StreamEnd;
   readonly #server: StreamEnd;
+  readonly #options: ConnectOptions;
+  readonly #dialTimeoutMs: number;
+  #limit: Timer | undefined;
+  #isConnected = false;
   /** What the client has sent before the stream opened. Undefined once it is open. */
   #early: Value[] | undefined = [];
 
@@ -76,23 +91,62 @@ class SimulatedStream {
     const process = deps.processAt(options.endpoint);
     this.#deps = deps;
     this.#client = client;
+    this.#options = options;
+    this.#dialTimeoutMs = options.dialTimeoutMs ?? dialTimeoutMs;
     this.#server = endOf(process?.nodeId ?? options.endpoint, process?.clock ?? client.clock);
     this.channel = this.#channelOf(client, this.#server);
     if (process === undefined) {
       client.clock.soon(() => this.#finish(client, `nobody listens at ${options.endpoint}`));
       return;
     }
-    client.clock.after(options.dialTimeoutMs ?? dialTimeoutMs, () => {
-      if (this.#early !== undefined && !client.isOver) this.#close(client, this.#server, 'no answer in time');
-    });
-    this.#carry(client, this.#server, () => this.#arrived(process, options));
+    this.#limitStep(this.#dialTimeoutMs);
+    this.#connect(process, connectRetryMs);
   }
 
-  #arrived(process: ListeningProcess, { hello, opened }: ConnectOptions): void {
+  #limitStep(ms: number): void {
+    const client = this.#client;
+    this.#limit?.cancel();
+    this.#limit = client.clock.after(ms, () => {
+      if (this.#early !== undefined && !client.isOver) this.#close(client, this.#server, 'no answer in time');
+    });
+  }
+
+  #connect(process: ListeningProcess, againMs: number): void {
     const [client, server] = [this.#client, this.#server];
-    if (!process.isAlive) return this.#carry(server, client, () => this.#finish(client, 'nobody listens there'));
+    this.#carryToHost(client, server, () => {
+      if (!process.isAlive) return this.#carry(server, client, () => this.#finish(client, 'nobody listens there'));
+      if (!process.queue.isBusy) return this.#accept(process);
+      if (!process.queue.isFull) return this.#enqueue(process);
+      this.#deps.time.at(againMs, () => client.isClosing || this.#connect(process, 2 * againMs));
+    });
+  }
+
+  #connected(): void {
+    if (this.#isConnected || this.#client.isClosing) return;
+    this.#isConnected = true;
+    this.#limitStep(this.#options.answerTimeoutMs ?? this.#dialTimeoutMs);
+    this.#options.progressed?.();
+  }
+
+  #enqueue(process: ListeningProcess): void {
+    const [client, server, { time }] = [this.#client, this.#server, this.#deps];
+    const lateAt = time.now + this.#dialTimeoutMs;
+    // The kernel of a machine that sleeps answers nothing.
+    if (!process.clock.isAsleep) this.#carry(server, client, () => this.#connected());
+    process.clients.add(this.#break);
+    process.queue.add(() => {
+      const isBroken = !process.clients.delete(this.#break);
+      if (isBroken || client.isClosing) this.#deps.dequeued?.('abandoned');
+      else this.#deps.dequeued?.(time.now > lateAt ? 'late' : 'in-time');
+      if (!isBroken && !server.isOver) this.#accept(process);
+    });
+  }
+
+  #accept(process: ListeningProcess): void {
+    const [client, server, { hello, opened }] = [this.#client, this.#server, this.#options];
     // The answer precedes whatever the node sends while it accepts.
     this.#carry(server, client, () => {
+      this.#connected();
       if ('code' in accepted) return this.#finish(client, accepted.text, accepted);
       if (client.isClosing) return;
       const early = this.#early ?? [];
@@ -103,12 +157,15 @@ class SimulatedStream {
     const accepted = process.service.accept(hello, this.#channelOf(server, client));
     if ('code' in accepted) return;
     server.handlers = accepted.handlers;
-    process.clients.add((isAlive) => {
-      this.#carry(server, client, () => this.#finish(client, 'the connection broke'));
-      if (isAlive) server.clock.soon(() => this.#finish(server, 'the connection broke'));
-      else server.isOver = true;
-    });
+    process.clients.add(this.#break);
   }
+
+  readonly #break = (isAlive: boolean): void => {
+    const [client, server] = [this.#client, this.#server];
+    this.#carry(server, client, () => this.#finish(client, 'the connection broke'));
+    if (isAlive) server.clock.soon(() => this.#finish(server, 'the connection broke'));
+    else server.isOver = true;
+  };
 
   #channelOf(from: StreamEnd, to: StreamEnd): ClientChannel {
     return {
@@ -129,6 +186,11 @@ class SimulatedStream {
   }
 
   #carry(from: StreamEnd, to: StreamEnd, deliver: () => void): void {
+    this.#carryToHost(from, to, () => to.clock.deliver(() => to.isOver || deliver()));
+  }
+
+  /** Like `carry`, but does not wait for a process that is stopped. */
+  #carryToHost(from: StreamEnd, to: StreamEnd, deliver: () => void): void {
     const { time } = this.#deps;
     if (to.isOver) return;
     to.arrivesAt = Math.max(time.now + this.#deps.delayMs(from.host, to.host), to.arrivesAt);
@@ -138,7 +200,7 @@ class SimulatedStream {
       if (this.#deps.isCut(from.host, to.host)) return void time.at(retryMs, arrive);
       // After a cut, the timer of a later message can fire first.
       const oldest = to.incoming.shift();
-      const receive = (): void => to.clock.deliver(() => to.isOver || oldest?.());
+      const receive = (): void => oldest?.();
       if (this.#deps.arriving === undefined) receive();
       else this.#deps.arriving(from.host, to.host, receive);
     };

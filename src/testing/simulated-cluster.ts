@@ -6,7 +6,8 @@ import { defaultNodeLimits, type NodeLimits, type Observer, Runtime, type Timing
 import type { Logger, Random } from '../platform/index.ts';
 import { type LoadLimits, LockService } from '../server/index.ts';
 import type { Hello, Packet } from '../transport/index.ts';
-import { clientDial } from './client-network.ts';
+import { AcceptQueue } from './accept-queue.ts';
+import { clientDial, type Dequeued } from './client-network.ts';
 import { NodeClock } from './node-clock.ts';
 import { type Path, PeerNetwork } from './peer-network.ts';
 import { RandomStream, seededRandom } from './random-stream.ts';
@@ -69,6 +70,10 @@ export class SimulatedCluster {
   #cuts = new Set<string>();
   /** Duration of each disk write in ms, by node. */
   readonly diskMs: Map<string, number> = new Map();
+  /** How long a node needs to take each connection of a client from its queue, in ms. Default 0. */
+  readonly acceptMs: Map<string, number> = new Map();
+  /** Called when a node takes a connection that had to wait. */
+  dequeued: (how: Dequeued) => void = () => {};
   /** Speed of each node's clock from its next start; 1 is exact. */
   readonly clockRates: Map<string, number> = new Map();
   /** Returns the delay of one message in ms. */
@@ -195,6 +200,7 @@ export class SimulatedCluster {
       runtime,
       clock,
       service,
+      queue: new AcceptQueue(clock, () => this.acceptMs.get(nodeId) ?? 0),
       failures,
       handlers: undefined,
       member: undefined,
@@ -244,6 +250,7 @@ export class SimulatedCluster {
       isCut: (from: string, to: string) => this.isCut(from, to),
       delayMs: (from: string, to: string) => this.linkMs(from, to, undefined),
       arriving: (from: string, to: string, deliver: () => void) => this.arriving(from, to, undefined, deliver),
+      dequeued: (how: Dequeued) => this.dequeued(how),
     };
     return clientDial(deps, name, clock);
   }
@@ -291,6 +298,10 @@ export class SimulatedCluster {
 
   clock(nodeId: string): NodeClock {
     return this.#process(nodeId).clock;
+  }
+
+  queue(nodeId: string): AcceptQueue {
+    return this.#process(nodeId).queue;
   }
 
   isAlive(nodeId: string): boolean {

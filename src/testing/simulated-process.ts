@@ -3,6 +3,7 @@ import type { Failure } from '../gateway/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { LockService } from '../server/index.ts';
 import type { PeerHandlers } from '../transport/index.ts';
+import type { AcceptQueue } from './accept-queue.ts';
 import type { NodeClock } from './node-clock.ts';
 
 /** One process of a simulated node, from start to end. */
@@ -13,6 +14,8 @@ export interface SimulatedProcess {
   readonly runtime: Runtime;
   readonly clock: NodeClock;
   readonly service: LockService;
+  /** Only the connections of clients wait in it. */
+  readonly queue: AcceptQueue;
   /** The reason if the process has stopped by itself. */
   readonly failures: Failure[];
   handlers: PeerHandlers | undefined;

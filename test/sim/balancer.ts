@@ -51,10 +51,17 @@ export class SimulatedBalancer {
       this.count('balanced connections');
       if (!this.#isReady(nodeId)) this.count('connections to nodes that are not ready');
       const refused = this.refusalAt(nodeId);
-      if (refused === undefined) return dial({ ...options, endpoint: this.#cluster.addresses.get(nodeId) ?? '' });
+      if (refused === undefined) return this.#forward(dial, options, nodeId);
       this.count('refusals by one node behind a balancer');
       return failing(options, clock, { afterMs: 1, text: refused.text, refused });
     };
+  }
+
+  /** The balancer itself answers the TCP connect, even if it cannot reach the node. */
+  #forward(dial: Dial, { progressed, ...options }: ConnectOptions, nodeId: string): ClientChannel {
+    const endpoint = this.#cluster.addresses.get(nodeId) ?? '';
+    options.clock.soon(() => progressed?.());
+    return dial({ ...options, endpoint, dialTimeoutMs: options.answerTimeoutMs ?? options.dialTimeoutMs });
   }
 
   #outOfReach(options: ConnectOptions, clock: NodeClock): ClientChannel {

@@ -4,7 +4,7 @@ import type { NodeClock } from '../../src/testing/index.ts';
 import type { ClientChannel, ConnectOptions, Value } from '../../src/transport/index.ts';
 
 export interface Distance {
-  /** The duration of each step before the introduction, such as a TCP connect or a TLS handshake, in milliseconds. */
+  /** The duration of each step before the introduction, in milliseconds. The first one is the TCP connect. */
   readonly stepsMs: readonly number[];
   /** Called when a step has exceeded its limit. */
   readonly timedOut?: () => void;
@@ -12,8 +12,8 @@ export interface Distance {
   readonly connected?: () => void;
 }
 
-/** The steps of a TLS connection: the probe's TCP connect with its handshake, and gRPC's connect and handshake. */
-export const tlsSteps = (roundTripMs: number): readonly number[] => [2 * roundTripMs, roundTripMs, roundTripMs];
+/** The steps of a TLS connection: the probe's TCP connect and handshake, and gRPC's connect and handshake. */
+export const tlsSteps = (roundTripMs: number): readonly number[] => Array<number>(4).fill(roundTripMs);
 
 /** Opens streams as on a long link, or to an overloaded machine. The delay of their messages is that of `dial`. */
 export const distant =
@@ -38,7 +38,7 @@ class DistantStream implements ClientChannel {
   constructor(deps: DistantStreamDeps, options: ConnectOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.#take(deps.distance.stepsMs);
+    this.#take(deps.distance.stepsMs, options.dialTimeoutMs);
   }
 
   send(body: Value): boolean {
@@ -51,21 +51,20 @@ class DistantStream implements ClientChannel {
     this.#deps.clock.soon(() => this.#finish('closed'));
   }
 
-  #take([stepMs, ...later]: readonly number[]): void {
+  #take([stepMs, ...later]: readonly number[], limitMs: number | undefined): void {
     const { dial, clock, distance } = this.#deps;
     if (stepMs === undefined) {
       distance.connected?.();
-      this.#channel = dial(this.#options);
+      this.#channel = dial({ ...this.#options, dialTimeoutMs: limitMs });
       return;
     }
-    const limitMs = this.#options.dialTimeoutMs ?? Number.POSITIVE_INFINITY;
-    this.#step = clock.after(Math.min(stepMs, limitMs), () => {
-      if (stepMs > limitMs) {
+    this.#step = clock.after(Math.min(stepMs, limitMs ?? stepMs), () => {
+      if (limitMs !== undefined && stepMs > limitMs) {
         distance.timedOut?.();
         return this.#finish(`no answer within ${limitMs} ms`);
       }
       this.#options.progressed?.();
-      this.#take(later);
+      this.#take(later, this.#options.answerTimeoutMs ?? limitMs);
     });
   }
 

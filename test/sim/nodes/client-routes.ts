@@ -81,8 +81,9 @@ export class ClientRoutes {
     this.#roundTripsMs.set(client, roundTripMs);
     // On an overloaded machine, one step takes longer than its first limit.
     const slowSteps = this.#stream.chance(0.3) ? [this.#stream.between(2_100, 4_500)] : [];
+    const isConnectSlow = simulation.stream(`slow step of ${client}`).chance(0.5);
     return {
-      stepsMs: [...tlsSteps(roundTripMs), ...slowSteps],
+      stepsMs: tlsSteps(roundTripMs).toSpliced(isConnectSlow ? 0 : 1, 0, ...slowSteps),
       timedOut: () => simulation.count('timeouts of connection steps'),
       connected: () => simulation.count(slowSteps.length > 0 ? 'connections with grown limits' : 'distant connections'),
     };

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/platform/index.ts';
+import { AcceptQueue } from '../../../src/testing/accept-queue.ts';
 import { clientDial } from '../../../src/testing/client-network.ts';
 import { NodeClock, VirtualTime } from '../../../src/testing/index.ts';
 import { refusalCodes } from '../../../src/transport/codec/handshake.ts';
@@ -36,7 +37,9 @@ async function real(clients: ClientAcceptor, events: Waitable): Promise<Network>
 function simulated(service: ClientAcceptor, isCut: (from: string) => boolean = () => false): Network {
   const time = new VirtualTime();
   const clock = new NodeClock(time);
-  const node = { nodeId: 'a', clock: new NodeClock(time), service, clients: new Set<() => void>(), isAlive: true };
+  const nodeClock = new NodeClock(time);
+  const queue = new AcceptQueue(nodeClock);
+  const node = { nodeId: 'a', clock: nodeClock, queue, service, clients: new Set<() => void>(), isAlive: true };
   const processAt = (): typeof node | undefined => (node.isAlive ? node : undefined);
   const dial = clientDial({ time, processAt, isCut, delayMs: () => 1 }, 'client', clock);
   return {
