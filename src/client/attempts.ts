@@ -32,7 +32,7 @@ export interface Urgency {
  * It also needs a turn for one that was abandoned. So an accepted attempt keeps its place.
  *
  * But it may be lost, because a balancer has passed it to a node that hangs. So further attempts follow beside it, with
- * a pause that doubles for each one that waits.
+ * a pause that grows with the number of those that wait.
  *
  * A TCP connect without an answer is in no queue. An endpoint has up to two: one with a limit that grows after each
  * timeout, in case the node is distant, and one with the first limit, in case the network was down.
@@ -152,10 +152,10 @@ export class Attempts {
 
 const isConnecting = ({ state }: Attempt): boolean => state === 'connecting';
 
-/** Behind 1, 2, 3 and 4 accepted attempts: 1, 1, 2 and 4 s. At a direct endpoint, it begins with 4 s. */
+/** Behind one to six accepted attempts: 1, 1, 1, 2, 4 and 8 s. At a direct endpoint, it begins with 4 s. */
 function pauseMsBehind(accepted: number, { isDirect, timeLeftMs }: Urgency): number {
   const { pause } = dialling;
   if (accepted === 0) return pause.minMs;
-  const steps = isDirect ? accepted + 1 : accepted - 2;
+  const steps = isDirect ? accepted + 1 : accepted - 3;
   return Math.max(pause.minMs, Math.min(backoffMs(pause, steps), timeLeftMs));
 }
