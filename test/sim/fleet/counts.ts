@@ -1,5 +1,6 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 import { featureEvents } from '../workloads/workloads.ts';
+import { queueEvents } from '../world/dialling.ts';
 
 export const fleetWorkloadEvents: readonly string[] = [
   'leases that met a change of members',
@@ -16,6 +17,7 @@ export const expectedFleetEvents = [
   'grants',
   'grants to remote clients',
   ...absenceEvents,
+  ...queueEvents,
   ...fleetWorkloadEvents,
   'grants by a crowded node',
   'views with other messages',

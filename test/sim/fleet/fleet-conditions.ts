@@ -40,7 +40,14 @@ const faultShares = {
 const faults = Object.keys(faultShares).filter((name): name is keyof typeof faultShares => name in faultShares);
 
 /** The same for those that are drawn with random numbers of their own. */
-const independentShares = { sicknesses: 0.4, suspends: 0.2, resets: 0.2, connections: 0.2, 'leader-transfers': 0.2 };
+const independentShares = {
+  sicknesses: 0.4,
+  suspends: 0.2,
+  resets: 0.2,
+  connections: 0.2,
+  'leader-transfers': 0.2,
+  'slow-accepts': 0.3,
+};
 
 /** Switching these off changes no other condition. */
 export const independentFaults: readonly string[] = [

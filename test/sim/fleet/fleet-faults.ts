@@ -83,6 +83,7 @@ export class FleetFaults {
       partitions: { fault: catalogue.partition, every: around(25_000), lasts: logUniform(1_500, 130_000) },
       resets: { fault: catalogue.resetLink, every: around(5_000) },
       connections: { fault: catalogue.blockConnections, every: around(25_000), lasts: logUniform(1_000, 30_000) },
+      'slow-accepts': { fault: catalogue.acceptSlowly, every: around(30_000), lasts: logUniform(3_000, 60_000) },
       'leader-transfers': { fault: catalogue.transfer, every: around(10_000) },
       'lost-processes': {
         fault: atVictim((_, name) => this.#lose(name)),

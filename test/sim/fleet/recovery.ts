@@ -22,6 +22,7 @@ const serveMs = 150_000;
 
 /** Ends the faults of one process and its disk. One whose disk hangs is restarted, as `/livez` asks. */
 export function repair(fleet: FleetSimulation, name: string): void {
+  fleet.cluster.acceptMs.delete(name);
   const hangs = fleet.faults.stallMsOf(name) > 0;
   fleet.faults.stall(name, 0);
   if (fleet.isUp(name) && !hangs) return fleet.faults.resume(fleet.clocksOf(name));

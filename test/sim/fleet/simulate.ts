@@ -7,6 +7,7 @@ import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { followLevelPlan } from '../level-plan.ts';
 import { assertRule, Violation } from '../violation.ts';
 import { Workloads } from '../workloads/workloads.ts';
+import { expectDiallingToEnd } from '../world/dialling.ts';
 import { runWorld } from '../world/run-world.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
 import { ClusterWatch } from './cluster-watch.ts';
@@ -80,6 +81,7 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   await recover(fleet, clients);
   workloads.stop();
   if (canHaveLeases(fleet)) await workloads.expectEnds();
+  await expectDiallingToEnd(fleet);
   workloads.check();
   if (fleet.has('disconnects')) disconnectFirstWaiter(fleet);
 }

@@ -1,6 +1,7 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 import { sicknessKinds } from '../sickness.ts';
 import { featureEvents } from '../workloads/workloads.ts';
+import { queueEvents } from '../world/dialling.ts';
 
 /** Events that must be frequent in a search of 1,000 seeds. Otherwise the search tests less than it should. */
 export const expectedEvents: readonly string[] = [
@@ -95,6 +96,7 @@ export const nodeWorkloadEvents: readonly string[] = [
 export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
+  ...queueEvents,
   ...nodeWorkloadEvents,
   'extended holds that met a change of members',
   'extended holds that met the loss of all disks',

@@ -145,6 +145,11 @@ export class NodeNemesis {
         lasts: logUniform(ttl / 10, 2 * ttl),
         stream: world.stream(name),
       })),
+      'slow-accepts': {
+        fault: catalogue.acceptSlowly,
+        every: around(5 * timeoutMs),
+        lasts: logUniform(2_000, 15_000),
+      },
       connections: {
         fault: catalogue.blockConnections,
         every: around(4 * timeoutMs),

@@ -36,6 +36,7 @@ const separateFaults = [
   'sicknesses',
   'disconnects',
   'outages',
+  'slow-accepts',
   // No faults, but they change a run as faults do.
   'single-flight',
   'leases',
@@ -76,6 +77,7 @@ const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   compaction: 0.6,
   leases: 0.5,
   outages: 0.2,
+  'slow-accepts': 0.25,
   'small-bounds': 0.35,
   administration: 0.25,
   'change-points': 0.7,

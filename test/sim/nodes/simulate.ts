@@ -1,5 +1,6 @@
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { Workloads } from '../workloads/workloads.ts';
+import { expectDiallingToEnd } from '../world/dialling.ts';
 import { runWorld } from '../world/run-world.ts';
 import { Administrator } from './administrator.ts';
 import { BareMajority } from './bare-majority.ts';
@@ -39,6 +40,7 @@ export function simulateNodes(seed: number, options: SeedOptions = {}): Promise<
     simulation.endWork();
     if (!disasters.isRestoring) await new BareMajority(simulation, nemesis).check();
     await new Recovery(simulation, nemesis).check(workloads);
+    await expectDiallingToEnd(simulation);
     workloads.check();
   });
 }

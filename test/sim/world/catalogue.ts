@@ -25,6 +25,7 @@ export const catalogue = {
   blockDialling: atVictim(blockDialling),
   breakStreams: atVictim(breakStreams),
   cutOffClients,
+  acceptSlowly: atVictim(acceptSlowly),
   stall: atVictim(stall),
   stallFollowers,
   slowDownDisks,
@@ -188,6 +189,23 @@ function cutOffClients(strike: Strike): void {
   if (!areRefused) return;
   for (const nodeId of nodeIds) breakStreams(strike, nodeId);
   faults.after(ms, () => proxy.heal());
+}
+
+/** One node or all are slow to accept, and strangers may fill their queues. Mostly their clients must connect again. */
+function acceptSlowly(strike: Strike, victim: string): void {
+  const { world, stream, lastsMs } = strike;
+  const ms = lastsMs();
+  for (const nodeId of stream.chance(0.5) ? world.nodeIds : [victim]) {
+    const strangers = stream.pick([0, 10, 50, 511]);
+    const turnMs = stream.logUniform(1_000, 10_000) / Math.max(10, strangers);
+    const detail = `${nodeId} with turns of ${turnMs.toFixed(0)} ms and ${strangers} strangers`;
+    world.count('nodes that are slow to accept', lasting(detail, ms));
+    world.faults.acceptSlowly(nodeId, turnMs, ms);
+    if (!world.cluster.isAlive(nodeId)) continue;
+    const queue = world.cluster.queue(nodeId);
+    while (queue.length < strangers) queue.add(() => undefined);
+    if (stream.chance(0.7)) breakStreams(strike, nodeId);
+  }
 }
 
 function stall({ world, lastsMs }: Strike, nodeId: string): void {

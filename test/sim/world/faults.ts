@@ -173,6 +173,13 @@ export class Faults {
     });
   }
 
+  /** The node takes one connection of a client every `turnMs`, also after a restart. */
+  acceptSlowly(nodeId: string, turnMs: number, ms?: number): void {
+    const { acceptMs } = this.#world.cluster;
+    acceptMs.set(nodeId, turnMs);
+    this.after(ms, () => acceptMs.delete(nodeId));
+  }
+
   /** Asks a node for a transfer of leadership, to anybody if `to` is undefined. */
   transfer(nodeId: string, to: string | undefined, term?: number): void {
     const { cluster, journal } = this.#world;
@@ -217,6 +224,7 @@ export class Faults {
     world.proxy.heal();
     cluster.heal();
     cluster.diskMs.clear();
+    cluster.acceptMs.clear();
     this.#stalledUntil.clear();
     for (const disk of cluster.disks.values()) disk.mend();
     for (const nodeId of world.nodeIds) if (world.isAlive(nodeId)) this.resume(world.clocksOf(nodeId));

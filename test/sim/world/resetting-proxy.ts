@@ -6,7 +6,7 @@ import type { ClientChannel, ClientChannelHandlers } from '../../../src/transpor
 /** Stands between the nodes and all clients that are created after it. It changes nothing until `reset` is called. */
 export class ResettingProxy {
   readonly #cluster: SimulatedCluster;
-  readonly #channels = new Map<string, ClientChannel[]>();
+  readonly #channels = new Map<string, Set<ClientChannel>>();
   readonly #refused = new Set<string>();
   #onQueued: ((host: string) => void) | undefined;
 
@@ -15,12 +15,13 @@ export class ResettingProxy {
     this.#cluster = cluster;
     cluster.dialFrom = (host: string, clock: NodeClock): Dial => {
       const dial = dialFrom(host, clock);
-      const channels: ClientChannel[] = [];
+      const channels = new Set<ClientChannel>();
       this.#channels.set(host, channels);
       return (options) => {
         const endpoint = this.#refused.has(host) ? 'nowhere:1' : options.endpoint;
-        const channel = dial({ ...options, endpoint, handlers: this.#watched(host, options.handlers) });
-        channels.push(channel);
+        const handlers = this.#watched(host, options.handlers, () => channels.delete(channel));
+        const channel: ClientChannel = dial({ ...options, endpoint, handlers });
+        channels.add(channel);
         return channel;
       };
     };
@@ -29,7 +30,12 @@ export class ResettingProxy {
   /** Ends the connections of the client on this host, and refuses new ones until `heal`. */
   reset(host: string): void {
     this.refuse(host);
-    for (const channel of this.#channels.get(host)?.splice(0) ?? []) channel.close();
+    for (const channel of this.#channels.get(host) ?? []) channel.close();
+  }
+
+  /** How many connections the latest client on this host has, with those that are not answered yet. */
+  connectionsOf(host: string): number {
+    return this.#channels.get(host)?.size ?? 0;
   }
 
   refuse(host: string): void {
@@ -66,10 +72,13 @@ export class ResettingProxy {
     };
   }
 
-  #watched(host: string, handlers: ClientChannelHandlers): ClientChannelHandlers {
+  #watched(host: string, handlers: ClientChannelHandlers, ended: () => void): ClientChannelHandlers {
     return {
       drained: () => handlers.drained(),
-      closed: (reason) => handlers.closed(reason),
+      closed: (reason) => {
+        ended();
+        handlers.closed(reason);
+      },
       receive: (frame) => {
         handlers.receive(frame);
         if (this.#onQueued === undefined) return;

@@ -107,6 +107,10 @@ export class World implements FaultTarget {
     this.hosts = new TestHosts(cluster, { ...settings, ...(wrappers && { wrappers }) });
     cluster.logged = (who, text, context) => this.journal.logged(who, text, context);
     cluster.writeMs = (nodeId) => this.writeMs(nodeId) + this.faults.stallMsOf(nodeId);
+    cluster.dequeued = (how) => {
+      if (how === 'late') this.count('connections served after their step limit');
+      if (how === 'abandoned') this.count('abandoned connections taken from a queue');
+    };
     const connectOn = cluster.connectOn.bind(cluster);
     cluster.connectOn = (clock, name, route) => {
       if (!this.#gateways.has(name)) return connectOn(clock, name, route);
