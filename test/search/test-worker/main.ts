@@ -12,9 +12,12 @@ const [jobs, ...files] = process.argv.slice(2);
 
 const send = (report: TestReport): void => void process.send?.(report);
 
+/** An assertion can put a long log before its verdict. */
+const shortened = (text: string): string => (text.length <= 1_000 ? text : `${text.slice(0, 500)} … ${text.slice(-500)}`);
+
 function sendErrors(paths: readonly string[], title: string, [first]: readonly ReportedError[] = []): void {
   if (first === undefined) return;
-  const text = `${title}: ${first.message.slice(0, 500)}`;
+  const text = `${title}: ${shortened(first.message)}`;
   send({ kind: 'failed', files: paths.map((path) => relative('.', path)), text });
 }
 
