@@ -157,5 +157,6 @@ function pauseMsBehind(accepted: number, { isDirect, timeLeftMs }: Urgency): num
   const { pause } = dialling;
   if (accepted === 0) return pause.minMs;
   const steps = isDirect ? accepted + 1 : accepted - 3;
-  return Math.max(pause.minMs, Math.min(backoffMs(pause, steps), timeLeftMs));
+  // The time left shrinks while the client waits, so this ends the pause halfway to the deadline.
+  return Math.min(backoffMs(pause, Math.max(0, steps)), Math.max(dialling.lastPauseMs, timeLeftMs));
 }

@@ -51,6 +51,7 @@ export class NodeSearch {
   readonly #ticker: Ticker;
   readonly #deadlines = new Map<Link, Timer>();
   #endpoints: Endpoints;
+  #isRunning = false;
   /** The endpoint that was dialled last for a spare link. */
   #spareEndpoint: string | undefined;
   /** Runs until the next step. An attempt that fails ends a head start early, but not the pause between two rounds. */
@@ -87,6 +88,7 @@ export class NodeSearch {
 
   /** Dials one endpoint after the other, until `finish`. It waits while a candidate is given time to find a leader. */
   run(): void {
+    if (!this.#isRunning) this.#begin();
     this.#deps.searching();
     if (this.#wait?.kind === 'pause' || this.#endpoints.isEmpty) return;
     if (this.#attempts.awaited.some(awaitsElection)) return;
@@ -205,7 +207,7 @@ export class NodeSearch {
     const failure = failureOfLate(candidate, this.#attempts.limitOf(candidate));
     const mayYetServe = view === undefined || (isElecting(view) && this.#endpoints.leadsOnlyTo(endpoint, view));
     if (!mayYetServe || ageMs >= dialling.keepMs) return this.giveUp(candidate, failure);
-    const timer = this.#deps.options.clock.after(dialling.keepMs - ageMs, () => this.giveUp(candidate, failure));
+    const timer = this.#deps.options.clock.after(dialling.keepMs - ageMs, () => this.#drop(candidate));
     this.#deadlines.set(candidate, timer);
     this.#attempts.markOverdue(candidate);
     this.#deps.overdue(candidate, failure);
@@ -223,10 +225,22 @@ export class NodeSearch {
   #stopExcept(isKept: (candidate: Link) => boolean): void {
     this.#wait?.timer.cancel();
     this.#wait = undefined;
-    for (const candidate of this.#attempts.links.filter((each) => !isKept(each))) {
-      this.#clearDeadline(candidate);
-      this.#attempts.delete(candidate);
-      candidate.close();
+    this.#isRunning = false;
+    for (const candidate of this.#attempts.links) if (!isKept(candidate)) this.#drop(candidate);
+  }
+
+  /** Closes a candidate without reporting a failure. */
+  #drop(candidate: Link): void {
+    this.#clearDeadline(candidate);
+    this.#attempts.delete(candidate);
+    candidate.close();
+  }
+
+  /** Earlier attempts for a spare link that hang behind a balancer must not make this search back off. */
+  #begin(): void {
+    this.#isRunning = true;
+    for (const candidate of this.#attempts.links) {
+      if (this.#attempts.isOverdue(candidate) && !this.#endpoints.isDirect(candidate.endpoint)) this.#drop(candidate);
     }
   }
 

@@ -180,6 +180,22 @@ describe('a node that hangs', () => {
     expect([served([client]), openOf([client])]).toEqual([1, 1]);
   });
 
+  it('for 6 s behind a proxy at its own address, which loses the connections of that time, costs no lock', () => {
+    const cluster = singleNode();
+    let hangs = false;
+    const clients = fleetAt(cluster, 20, {
+      through: (dial, clock) => (options) => (hangs ? distant(dial, clock, { stepsMs: [1, 1e9] }) : dial)(options),
+    });
+
+    hangs = true;
+    cluster.breakStreams('a');
+    cluster.time.advance(6_000);
+    hangs = false;
+    cluster.time.advance(4_000);
+
+    expect(holders(clients)).toBe(20);
+  });
+
   it('delays new clients by one head start, and does not keep them without a spare connection', () => {
     const {
       cluster,

@@ -49,6 +49,8 @@ export const dialling = {
   keepMs: 30_000,
   /** The pause before a further attempt, while others at the same endpoint have no answer. */
   pause: { minMs: 1_000, maxMs: 8_000 },
+  /** Near the deadline of a session, that pause shrinks to this time. */
+  lastPauseMs: 250,
   /** After refusals, a client pauses for at most this share of the time until the deadline of its session. */
   shareOfTimeLeft: 0.25,
 } as const;

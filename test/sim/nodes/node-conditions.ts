@@ -325,6 +325,7 @@ function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
   };
   return {
     ...defaultNodeLimits,
+    checkpointCommands: 2 * drawn.checkpointEntries,
     batchBytesMax: stream.pick([400, 64 * 1024, 1024 * 1024]),
     core: {
       ...defaultCoreLimits,
