@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { types } from 'node:util';
 import { type ChannelOptions, type Client, type Metadata, status } from '@grpc/grpc-js';
 import { type Clock, codeOf } from '../../platform/index.ts';
 import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
@@ -67,7 +68,7 @@ export function callOnSocket({ socket, authority, options }: ReadySocket, terms:
   };
   connecting.transport.then(start).catch((error: unknown) => {
     // gRPC rejects with a text if the connection has ended.
-    const text = error instanceof Error ? `gRPC: ${error.message}` : 'the connection was closed without an answer';
+    const text = types.isNativeError(error) ? `gRPC: ${error.message}` : 'the connection was closed without an answer';
     const report = (): void => terms.clock.soon(() => terms.ended(text));
     // The session may know a better reason, and tells it when the socket has closed.
     if (socket.closed) report();

@@ -13,7 +13,8 @@ const [jobs, ...files] = process.argv.slice(2);
 const send = (report: TestReport): void => void process.send?.(report);
 
 /** An assertion can put a long log before its verdict. */
-const shortened = (text: string): string => (text.length <= 1_000 ? text : `${text.slice(0, 500)} … ${text.slice(-500)}`);
+const shortened = (text: string): string =>
+  text.length <= 1_000 ? text : `${text.slice(0, 500)} … ${text.slice(-500)}`;
 
 function sendErrors(paths: readonly string[], title: string, [first]: readonly ReportedError[] = []): void {
   if (first === undefined) return;
