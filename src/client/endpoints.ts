@@ -73,6 +73,12 @@ export class Endpoints {
     this.#random = random;
   }
 
+  /** Takes over which addresses belong to members, without adding them to those that are dialled. */
+  withMembersOf(former: Endpoints): this {
+    this.#members = former.#members;
+    return this;
+  }
+
   /** Whether there is no endpoint to dial. */
   get isEmpty(): boolean {
     return this.#given.length === 0 && this.#learned.length === 0;

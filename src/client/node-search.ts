@@ -81,7 +81,7 @@ export class NodeSearch {
 
   /** Stops, and dials others from now on. `serving`: the link in use, whose node has reported the members. */
   redirect(targets: Targets, serving: Link | undefined): void {
-    this.#endpoints = this.#endpointsOf(targets);
+    this.#endpoints = this.#endpointsOf(targets).withMembersOf(this.#endpoints);
     if (serving?.view !== undefined) this.#endpoints.learn(serving.view, serving.endpoint);
     this.#stopExcept(({ endpoint }) => this.#endpoints.includes(endpoint));
   }
@@ -112,6 +112,7 @@ export class NodeSearch {
 
   /** Ends the search. Only the attempt for a spare link goes on. */
   finish(): void {
+    this.#isRunning = false;
     this.#stopExcept(({ endpoint }) => endpoint === this.#spareEndpoint);
   }
 
@@ -225,7 +226,6 @@ export class NodeSearch {
   #stopExcept(isKept: (candidate: Link) => boolean): void {
     this.#wait?.timer.cancel();
     this.#wait = undefined;
-    this.#isRunning = false;
     for (const candidate of this.#attempts.links) if (!isKept(candidate)) this.#drop(candidate);
   }
 

@@ -21,9 +21,9 @@ import {
   type Route,
   type SessionListener,
 } from '../gateway/index.ts';
-import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
+import { BoundedMap, type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
 import type { ClusterView, ServerMessage } from '../protocol/index.ts';
-import { heartbeatIntervalOf, marginOf } from '../session/index.ts';
+import { marginOf } from '../session/index.ts';
 import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -257,7 +257,7 @@ export class RemoteGateway implements Gateway {
   beat(session: SessionId, counter: number): void {
     const known = this.#sessions.get(session);
     if (known === undefined) return;
-    if (known.unacknowledgedBeat !== counter) known.beatAt = this.#clock.now();
+    if (known.unacknowledgedBeat !== counter) known.beatTimes.set(counter, this.#clock.now());
     known.unacknowledgedBeat = counter;
     if (known.isAttached) this.#connection.send({ kind: 'beat', session, counter });
   }
@@ -424,9 +424,8 @@ export class RemoteGateway implements Gateway {
   #acknowledged(id: SessionId, counter: number): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
-    const laterBeats = (session.unacknowledgedBeat ?? counter) - counter;
-    const madeAt = session.beatAt - laterBeats * heartbeatIntervalOf(session.ttlMs);
-    session.confirmedAt = Math.max(session.confirmedAt, madeAt);
+    session.confirmedAt = Math.max(session.confirmedAt, session.beatTimes.get(counter) ?? session.confirmedAt);
+    session.beatTimes.delete(counter);
     if (session.unacknowledgedBeat === counter) session.unacknowledgedBeat = undefined;
     session.listener.beatAcknowledged(counter);
   }
@@ -507,9 +506,9 @@ class RemoteSession {
   readonly nonce: string;
   readonly ttlMs: number;
   readonly listener: SessionListener;
-  /** When the last heartbeat was made. */
-  beatAt: number;
-  /** About when the newest acknowledged one was made. It only paces the dials: `SessionLease` has the exact deadline. */
+  /** When the latest unacknowledged heartbeats were made, by their counters. */
+  readonly beatTimes: BoundedMap<number, number> = new BoundedMap(16);
+  /** When the newest acknowledged one was made. It only paces the dials: `SessionLease` has the exact deadline. */
   confirmedAt: number;
   /** Requests without a final answer, in the order in which they were made. */
   readonly open: ChurnMap<Sequence, SessionRequest> = new ChurnMap();
@@ -528,7 +527,6 @@ class RemoteSession {
     this.id = id;
     this.nonce = opening.request.nonce;
     this.ttlMs = opening.request.ttlMs;
-    this.beatAt = now;
     this.confirmedAt = now;
     this.listener = opening.listener;
   }

@@ -69,6 +69,17 @@ describe('a node that takes one connection in each turn', () => {
     expect(dialsOf(clients).length - 100).toBeLessThan(130);
   });
 
+  it('serves a client in its turn although its fleet has named the same endpoint again', () => {
+    const cluster = singleNode(5_000);
+    const { gateway } = clientAt(cluster, 'client');
+    cluster.time.advance(3_000);
+
+    gateway.redirect({ endpoints: ['a:7400'] });
+    cluster.time.advance(2_100);
+
+    expect(gateway.isConnected).toBe(true);
+  });
+
   it('serves the clients that have found its queue full', () => {
     const cluster = singleNode(turnMs);
     cluster.queue('a').lengthMax = 10;

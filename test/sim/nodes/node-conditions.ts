@@ -325,7 +325,6 @@ function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
   };
   return {
     ...defaultNodeLimits,
-    checkpointCommands: 2 * drawn.checkpointEntries,
     batchBytesMax: stream.pick([400, 64 * 1024, 1024 * 1024]),
     core: {
       ...defaultCoreLimits,
@@ -335,7 +334,7 @@ function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
       inflightBytesMax: stream.pick([1, 1024, 4 * 1024 * 1024]),
       uncommittedEntriesMax: stream.pick([2, 20, 65_536]),
     },
-    ...(isCompacted ? drawn : {}),
+    ...(isCompacted ? { ...drawn, checkpointCommands: 2 * drawn.checkpointEntries } : {}),
   };
 }
 
