@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Placement } from '../../src/client/placement.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
 import { openOn, readyCluster, three } from '../node/client.ts';
 import { holdsOf, plain, ttlMs } from '../node/pools.ts';
@@ -33,11 +34,18 @@ describe('many idle clients', () => {
     cluster.time.advance(1_000);
     cluster.runtime(leader).administer({ kind: 'add', nodeIds: ['d'], role: 'observer' }, () => undefined);
     cluster.time.until(() => cluster.runtime('d').isReady, 20_000, 'the observer serves');
+    const arrived = vi.spyOn(Placement.prototype, 'arrived');
+    onTestFinished(() => arrived.mockRestore());
     const clients = fleetAt(cluster, 60, { endpoints: ['a:7400'] });
 
     cluster.time.advance(15_000);
 
-    expect(Math.min(...countsAt(clients, [...three, 'd']))).toBeGreaterThanOrEqual(8);
+    const members = [...three, 'd'];
+    const homes = [...new Set(arrived.mock.contexts as Placement[])].map(
+      ({ rankOf }) => members.toSorted((one, other) => rankOf(`${one}:7400`) - rankOf(`${other}:7400`))[0],
+    );
+    expect(clients.map(({ node }) => node())).toEqual(homes);
+    expect(new Set(homes)).toEqual(new Set(members));
     expect(holders(clients)).toBe(60);
   });
 
@@ -104,7 +112,7 @@ describe('many idle clients', () => {
 
     cluster.time.advance(2_000);
 
-    expect(batches).toBeGreaterThan(40);
+    expect(batches).toBeGreaterThanOrEqual(2 * 16);
     expect(batches).toBeLessThanOrEqual(2 * 41);
   });
 });

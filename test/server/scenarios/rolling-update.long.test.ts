@@ -94,11 +94,12 @@ describe('a rolling update of served nodes with very many clients', () => {
     cluster.untilReady();
     stopLikeServe(cluster, 'b');
 
-    cluster.time.advance(10_000);
-    const refused = clients.filter((client) => client.node() === 'c' && lacksSpare(client) && wasRefused(client));
+    const isRefused = (client: Client): boolean => client.node() === 'c' && lacksSpare(client) && wasRefused(client);
+    cluster.time.until(() => clients.some(isRefused), 20_000, 'a client is refused');
+    const refused = clients.filter(isRefused);
     cluster.time.advance(4_100);
 
-    expect([refused.length > 0, refused.filter(lacksSpare).length]).toEqual([true, 0]);
+    expect(refused.filter(lacksSpare)).toHaveLength(0);
   });
 
   it('with a kill after 10 s leaves at most a third of the clients without a node at a time', () => {
