@@ -107,7 +107,7 @@ class SimulatedStream {
     const client = this.#client;
     this.#limit?.cancel();
     this.#limit = client.clock.after(ms, () => {
-      if (this.#early !== undefined && !client.isOver) this.#close(client, this.#server, 'no answer in time');
+      if (this.#early !== undefined && !client.isOver) this.#close(client, this.#server, `no answer within ${ms} ms`);
     });
   }
 

@@ -1,5 +1,6 @@
 import { fleetWorkloadEvents } from '../sim/fleet/counts.ts';
 import { nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
+import { queueEvents } from '../sim/world/dialling.ts';
 
 export interface FixedSeeds {
   readonly seeds: readonly number[];
@@ -15,8 +16,8 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   core: { seeds: [149, 249, 410, 486, 505] },
   losses: { seeds: [29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
   nodes: {
-    seeds: [4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 166, 664],
-    required: nodeWorkloadEvents,
+    seeds: [3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664],
+    required: [...nodeWorkloadEvents, ...queueEvents],
   },
   fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
   sick: { seeds: [2, 3], required: ['pairs that were timed'] },

@@ -150,13 +150,13 @@ describe('each TLS connection names the host that was dialled', () => {
 });
 
 describe('a client', () => {
-  it('gets its time limit anew after the TLS handshake', async () => {
+  it('gets its time limit anew after the TCP connect and after the TLS handshake', async () => {
     const { port } = await start('a', tlsOfA);
     const steps: unknown[] = [];
 
     await dial(`localhost:${port}`, { progressed: () => void steps.push(true) });
 
-    expect(steps).toHaveLength(1);
+    expect(steps).toHaveLength(2);
   });
 
   it('sends nothing to a node whose certificate is for another host, and closes the connection', async () => {

@@ -95,11 +95,16 @@ describe('a rolling update of served nodes with very many clients', () => {
     stopLikeServe(cluster, 'b');
 
     const isRefused = (client: Client): boolean => client.node() === 'c' && lacksSpare(client) && wasRefused(client);
-    cluster.time.until(() => clients.some(isRefused), 20_000, 'a client is refused');
-    const refused = clients.filter(isRefused);
-    cluster.time.advance(4_100);
+    const hasDialledInTime = new Map<Client, boolean>();
+    for (cluster.time.advance(50); cluster.isAlive('b'); cluster.time.advance(50)) {
+      for (const client of clients.filter((each) => isRefused(each) && !hasDialledInTime.has(each))) {
+        hasDialledInTime.set(client, false);
+        cluster.time.at(4_100, () => hasDialledInTime.set(client, client.open().includes('a')));
+      }
+    }
+    cluster.time.advance(4_200);
 
-    expect(refused.filter(lacksSpare)).toHaveLength(0);
+    expect(new Set(hasDialledInTime.values())).toEqual(new Set([true]));
   });
 
   it('with a kill after 10 s leaves at most a third of the clients without a node at a time', () => {

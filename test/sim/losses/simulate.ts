@@ -93,7 +93,7 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   journal.count(`${chosen.length > 1 ? 'mixed' : chosen[0]}: ${outcome}`, message);
   journal.count(`mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`);
   if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
-  const isCutOff = mode === 'client' && isLastNodeTooLate(message, injected);
+  const isCutOff = mode === 'client' && isLastNodeTooLate(message, holder.options.nodeId, injected);
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
   if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
@@ -137,8 +137,9 @@ function hasOccurred({ cause, ms }: NamedCause, injected: readonly Injected[]): 
 }
 
 /** Most nodes do not answer at all, and a round trip to the others takes longer than the silence that the client reports. */
-function isLastNodeTooLate(message: string, injected: readonly Injected[]): boolean {
-  const silentMs = Number(/silent for at least (\d+) ms/.exec(message)?.[1] ?? Number.POSITIVE_INFINITY);
+function isLastNodeTooLate(message: string, nodeId: string, injected: readonly Injected[]): boolean {
+  const silence = new RegExp(`(?:silent for at least|${nodeId}:7400: no answer within) (\\d+) ms`, 'g');
+  const silentMs = Math.min(...[...message.matchAll(silence)].map(([, ms]) => Number(ms)));
   return (
     injected.some(({ silencesMajority }) => silencesMajority) &&
     injected.some(({ delayMs }) => (delayMs?.() ?? 0) >= silentMs)
