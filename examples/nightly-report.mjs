@@ -11,16 +11,18 @@ const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 const node = await Holdfast.open({ dataDir: join(directory, 'data'), listen: '127.0.0.1:0' });
 const client = await Holdfast.connect({ endpoints: node.status().members.map(({ address }) => address) });
 
-const ticks = [];
+const runs = [];
 const writeReport = async () => 'written'; // If it throws, another process repeats it, because of `at: 'end'`.
 
 for (const provider of [node, client]) {
   const run = oncePerTick(provider, 'report', writeReport, { at: 'end' });
-  cron.schedule('* * * * * *', async (tick) => ticks.push({ at: tick.date.toISOString(), ...(await run(tick)) }));
+  const record = async (tick) => ({ at: tick.date.toISOString(), ...(await run(tick)) });
+  cron.schedule('* * * * * *', (tick) => runs.push(record(tick)));
 }
 
-while (ticks.length < 4) await new Promise((resolve) => setTimeout(resolve, 50));
+while (runs.length < 4) await new Promise((resolve) => setTimeout(resolve, 50));
 for (const task of cron.getTasks().values()) await task.destroy();
+const ticks = await Promise.all(runs);
 console.table(ticks);
 
 const written = ticks.filter(({ ran }) => ran).map(({ at }) => at);

@@ -86,7 +86,7 @@ const separator = '-- end of the block --';
 /** The block is a file of tests. */
 async function runInVitest(name: string, code: string): Promise<Ended> {
   await writeFile(join(folder, `${name}.test.mjs`), code);
-  return start([runner, 'run', '--root', folder, `${name}.test.mjs`]);
+  return start([runner, 'run', '--root', folder, `--testTimeout=${blockMsMax}`, `${name}.test.mjs`]);
 }
 
 async function start(args: readonly string[]): Promise<Ended> {
