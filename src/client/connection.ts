@@ -149,7 +149,7 @@ export class Connection {
 
   /** Counts a request of a session, because a busy client moves to the leader. */
   requested(): void {
-    if (this.#placement.requested()) this.#spare.consider();
+    if (this.#placement.requested() && this.view?.leader !== this.view?.nodeId) this.#spare.consider();
   }
 
   /** The latest status of the cluster, as told by the node that serves this client. */

@@ -64,7 +64,7 @@ export const defaultNodeLimits: NodeLimits = {
   querySliceMs: 5,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,
-  checkpointCommands: 10_000,
+  checkpointCommands: 32_768,
   checkpointBytes: 16 * 1024 * 1024,
   keptEntries: 4_096,
   keptBytes: 64 * 1024 * 1024,
