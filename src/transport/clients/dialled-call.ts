@@ -2,10 +2,10 @@ import type { Socket } from 'node:net';
 import { types } from 'node:util';
 import { type ChannelOptions, type Client, type Metadata, status } from '@grpc/grpc-js';
 import { type Clock, codeOf } from '../../platform/index.ts';
+import { abandon } from '../dial/abandon.ts';
 import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
 import { cancelSoon, clientMethod, openClientStream } from '../streams/grpc.ts';
 import { connectTransport, type Transport, type TransportCall } from '../streams/grpc-internals.ts';
-import { abandon } from '../streams/grpc-sockets.ts';
 import type { FrameSink } from '../streams/outbox.ts';
 import { CallWriter } from './call-writer.ts';
 

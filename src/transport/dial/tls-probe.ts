@@ -4,6 +4,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import { type Address, type Clock, codeOf, literalOf } from '../../platform/index.ts';
 import { grpcProtocol, probeProtocol } from '../tls/acceptor.ts';
 import type { Certificates } from '../tls/certificates.ts';
+import { abandon } from './abandon.ts';
 import type { Probe } from './probe.ts';
 
 export type TlsOutcome =
@@ -74,10 +75,10 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
   // The listener stays for the life of the socket. Without it, a later error would end the process.
   socket.on('error', (error) => fail(outcomeOf(error, socket)));
   socket.once('close', () => fail({ kind: 'interrupted', text: closedText }));
-  // For the same reason, a cancelled handshake goes on to its end. It does not keep the process running.
+  // For the same reason, a cancelled handshake goes on for a moment.
   const cancel = (): void => {
     isOver = true;
-    socket.unref();
+    abandon(socket, clock);
   };
   return { cancel };
 }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { type ChannelCredentials, type ChannelOptions, Client } from '@grpc/grpc-js';
 import type { Clock } from '../../platform/index.ts';
+import { abandon } from '../dial/abandon.ts';
 import { guardDenoSession, isDeno } from './deno-http2.ts';
 import { watchSessions, watchSockets } from './grpc-internals.ts';
 
@@ -9,12 +10,6 @@ export interface SocketWatch {
   /** Called after the TCP connect, and again after the TLS handshake or at once without one. */
   readonly progressed?: (() => void) | undefined;
 }
-
-/**
- * How long a connection may stay open after its client was closed, in milliseconds. A node that works finishes its TLS
- * handshake meanwhile, or it would report that as failed.
- */
-const lingerMs = 2_000;
 
 /**
  * A client whose connections end after `close`. gRPC itself leaves one open that is still in its handshake, and that keeps
@@ -50,11 +45,4 @@ export class ClosingClient extends Client {
     this.#sockets.add(socket);
     socket.once('close', () => this.#sockets.delete(socket));
   }
-}
-
-/** Lets a connection end by itself for a short time, in which it does not keep the process running. */
-export function abandon(socket: Socket, clock: Clock): void {
-  if (socket.destroyed) return;
-  const timer = clock.after(lingerMs, () => socket.destroy());
-  socket.unref().once('close', () => timer.cancel());
 }
