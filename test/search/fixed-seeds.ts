@@ -16,7 +16,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   core: { seeds: [149, 249, 410, 486, 505] },
   losses: { seeds: [29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
   nodes: {
-    seeds: [3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664],
+    seeds: [3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183],
     required: [...nodeWorkloadEvents, ...queueEvents],
   },
   fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
