@@ -50,7 +50,7 @@ export class GrowingLimit extends Backoff {
   }
 
   isUsedUpBy(elapsedMs: number): boolean {
-    return elapsedMs >= this.ms * timedOutShare;
+    return isTimeout(elapsedMs, this.ms);
   }
 
   /** Something that this limit applies to has taken so long. Doubles the limit if that has used it up. */
@@ -58,6 +58,9 @@ export class GrowingLimit extends Backoff {
     if (this.isUsedUpBy(elapsedMs)) this.next();
   }
 }
+
+/** Whether a step that has failed after this time has reached its limit. */
+export const isTimeout = (elapsedMs: number, limitMs: number): boolean => elapsedMs >= limitMs * timedOutShare;
 
 /** Keeps the power finite: zero times infinity is not a number. */
 const stepsMax = 64;

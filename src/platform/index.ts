@@ -6,7 +6,7 @@
 export { isAbortSignal, reasonOf, whenAborted } from './abort-signals.ts';
 export { type Address, formatAddress, isAddress, parseAddress } from './address.ts';
 export { bindContext, outsideCallers } from './async-context.ts';
-export { Backoff, type BackoffRange, backoffMs, GrowingLimit, jittered } from './backoff.ts';
+export { Backoff, type BackoffRange, backoffMs, GrowingLimit, isTimeout, jittered } from './backoff.ts';
 export { BoundAbortController } from './bound-abort-controller.ts';
 export { BoundedMap } from './bounded-map.ts';
 export { rethrow, withCallerStack, withoutStack } from './caller-stack.ts';

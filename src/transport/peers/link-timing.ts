@@ -1,8 +1,11 @@
-import { GrowingLimit } from '../../platform/index.ts';
+import { GrowingLimit, isTimeout } from '../../platform/index.ts';
 import type { TransportTiming } from '../limits.ts';
 
 /** A link makes one attempt at a time. Longer limits would delay its return after a partition. */
 const factorMax = 4;
+
+/** A peer that is connected to this node is not cut off. It may have a long queue, in which an attempt must keep its place. */
+const connectedFactorMax = 16;
 
 /** The round trips from the start of a connection to the peer's introduction: TCP, TLS, HTTP/2 and the introduction. */
 const setUpRoundTrips = 4;
@@ -13,20 +16,27 @@ const setUpRoundTrips = 4;
  */
 export class LinkTiming {
   readonly #first: TransportTiming;
+  readonly #isPeerConnected: () => boolean;
   readonly #probe: GrowingLimit;
   readonly #hello: GrowingLimit;
   readonly #keepalive: GrowingLimit;
 
-  constructor(first: TransportTiming) {
+  constructor(first: TransportTiming, isPeerConnected: () => boolean = () => false) {
+    this.#isPeerConnected = isPeerConnected;
     this.#first = first;
     this.#probe = new GrowingLimit(first.probeMs, factorMax);
-    this.#hello = new GrowingLimit(first.helloMs, factorMax);
+    this.#hello = new GrowingLimit(first.helloMs, connectedFactorMax);
     this.#keepalive = new GrowingLimit(first.keepaliveMs, factorMax);
   }
 
   /** The limits for the next step. */
   get current(): TransportTiming {
-    return { ...this.#first, probeMs: this.#probe.ms, helloMs: this.#hello.ms, keepaliveMs: this.#keepalive.ms };
+    const helloMs = this.#isPeerConnected() ? this.#hello.ms : Math.min(this.#hello.ms, this.#usualHelloMsMax);
+    return { ...this.#first, probeMs: this.#probe.ms, helloMs, keepaliveMs: this.#keepalive.ms };
+  }
+
+  get #usualHelloMsMax(): number {
+    return factorMax * this.#first.helloMs;
   }
 
   /** The probe of an address has failed after this time. */
@@ -44,7 +54,8 @@ export class LinkTiming {
   /** A connection has ended after this time, before the peer introduced itself. */
   unanswered(elapsedMs: number): void {
     // An end before the limit may come from a ping whose reply was still under way. A peer that hangs gets no pings.
-    if (!this.#hello.isUsedUpBy(elapsedMs)) this.#keepalive.took(elapsedMs);
+    const hasTimedOut = this.#hello.isUsedUpBy(elapsedMs) || isTimeout(elapsedMs, this.#usualHelloMsMax);
+    if (!hasTimedOut) this.#keepalive.took(elapsedMs);
     this.#hello.took(elapsedMs);
   }
 

@@ -62,7 +62,7 @@ export class PeerLink {
     this.#context = context;
     this.#origin = origin;
     this.#bulkRetries = new BulkRetries(context.timing);
-    this.#timing = new LinkTiming(context.timing);
+    this.#timing = new LinkTiming(context.timing, () => origin() !== undefined);
     this.#home = peer.address;
     this.#dialled = peer.address;
     this.#redialPause = new Backoff({ minMs: context.timing.redialMsMin, maxMs: context.timing.redialMsMax });

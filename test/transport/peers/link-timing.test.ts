@@ -49,6 +49,16 @@ describe('the time limits of a link to a peer', () => {
     expect(timing.current).toMatchObject({ helloMs: 8_000, keepaliveMs: 500 });
   });
 
+  it('outlast a full queue of connections only while the peer is connected to this node', () => {
+    let isConnected = true;
+    const timing = new LinkTiming(defaultTransportTiming, () => isConnected);
+
+    for (let attempt = 0; attempt < 5; attempt += 1) timing.unanswered(timing.current.helloMs);
+    expect(timing.current).toMatchObject({ helloMs: 32_000, keepaliveMs: 500 });
+    isConnected = false;
+    expect(timing.current.helloMs).toBe(8_000);
+  });
+
   it('return to the first ones when the peer answers quickly', () => {
     const timing = new LinkTiming(defaultTransportTiming);
     timing.unreached(2_000);

@@ -107,6 +107,19 @@ describe('a peer that has connected is reached at its origin', () => {
   });
 });
 
+it('a peer that has connected is reached although each connection waits there for five times the first limit', async () => {
+  const [a, b] = [await start('a', { timing: { helloMs: 200 } }), await start('b')];
+  const queue = await TcpProxy.to(b.port, (connection) => {
+    connection.change({ isHeld: true });
+    setTimeout(() => connection.heal(), 1_000);
+  });
+  open.push(queue);
+
+  await call(a, b, queue.address);
+
+  expect(await a.until(() => a.ups[0])).toMatchObject({ member: b.member });
+});
+
 describe('the origin of a peer is not used', () => {
   it('if the certificate there is for that IP address, and not for the name', async () => {
     const tls = tlsFor('IP:127.0.0.1');
