@@ -3,7 +3,7 @@ import type { FrameSink } from '../streams/outbox.ts';
 /** With this many unfinished writes, the other side counts as slow. Streams of Node.js have the same limit. */
 const unfinishedMax = 16;
 
-/** Writes to a call of gRPC without a stream of Node.js around it, which costs as much as encoding a small message. */
+/** Writes to a call of gRPC without a stream of Node.js around it. */
 export abstract class CallWriter implements FrameSink {
   #unfinished = 0;
   #isEnded = false;

@@ -5,7 +5,7 @@ import { type Clock, codeOf } from '../../platform/index.ts';
 import { abandon } from '../dial/abandon.ts';
 import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
 import { cancelSoon, clientMethod, openClientStream } from '../streams/grpc.ts';
-import { connectTransport, type Transport, type TransportCall } from '../streams/grpc-internals.ts';
+import { avoidTransport, connectTransport, type Transport, type TransportCall } from '../streams/grpc-internals.ts';
 import type { FrameSink } from '../streams/outbox.ts';
 import { CallWriter } from './call-writer.ts';
 
@@ -67,6 +67,8 @@ export function callOnSocket({ socket, authority, options }: ReadySocket, terms:
     };
   };
   connecting.transport.then(start).catch((error: unknown) => {
+    // Node.js gives its own errors a code, such as that for an invalid header.
+    if (types.isNativeError(error) && error.name === 'TypeError' && codeOf(error) === undefined) avoidTransport();
     // gRPC rejects with a text if the connection has ended.
     const text = types.isNativeError(error) ? `gRPC: ${error.message}` : 'the connection was closed without an answer';
     const report = (): void => terms.clock.soon(() => terms.ended(text));

@@ -48,11 +48,11 @@ export function connectTransport(
   options: ChannelOptions,
   created: (session: Http2Session) => void,
 ): { readonly transport: Promise<Transport>; cancel(): void } | undefined {
-  const loss = 'clients connect twice, and use more processor time';
+  if (missingParts.has('transport')) return undefined;
   connectorClass ??= findConnectorClass();
-  if (connectorClass === undefined) return void warnOnce('connector', loss);
+  if (connectorClass === undefined) return void warnOnce('connector', slowClients);
   const connector = new connectorClass(noTarget);
-  if (!replaceMethod(connector, 'tcpConnect', loss, () => async () => socket)) return undefined;
+  if (!replaceMethod(connector, 'tcpConnect', slowClients, () => async () => socket)) return undefined;
   watchSession(connector, 'a port of another protocol is not named as such', created);
   const secured = {
     waitForReady: async () => undefined,
@@ -60,8 +60,14 @@ export function connectTransport(
     getCallCredentials: () => CallCredentials.createEmpty(),
     destroy: () => undefined,
   };
-  return { transport: connector.connect(noTarget, secured, options), cancel: () => connector.shutdown() };
+  const connect = async (): Promise<Transport> => await connector.connect(noTarget, secured, options);
+  return { transport: connect(), cancel: () => connector.shutdown() };
 }
+
+/** The transport has other methods or arguments than expected. Later connections do without it. */
+export const avoidTransport = (): void => warnOnce('transport', slowClients);
+
+const slowClients = 'clients connect twice, and use more processor time';
 
 /** Reports each HTTP/2 session of `client` before it reads. */
 export function watchSessions(client: Client, loss: string, created: (session: object) => void): void {

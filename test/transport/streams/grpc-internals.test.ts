@@ -61,3 +61,15 @@ it('each missing part is named in one warning', async () => {
     expect.stringContaining('http2Servers'),
   ]);
 });
+
+it('TLS clients are served with one warning if the transport cannot make their call', async () => {
+  const { prototype } = Http2SubchannelConnector;
+  const { connect } = prototype;
+  vi.spyOn(prototype, 'connect').mockImplementation(async function (this: Http2SubchannelConnector, ...args) {
+    const transport = await connect.apply(this, args);
+    const hasOurSocket = Object.hasOwn(this, 'tcpConnect');
+    return hasOurSocket ? Object.assign(transport, { createCall: undefined }) : transport;
+  });
+
+  expect(await warningsOf(serveTwoClients)).toEqual([expect.stringContaining('"transport"')]);
+});
