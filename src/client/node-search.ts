@@ -211,6 +211,7 @@ export class NodeSearch {
     const timer = this.#deps.options.clock.after(dialling.keepMs - ageMs, () => this.#drop(candidate));
     this.#deadlines.set(candidate, timer);
     this.#attempts.markOverdue(candidate);
+    this.#deps.options.logger.debug({ endpoint, text: failure.text }, 'a dial is overdue, and keeps its place');
     this.#deps.overdue(candidate, failure);
   }
 

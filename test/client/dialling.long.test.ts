@@ -80,6 +80,20 @@ describe('a node that takes one connection in each turn', () => {
     expect(gateway.isConnected).toBe(true);
   });
 
+  it('is still known to be no balancer after a fleet has named its endpoint again', () => {
+    const cluster = singleNode();
+    const { gateway, dials } = clientAt(cluster, 'client', {}, 30_000);
+    cluster.time.advance(4_000);
+    cluster.acceptMs.set('a', 60_000);
+    cluster.breakStreams('a');
+    cluster.time.advance(200);
+
+    gateway.redirect({ endpoints: ['a:7400'] });
+    cluster.time.advance(3_500);
+
+    expect(dials).toHaveLength(2);
+  });
+
   it('serves the clients that have found its queue full', () => {
     const cluster = singleNode(turnMs);
     cluster.queue('a').lengthMax = 10;
