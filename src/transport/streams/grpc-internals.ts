@@ -67,6 +67,9 @@ export function connectTransport(
 /** The transport has other methods or arguments than expected. Later connections do without it. */
 export const avoidTransport = (): void => warnOnce('transport', slowClients);
 
+/** For tests that share a process. */
+export const forgetMissingParts = (): void => missingParts.clear();
+
 const slowClients = 'clients connect twice, and use more processor time';
 
 /** Reports each HTTP/2 session of `client` before it reads. */

@@ -18,6 +18,7 @@ export const expectedFleetEvents = [
   'grants to remote clients',
   ...absenceEvents,
   ...queueEvents,
+  'status probes that kept their place',
   ...fleetWorkloadEvents,
   'grants by a crowded node',
   'views with other messages',

@@ -1,3 +1,4 @@
+import type { Dial } from '../../../src/client/index.ts';
 import { FleetConnection } from '../../../src/client/index.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
 import {
@@ -70,12 +71,11 @@ export class FleetProcess implements LockUser {
     const dial = dialOf(cluster, name, clock);
     const common = { clock, random, logger: silentLogger, label: name, insecure: true, tls: undefined, dial };
     this.connection = new FleetConnection({ ...common, pingIntervalMs: Math.min(1_000, ttlMs / 10) });
-    const probes = new StatusProbes(common);
     const search = new ClusterSearch({
       founders,
       random,
       discover: (done) => clock.soon(() => done(discover())),
-      probe: (address, done) => probes.ask(address, done),
+      probe: countedProbe(common, journal),
     });
     this.#joining = new JoiningProcess({
       nodeId: name,
@@ -200,4 +200,18 @@ export class FleetProcess implements LockUser {
     };
     this.clock.soon(() => done({ ok: true, node }));
   }
+}
+
+function countedProbe(options: ConstructorParameters<typeof StatusProbes>[0] & { dial: Dial }, journal: Journal) {
+  let dials = 0;
+  const dial: Dial = (each) => {
+    dials += 1;
+    return options.dial(each);
+  };
+  const probes = new StatusProbes({ ...options, dial });
+  return (...question: Parameters<StatusProbes['ask']>): void => {
+    const before = dials;
+    probes.ask(...question);
+    if (dials === before) journal.count('status probes that kept their place');
+  };
 }

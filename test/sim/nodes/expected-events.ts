@@ -97,6 +97,7 @@ export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
   ...queueEvents,
+  'checkpoints after many commands in few entries',
   ...nodeWorkloadEvents,
   'extended holds that met a change of members',
   'extended holds that met the loss of all disks',

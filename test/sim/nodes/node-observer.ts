@@ -46,6 +46,8 @@ export interface NodeObserverCallbacks {
 
 /** Observes one process of a node, and passes its events to the checkers. */
 export class NodeObserver implements Observer {
+  /** What the node has applied since it last began to save its table. */
+  unsaved = { entries: 0, answers: 0 };
   readonly #checker: InvariantChecker;
   readonly #tables: TableChecker;
   readonly #callbacks: NodeObserverCallbacks;
@@ -86,6 +88,8 @@ export class NodeObserver implements Observer {
 
   applied(entry: Entry, events: readonly TableEvent[], table: Table, losses: LossReader): void {
     this.#appliedIndex = entry.index;
+    this.unsaved.entries += 1;
+    for (const { kind } of events) if (kind === 'answered') this.unsaved.answers += 1;
     this.#check(() => {
       this.#tables.applied(this.#self, entry, events, table);
       this.#callbacks.members.applied(entry, table.memberSettings);

@@ -392,12 +392,22 @@ export class NodeSimulation extends World {
           this.onCrashPoint(nodeId);
         },
         saving: () => {
-          this.count('checkpoints');
+          this.#countCheckpoint(nodeId);
           this.onCrashPoint(nodeId);
         },
       };
       return new WatchedStore(store, events, isAlive);
     };
+  }
+
+  #countCheckpoint(nodeId: string): void {
+    const [observer, { limits }] = [this.observers.get(nodeId), this.conditions];
+    this.count('checkpoints');
+    if (observer === undefined) return;
+    const { entries, answers } = observer.unsaved;
+    if (entries < limits.checkpointEntries && answers >= limits.checkpointCommands)
+      this.count('checkpoints after many commands in few entries');
+    observer.unsaved = { entries: 0, answers: 0 };
   }
 
   #leaving(from: string, to: string, packet: Packet): void {

@@ -3,7 +3,7 @@ import { BaseServerInterceptingCall } from '@grpc/grpc-js/build/src/server-inter
 import { Http2SubchannelConnector } from '@grpc/grpc-js/build/src/transport.js';
 import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
-import { http2ServersOf, watchSockets } from '../../../src/transport/streams/grpc-internals.ts';
+import { forgetMissingParts, http2ServersOf, watchSockets } from '../../../src/transport/streams/grpc-internals.ts';
 import { Authority } from '../../support/authority.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { quick } from '../../support/quick.ts';
@@ -11,6 +11,7 @@ import { quick } from '../../support/quick.ts';
 const authority = new Authority();
 const tls = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'] }).directory;
 afterAll(() => authority.remove());
+afterEach(forgetMissingParts);
 afterEach(() => void vi.restoreAllMocks());
 
 async function warningsOf(action: () => unknown): Promise<readonly string[]> {
