@@ -9,6 +9,7 @@ import {
   rethrow,
   warnOfBareValue,
   warnOfUnknownOptions,
+  warnOnce,
   whenAborted,
   withoutStack,
 } from '../platform/index.ts';
@@ -33,6 +34,14 @@ export function checkWhole(value: unknown, what: string, min = 0): number {
   // Adding 0 turns -0 into 0. Nodes refuse a message with -0.
   if (Number.isSafeInteger(value) && value >= min) return value + 0;
   throw outOfRange(`${what} must be a whole number of at least ${min}, not ${value}`);
+}
+
+/** Like `checkWhole`, and warns of a value such as `Date.now() + 5_000`. A far larger one stands for "never". */
+export function checkDuration(value: unknown, what: string, min: number): number {
+  const ms = checkWhole(value, what, min);
+  if (ms > 1e12 && ms < 3e12)
+    warnOnce(`${what} looks like a timestamp, and so lasts for decades: pass the milliseconds from now`);
+  return ms;
 }
 
 /** Returns a valid name. Throws an `InvalidNameError` that states the broken rule otherwise. */

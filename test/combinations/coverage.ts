@@ -73,6 +73,7 @@ export const coverage: Coverage = {
     'share is checked in a crash loop',
     'session closed by an operator',
     'further lock in a grace period',
+    'extension that a release overtakes',
     'release that meets a close',
     'release that its session leaves unconfirmed',
     'close at once',

@@ -36,6 +36,7 @@ export function extend(world: ScenarioWorld, hold: Hold, ms: number): void {
   if (handle === undefined) return;
   const extension = { ms, settledAtMs: Number.POSITIVE_INFINITY };
   hold.extensions.add(extension);
+  const wasEnding = hold.isEnding;
   const call = makeCall(world, process, {
     kind: 'extend',
     names: [],
@@ -44,11 +45,12 @@ export function extend(world: ScenarioWorld, hold: Hold, ms: number): void {
     resolved: () => {
       extension.settledAtMs = world.now;
       world.journal.count('extension');
+      if (hold.isEnding) world.journal.count('extension that a release overtakes');
     },
     rejected: ({ code, outcome }) => {
       extension.settledAtMs = world.now;
       if (outcome === 'not-applied' || code === 'INVALID_ARGUMENT') hold.extensions.delete(extension);
-      if ((code === 'LOCK_LOST' && !hold.signal.aborted) || (code === 'NOT_HELD' && !hold.isEnding))
+      if ((code === 'LOCK_LOST' && !hold.signal.aborted) || (code === 'NOT_HELD' && !wasEnding))
         world.journal.violate('wrong-error', `the extension of ${hold.name} has no reason to fail with ${code}`);
       world.journal.count(`extension fails: ${code}`);
       const { maxHold, reentrant, localHandOff } = hold.call.terms;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { codeOf, start } from './start.ts';
+import { startAtLevel } from './start-at-level.ts';
 
 const maxHold = 5_000;
 
@@ -63,4 +64,15 @@ it('an extension without a clear meaning is refused with the reason, and the loc
   expect([plain.isHeld, inner.isHeld, turn.isHeld]).toEqual([true, true, true]);
   await cluster.settle(inner.release());
   expect(await codeOf(inner.extend(maxHold))).toBe('NOT_HELD');
+});
+
+it.each([5, 6])('an extension that a release and a close overtake is no error at level %i', async (level) => {
+  const { cluster } = await startAtLevel(level, {});
+  const holder = cluster.client();
+  const one = await cluster.settle(holder.acquireLock('x', { maxHold }));
+  const all = await cluster.settle(holder.acquireAll([{ lock: 'y' }, { lock: 'z' }], { maxHold }));
+
+  const calls = [one.extend(maxHold), all.extend(maxHold), one.release(), all.release(), holder.close()];
+
+  expect(await cluster.settle(Promise.all(calls.map(codeOf)))).toEqual(calls.map(() => 'none'));
 });

@@ -9,7 +9,7 @@ import {
   validateOwner,
 } from '../../commands/index.ts';
 import { type FencedError, outOfRange, wrongType } from '../../errors.ts';
-import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
+import { checkDuration, checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 
@@ -250,7 +250,7 @@ const checkMetadata = (metadata: unknown): string => {
 };
 
 /** Returns the option `maxHold`, or throws a TypeError or RangeError. See also `checkHoldMs`. */
-export const checkMaxHold = (maxHold: unknown): number => checkWhole(maxHold, 'maxHold', holdMsMin);
+export const checkMaxHold = (maxHold: unknown): number => checkDuration(maxHold, 'maxHold', holdMsMin);
 
 /** Returns undefined for 0, which means no delay. */
 const checkLockDelay = (lockDelay: unknown): number | undefined => {

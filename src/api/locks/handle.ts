@@ -247,7 +247,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * ```
    * @throws Rejects with a TypeError or RangeError if `ms` is no valid `maxHold`, and with a TypeError if the lock was
    * acquired without `maxHold` or with `localHandOff`.
-   * @throws Rejects with {@link LockLostError} if the lock is lost, and with {@link NotHeldError} if it was released.
+   * @throws Rejects with {@link LockLostError} if the lock is lost, and with {@link NotHeldError} if it was released before
+   * the call. A release during the call makes it resolve.
    * @throws Rejects with {@link TimeoutError} if the cluster does not confirm within one session TTL.
    * @throws Rejects with {@link UpgradePendingError} if the cluster cannot rise to feature level 6.
    */

@@ -45,9 +45,10 @@ export class Extension implements ReplyHandler {
   }
 
   send(): void {
-    const refused = extensionRefusal(this.#hold);
+    const { grant, isGone, loss } = this.#hold;
+    // A reentry that was released after its call still extends the others.
+    const refused = isGone && loss === undefined && grant.hasHolders ? undefined : extensionRefusal(this.#hold);
     if (refused !== undefined) return this.#settle(refused);
-    const { grant } = this.#hold;
     const { name, token } = grant;
     this.#token = token;
     grant.ask({ kind: 'extend', name, token, ms: this.#ms }, this);
@@ -75,7 +76,7 @@ export class Extension implements ReplyHandler {
   #errorOf(answer: Answer): Error | undefined {
     const hold = this.#hold;
     if (answer.kind === 'not-held') return goneError(hold);
-    if (hold.isGone) return afterEffect(goneError(hold));
+    if (hold.loss !== undefined) return afterEffect(hold.loss);
     if (answer.kind === 'unbounded') return refusal(hold, 'its outermost acquire has no maxHold');
     return answer.kind === 'extended' ? undefined : errorForAnswer({ name: hold.grant.name }, answer);
   }

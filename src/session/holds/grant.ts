@@ -170,6 +170,10 @@ export class Grant implements ConvertedGrant {
     if (this.#held.size > 0) this.#armTimer();
   }
 
+  get hasHolders(): boolean {
+    return this.#held.size > 0;
+  }
+
   /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
   remove(view: GrantView): void {
     this.#held.delete(view);

@@ -106,6 +106,10 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     return this.#state !== held;
   }
 
+  get isFullyReleased(): boolean {
+    return this.isGone && this.loss === undefined && !this.grant.hasHolders;
+  }
+
   get isPassedOn(): boolean {
     return this.#state.kind === 'passed-on';
   }

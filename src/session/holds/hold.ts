@@ -38,6 +38,8 @@ export interface Hold {
   readonly loss: LockLostError | undefined;
   /** Whether it was released or lost. */
   readonly isGone: boolean;
+  /** Whether it was released, and no other reentry of its lock is held either. */
+  readonly isFullyReleased: boolean;
   /** Whether it was released, and another caller of this process had the lock next under the same token. */
   readonly isPassedOn: boolean;
   /** Whether an upgrade or downgrade is under way, so that the token may change. */
