@@ -105,7 +105,11 @@ export class LockView {
 }
 
 /** Until when the process keeps the lock if it does not release it. */
-const deadlineOf = ({ ttlMs, sticky, lease }: Holder): string => {
+const deadlineOf = ({ ttlMs, sticky, lease, expiresIn }: Holder): string => {
+  if (expiresIn !== undefined) {
+    const session = lease === true || sticky ? '' : ' or its session ends';
+    return `in about ${duration(expiresIn)}, unless it is extended${session}`;
+  }
   if (lease === true) return 'when its TTL runs out, unless it is extended';
   if (sticky) return 'none: it is sticky and outlives its session';
   return ttlMs === null ? 'unknown' : `${duration(ttlMs)} after the last heartbeat of its session`;

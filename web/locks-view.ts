@@ -106,7 +106,8 @@ function cellsOf(row: LockRow, now: number) {
   const lock = [lockLink(name, 'list'), ' ', kindMark];
   const waits = waiting === 0 ? '' : element('span', { class: 'mark warning' }, String(waiting));
   if (holder === null) return [lock, lockDelay === null ? 'nobody' : 'nobody, lock delay', '', '', waits];
-  const who = [partyName(holder), holding > 1 ? ` and ${holding - 1} more` : undefined, metadataLine(holder)];
+  const end = holder.expiresIn === undefined ? undefined : ` (expires in ${duration(holder.expiresIn)})`;
+  const who = [partyName(holder), end, holding > 1 ? ` and ${holding - 1} more` : undefined, metadataLine(holder)];
   return [lock, who, duration(now - holder.since), String(holder.token), waits];
 }
 

@@ -117,6 +117,7 @@ export {
   isMetadataTooLong,
   keepMsMax,
   leaseLimitMs,
+  leaseTtlMs,
   listMax,
   lossesKeptMax,
   markedPerCommandMax,

@@ -125,6 +125,12 @@ export const unnoticedSuspendMs = 200;
 export const leaseLimitMs = (ttlMs: number): number =>
   Math.min(Number.MAX_SAFE_INTEGER, ttlMs + Math.ceil(ttlMs / 8) + unnoticedSuspendMs);
 
+/** The inverse of `leaseLimitMs`, rounded up. */
+export function leaseTtlMs(limitMs: number): number {
+  const nineEighthsMs = limitMs - unnoticedSuspendMs;
+  return nineEighthsMs - Math.floor(nineEighthsMs / 9);
+}
+
 /** Maximum duration of a lock delay. */
 export const delayMsMax = 3_600_000;
 

@@ -34,6 +34,8 @@ export interface Party {
 
 export interface Holder extends Party {
   readonly token: number;
+  /** About how many milliseconds are left of its lease or `maxHold`. */
+  readonly expiresIn?: number;
   /** The TTL of the session in milliseconds; null if the session has ended, or is not known. */
   readonly ttlMs: number | null;
 }

@@ -36,6 +36,7 @@ export const holderOf = (view: HolderView, limit: number | null, ttls: SessionTt
   ...partyOf(view, limit),
   token: view.token,
   ...(view.lease && { lease: view.lease }),
+  ...(view.expiresIn !== undefined && { expiresIn: view.expiresIn }),
   ttlMs: ttls.ttlMsOf(view.session) ?? null,
 });
 

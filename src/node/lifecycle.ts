@@ -8,7 +8,7 @@ import { Admission } from './admission.ts';
 import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { NewerRows } from './levels/newer-rows.ts';
-import type { RuntimeOptions } from './options.ts';
+import { type RuntimeOptions, storeCloseMs } from './options.ts';
 import { recordStart } from './own-start.ts';
 import { warnOfOtherMembers } from './peers/first-members.ts';
 import { LostCluster } from './peers/lost-cluster.ts';
@@ -153,8 +153,12 @@ export class NodeLifecycle {
     const { clock, timings } = this.#options;
     const giveUpAt = clock.now() + deadlineMs;
     const replica = this.#replica;
-    const leads = this.#phase === 'member' && replica?.status.role === 'leader' && replica.hasPeers;
+    const leads = this.#phase === 'member' && replica?.status.role === 'leader';
     if (replica === undefined || !leads) return this.#halt(giveUpAt, done);
+    if (!replica.hasPeers)
+      return this.#logTime(replica, Math.max(deadlineMs - storeCloseMs, deadlineMs / 5), () =>
+        this.#halt(giveUpAt, done),
+      );
     const askMs = Math.min(deadlineMs, timings.electionTimeoutMs) * askingShare;
     replica.resign(askMs);
     // After an election timeout, the other members elect a leader by themselves.
@@ -168,6 +172,20 @@ export class NodeLifecycle {
       else clock.after(transferPollMs, check);
     };
     check();
+  }
+
+  /** The only voter logs how long its time limits have run. Calls `done` once, after `limitMs` at the latest. */
+  #logTime(replica: Replica, limitMs: number, done: () => void): void {
+    const { clock } = this.#options;
+    let isDone = false;
+    const finish = (): void => {
+      timer.cancel();
+      if (isDone) return;
+      isDone = true;
+      done();
+    };
+    const timer = clock.after(limitMs, finish);
+    if (limitMs <= 0 || !replica.logTimeBeforeStop(() => clock.soon(finish))) finish();
   }
 
   /** Fails the start, and leaves the data unchanged. */

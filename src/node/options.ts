@@ -76,6 +76,8 @@ export const defaultNodeLimits: NodeLimits = {
 
 /** Everything that a node gets from outside, so that the same code runs on a real machine and in the simulator. */
 export interface RuntimeOptions {
+  /** Whether the processes of this machine take turns in hosting the node. */
+  readonly isShared?: boolean | undefined;
   readonly nodeId: string;
   readonly store: Store;
   /** The checksum chain of the store. The core computes it, and the store verifies it. */
@@ -124,3 +126,9 @@ export interface RuntimeOptions {
   /** See `NodeStatus.accessRules`. */
   readonly accessRules?: (() => string | undefined) | undefined;
 }
+
+/**
+ * Minimum time for closing the store, even if `closeTimeout` is used up. Otherwise the lock on its directory could
+ * remain.
+ */
+export const storeCloseMs = 500;

@@ -214,6 +214,10 @@ export class Replica {
     return this.#applier;
   }
 
+  get limitClock(): LimitClock {
+    return this.#limitClock;
+  }
+
   start(): void {
     this.#recordLevel();
     const { pendingRequests, watches, queries } = this.#deps;
@@ -285,6 +289,15 @@ export class Replica {
   /** See `LeaderTransfers.resign`. */
   resign(askMs: number): void {
     this.#leaderServices.resign(askMs);
+  }
+
+  /** See `LimitDeadlines.logBeforeStop`. */
+  logTimeBeforeStop(done: () => void): boolean {
+    const { proposals, limits } = this.#leaderServices;
+    const isAllApplied = proposals.isEmpty && this.#core.status.lastIndex === this.#applier.head.position.index;
+    const isLogging = limits?.logBeforeStop(this.#deps.options.clock.now(), isAllApplied, done) === true;
+    if (isLogging) this.driver.wake();
+    return isLogging;
   }
 
   stop(): void {

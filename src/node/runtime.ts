@@ -65,6 +65,7 @@ export class Runtime implements Gateway {
   readonly #slices: QuerySlices;
   readonly #watches: ContentionWatches;
   readonly #lifecycle: NodeLifecycle;
+  readonly #startedAtWall: number;
   /** Undefined until this node is a member. */
   #replica: Replica | undefined;
   #route: { readonly found: Route; readonly foundAt: number } = { found: 'down', foundAt: Number.NEGATIVE_INFINITY };
@@ -74,6 +75,7 @@ export class Runtime implements Gateway {
   constructor(options: RuntimeOptions) {
     this.#options = options;
     const { clock, limits } = options;
+    this.#startedAtWall = clock.wall();
     const wake = (): void => this.#replica?.driver.wake();
     this.#pendingRequests = new PendingRequests({ clock, limits, wake, level: () => this.level });
     const expectsRequests = (): boolean => this.#pendingRequests.isClusterInUse;
@@ -366,7 +368,13 @@ export class Runtime implements Gateway {
   query(query: Query, done: (outcome: QueryOutcome) => void): void {
     if (query.kind === 'status') {
       const checkup = checkupOf(this.#options, this.#replica);
-      const status = { ...this.status(), time: this.#options.clock.wall(), fleetTtlMs: this.fleetTtlMs, checkup };
+      const status = {
+        ...this.status(),
+        time: this.#options.clock.wall(),
+        fleetTtlMs: this.fleetTtlMs,
+        checkup,
+        ...this.#leftovers(),
+      };
       return this.#soon(() => done({ ok: true, value: status, appliedIndex: status.appliedIndex }));
     }
     const failure = this.#unserved();
@@ -445,6 +453,13 @@ export class Runtime implements Gateway {
   /** The final answer to a repeated request, if this node's table has it. */
   finalAnswerTo(request: SessionRequest): Answer | undefined {
     return this.#replica?.views.finalAnswerTo(request);
+  }
+
+  /** See `LeftoverWarning`. With other members, a session may be attached there. */
+  #leftovers(): { readonly leftoverLocks?: readonly string[] } {
+    if (this.#options.isShared !== true || this.#replica?.hasPeers !== false) return {};
+    const isAway = (session: SessionId): boolean => this.#pendingRequests.listenerOf(session) === undefined;
+    return { leftoverLocks: this.#replica.views.locksOfSessionsBefore(this.#startedAtWall, isAway) };
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {

@@ -46,7 +46,7 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
 
   #status(query: Query, done: Done): void {
     this.#node.query(query, (outcome) =>
-      done(outcome.ok ? { ...outcome, value: withoutConfiguration(outcome.value) } : outcome),
+      done(outcome.ok ? { ...outcome, value: withoutConfiguration(withoutLeftovers(outcome.value)) } : outcome),
     );
   }
 
@@ -83,6 +83,12 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     return { ...value, events: value.events.filter((event) => this.#maySee('name' in event ? event.name : undefined)) };
   }
 }
+
+/** They are names of locks, which this client may not be allowed to see. */
+const withoutLeftovers = (status: unknown): unknown =>
+  typeof status === 'object' && status !== null && 'leftoverLocks' in status
+    ? { ...status, leftoverLocks: [] }
+    : status;
 
 const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
 

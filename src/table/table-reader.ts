@@ -29,6 +29,12 @@ import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
 import { findHold } from './state.ts';
+import type { TimeLimit } from './time-limits.ts';
+
+/** Knows how many milliseconds are left of a time limit, which the table cannot. */
+interface LimitTimes {
+  leftMsOf(limit: Readonly<TimeLimit>): number;
+}
 
 /** Maximum number of holders, and of waiters, in one view. */
 export const viewMax = 1_000;
@@ -42,7 +48,7 @@ export class TableReader {
   }
 
   /** The lock with its queue. Undefined if it has no holders or waiters, unless its limit was changed or it has a delay. */
-  inspect(name: string, present: number = Number.POSITIVE_INFINITY): LockView | undefined {
+  inspect(name: string, present: number = Number.POSITIVE_INFINITY, times?: LimitTimes): LockView | undefined {
     const lock = this.#state.locks.get(name);
     if (lock === undefined) return undefined;
     const queue = firstOf(lock.queue, (record, at) => ({
@@ -51,7 +57,7 @@ export class TableReader {
       sequence: record.sequence,
       ...shownPresence[presenceOf(record, this.#state.owners)],
     }));
-    return { ...summaryOf(lock, present), queue };
+    return { ...summaryOf(lock, present, times), queue };
   }
 
   /** The number of permits of a semaphore; null for another lock, or an unknown name. */
@@ -113,6 +119,7 @@ export class TableReader {
   list(
     { prefix = '', limit = 1_000, after }: ListQuery = {},
     present: number = Number.POSITIVE_INFINITY,
+    times?: LimitTimes,
   ): readonly LockSummary[] {
     const { locks } = this.#state;
     const isSingle = limit === 0 && prefix !== '';
@@ -121,7 +128,7 @@ export class TableReader {
     const names = isSingle ? [prefix] : locks.readKeys((all) => firstNames(all, rangeOf(prefix, after), count + 1));
     const summaries = names.flatMap((name) => {
       const lock = locks.get(name);
-      return lock === undefined ? [] : [summaryOf(lock, present)];
+      return lock === undefined ? [] : [summaryOf(lock, present, times)];
     });
     return summaries.filter(({ name, holders }) => name !== levelHold.name || holders.length > 0).slice(0, count);
   }
@@ -189,6 +196,16 @@ export class TableReader {
     const names = new Set<string>();
     for (const hold of this.#state.orphanSession.holds.values()) if (hold.awaitsStart) names.add(hold.lock.name);
     return [...names].sort();
+  }
+
+  /** The first `viewMax` locks of the sessions that were opened before this time of day, and for which `isWanted` is true. */
+  locksOfSessionsBefore(wallMs: number, isWanted: (session: SessionId) => boolean): readonly string[] {
+    const names: string[] = [];
+    for (const { id, openedAt, aheadMs, holds } of this.#state.sessions.values()) {
+      if (openedAt - aheadMs >= wallMs || !isWanted(id)) continue;
+      for (const { lock } of holds.values()) if (names.push(lock.name) === viewMax) return names;
+    }
+    return names;
   }
 
   /** Whether the session may not know of a revocation. */
@@ -343,12 +360,13 @@ const pageSize = (limit: number): number => (limit >= 1 ? Math.min(Math.floor(li
 /** The time to display: the timestamp of its log entry, but never later than `present`. */
 const shown = (at: number, aheadMs: number, present: number): number => Math.min(at - aheadMs, present);
 
-function summaryOf(lock: Lock, present: number): LockSummary {
+function summaryOf(lock: Lock, present: number, times: LimitTimes | undefined): LockSummary {
   const holders = firstOf(lock.holders, (record) => ({
     ...whoOf(record, present),
     entries: record.terms?.reentries ?? 1,
     token: record.token,
     ...(record.isLease ? { lease: true as const } : {}),
+    ...(times && record.terms?.timeLimit && { expiresIn: times.leftMsOf(record.terms.timeLimit) }),
   }));
   const { name, kind, queue, delay } = lock;
   const limit = kind === 'semaphore' ? lock.limit : null;

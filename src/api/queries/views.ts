@@ -104,7 +104,13 @@ const summary = {
   kind: z.enum(['exclusive', 'reader-writer', 'semaphore']),
   limit: z.number().nullable(),
   holders: z.array(
-    z.object({ ...who, entries: z.number(), token: z.number(), lease: z.literal(true).exactOptional() }),
+    z.object({
+      ...who,
+      entries: z.number(),
+      token: z.number(),
+      lease: z.literal(true).exactOptional(),
+      expiresIn: z.number().exactOptional(),
+    }),
   ),
   waiting: z.number(),
   // Nodes of earlier versions do not send this field.

@@ -11,7 +11,7 @@ import { type ClientFlags, connectToRead } from '../common/connect.ts';
 import { columns } from '../output/columns.ts';
 import { holderText } from '../output/holder-text.ts';
 import { print, printError, printJson, printTable } from '../output/output.ts';
-import { ago } from '../output/times.ts';
+import { ago, lasting } from '../output/times.ts';
 import { visible } from '../output/visible.ts';
 import { lossesOfLock, lossesText } from './lock-losses.ts';
 
@@ -47,7 +47,7 @@ export async function showLocks(name: string | undefined, flags: LocksFlags): Pr
   if (flags.json === true) printJson(list);
   else {
     const empty = prefix === '' && after === undefined ? 'no locks held' : 'no such locks held';
-    printTable(withMetadata(lockHead, list.locks.flatMap(rowsOf)), { isEmpty: list.locks.length === 0, empty });
+    printTable(lockTable(list.locks), { isEmpty: list.locks.length === 0, empty });
   }
   // If the page is full, there may be more locks.
   if (list.locks.length === limit) printError(`only the first ${limit} locks are shown; see --limit and --after`);
@@ -72,6 +72,16 @@ const lockHead = ['LOCK', 'MODE', 'HOLDER', 'NODE', 'TOKEN', 'SINCE', 'WAITING']
 /** A table whose rows can have metadata after the columns of `head`. That column appears only if it has any text. */
 const withMetadata = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   columns(rows.some((row) => (row[head.length] ?? '') !== '') ? [...head, 'METADATA'] : head, rows);
+
+/** The column of time limits appears only if a holder has one. */
+function lockTable(locks: readonly Omit<LockSummary, 'kind'>[]): string {
+  const rows = locks.flatMap(rowsOf);
+  if (rows.some((row) => (row[lockHead.length] ?? '') !== '')) return withMetadata([...lockHead, 'EXPIRES'], rows);
+  return withMetadata(
+    lockHead,
+    rows.map((row) => row.toSpliced(lockHead.length, 1)),
+  );
+}
 
 /** The metadata of a worker of partitions is an encoding, which means nothing to people. */
 const metadataText = ({ metadata }: Pick<HolderView, 'metadata'>, limit: number | null): string =>
@@ -108,11 +118,12 @@ const holderRows = ({ name, limit, holders, waiting }: Omit<LockSummary, 'kind'>
     String(token),
     ago(since),
     String(waiting),
+    how.expiresIn === undefined ? '' : `in ${lasting(how.expiresIn)}`,
     metadataText(how, limit),
   ]);
 
 function lockText(lock: Omit<LockView, 'kind'>): string {
-  const held = withMetadata(lockHead, rowsOf(lock));
+  const held = lockTable([lock]);
   if (lock.queue.length === 0) return held;
   const hasRemarks = lock.queue.some(({ disconnected }) => disconnected !== undefined);
   const waiters = lock.queue.map(({ position, label, session, node, since, disconnected, ...how }) => [

@@ -10,7 +10,14 @@ import {
   type NodeStatus,
   withOutage,
 } from '../../gateway/index.ts';
-import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
+import {
+  type ApplyTrace,
+  defaultNodeLimits,
+  type NodeLimits,
+  Runtime,
+  type StartOutcome,
+  storeCloseMs,
+} from '../../node/index.ts';
 import {
   type Address,
   type Clock,
@@ -40,12 +47,6 @@ import { openTrace } from './trace-file.ts';
 
 /** Address of a node that does not listen. Nobody can connect to it. */
 const nowhere = '127.0.0.1:0';
-
-/**
- * Minimum time for closing the store, even if `closeTimeout` is used up. Otherwise the lock on its directory could
- * remain.
- */
-const storeCloseMs = 500;
 
 /** Who runs the node: a provider, a shared node, or a process that joins by itself. */
 interface NodeOwner extends Pick<HostListener, 'failed' | 'metrics'> {
@@ -110,6 +111,7 @@ export class NodeHost implements Host {
     this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.runtime });
     this.runtime = new Runtime({
       nodeId,
+      isShared: settings.shared,
       store: new LevelDbStore({
         dataDir,
         nodeId,

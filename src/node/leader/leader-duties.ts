@@ -53,6 +53,7 @@ export class LeaderDuties {
   readonly term: Term;
   readonly transfers: LeaderTransfers;
   readonly absences: Absences;
+  readonly limits: LimitDeadlines;
   readonly #deps: LeaderDutiesDeps;
   readonly #deadlines: SessionDeadlines;
   readonly #levelled: LevelledChanges;
@@ -84,6 +85,7 @@ export class LeaderDuties {
       serves: (session) => bootstrap.serves(session),
     });
     this.absences = new Absences({ ...deps, silence });
+    this.limits = new LimitDeadlines(deps);
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);
@@ -94,7 +96,7 @@ export class LeaderDuties {
     this.#duties = [
       this.#deadlines,
       new ExpiryLog({ ...deps, silentMsOf: (session) => this.#deadlines.silentMsOf(session) }),
-      new LimitDeadlines(deps),
+      this.limits,
       // Before the duties that ask it.
       silence,
       this.absences,

@@ -105,6 +105,11 @@ export class LeaderServices {
     return this.#duties?.absences;
   }
 
+  /** Undefined unless this node leads. */
+  get limits(): LeaderDuties['limits'] | undefined {
+    return this.#duties?.limits;
+  }
+
   /** Answers the questions of other members in every role. Changes the cluster only if this node leads. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     if (request.kind === 'can-lead') return done(this.fitness.answer(request));

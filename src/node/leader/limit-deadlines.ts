@@ -25,7 +25,9 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   /** The running limits, except those whose end is proposed. */
   readonly #deadlines = new DeadlineQueue<Readonly<TimeLimit>>();
   readonly #schedule = new CheckpointSchedule();
-  #isCheckpointProposed = false;
+  readonly #whenLogged: (() => void)[] = [];
+  #proposedCheckpoints = 0;
+  #isCaughtUp = false;
 
   constructor(deps: LimitDeadlinesDeps) {
     this.#deps = deps;
@@ -33,10 +35,12 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
 
   caughtUp(): void {
     this.#deps.limitClock().watch(this);
+    this.#isCaughtUp = true;
   }
 
   close(): void {
     this.#deps.limitClock().unwatch();
+    for (const done of this.#whenLogged.splice(0)) done();
   }
 
   started(limit: Readonly<TimeLimit>): void {
@@ -59,18 +63,46 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   }
 
   timeLogged(): void {
-    this.#isCheckpointProposed = false;
+    this.#checkpointSettled();
   }
 
   sweep(now: number): void {
-    const { table, propose } = this.#deps;
+    const { table, limitClock } = this.#deps;
     // The holds of a restore get their full time when the cluster is unsealed.
     if (table().isSealed) return;
+    this.#endDue(now);
+    const mayLog = table().level >= timeLimitsLevel && this.#proposedCheckpoints === 0;
+    if (mayLog && this.#schedule.isDue(limitClock(), now)) this.#log([Math.floor(now - limitClock().checkpointAt)]);
+  }
+
+  /**
+   * Logs the time up to now and ends what is due, because no other node goes on counting. Returns whether there is something to
+   * wait for. `done` is then called within a turn.
+   *
+   * The first checkpoint after a start counts nothing for that limit. So one reaches up to the latest start, and a second one has
+   * the rest. That needs `isAllApplied`: a limit that starts ahead of them in the log would get time from before its start.
+   */
+  logBeforeStop(now: number, isAllApplied: boolean, done: () => void): boolean {
+    const [table, clock] = [this.#deps.table(), this.#deps.limitClock()];
+    const changedAt = clock.latestChangeAt();
+    if (!this.#isCaughtUp || changedAt === undefined || table.isSealed || table.level < timeLimitsLevel) return false;
+    const ms = Math.floor(now - clock.checkpointAt);
+    const firstMs = Math.max(1, Math.ceil(changedAt - clock.checkpointAt));
+    if (this.#proposedCheckpoints === 0) {
+      if (ms < 1) return false;
+      this.#log(isAllApplied && firstMs < ms ? [firstMs, ms - firstMs] : [ms]);
+    }
+    // After the checkpoints, because the end of a hold can start a lock delay.
+    this.#endDue(now);
+    this.#whenLogged.push(done);
+    return true;
+  }
+
+  #endDue(now: number): void {
     for (const limit of this.#deadlines.takeDue(now, endsPerSweepMax)) {
       this.#schedule.delete(limit);
-      propose(endOf(limit), () => this.#enqueue(limit));
+      this.#deps.propose(endOf(limit), () => this.#enqueue(limit));
     }
-    if (table().level >= timeLimitsLevel && !this.#isCheckpointProposed) this.#logTimeIfDue(now);
   }
 
   #enqueue(limit: Readonly<TimeLimit>): void {
@@ -78,13 +110,18 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     if (clock.isRunning(limit)) this.#deadlines.set(limit, clock.deadlineOf(limit));
   }
 
-  #logTimeIfDue(now: number): void {
-    const clock = this.#deps.limitClock();
-    if (!this.#schedule.isDue(clock, now)) return;
-    const fromMs = this.#deps.table().timeLimits.loggedMs;
-    this.#isCheckpointProposed = true;
-    this.#deps.propose({ kind: 'time-passed', fromMs, ms: Math.floor(now - clock.checkpointAt) }, () => {
-      this.#isCheckpointProposed = false;
-    });
+  /** Proposes a checkpoint for each of these consecutive periods. */
+  #log(periodsMs: readonly number[]): void {
+    let fromMs = this.#deps.table().timeLimits.loggedMs;
+    this.#proposedCheckpoints = periodsMs.length;
+    for (const ms of periodsMs) {
+      this.#deps.propose({ kind: 'time-passed', fromMs, ms }, () => this.#checkpointSettled());
+      fromMs += ms;
+    }
+  }
+
+  #checkpointSettled(): void {
+    this.#proposedCheckpoints = Math.max(0, this.#proposedCheckpoints - 1);
+    if (this.#proposedCheckpoints === 0) for (const done of this.#whenLogged.splice(0)) done();
   }
 }

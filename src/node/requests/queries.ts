@@ -5,11 +5,13 @@ import type { Table } from '../../table/index.ts';
 import { EventPolls } from '../events/event-polls.ts';
 import type { Applier } from '../state/applier.ts';
 import { BackupPages } from '../state/backup-pages.ts';
+import type { LimitClock } from '../time-limits/limit-clock.ts';
 import { isExpensive, type QuerySlices } from './query-slices.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
 interface QueriedReplica {
   readonly applier: Applier;
+  readonly limitClock: LimitClock;
   /** Also true in a new cluster whose seal is not applied yet. */
   readonly isSealed: boolean;
 }
@@ -78,7 +80,7 @@ export class Queries {
       if (replica.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
       if (query.kind === 'backup' && query.from === 0 && isBehind(query, table)) return this.#settle(asked, behind);
       const present = Math.round(this.#clock.wall());
-      const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, applier, present);
+      const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, replica, present);
       this.#settle(asked, { ok: true, value, appliedIndex: head.position.index });
     };
     const answerInTurn = (asked: PendingQuery): void => {
@@ -155,15 +157,19 @@ const isKnownWhileSealed = (query: TableQuery): boolean =>
   (query.kind === 'inspect' && query.name === levelHold.name);
 
 /** `present`: wall clock of this node, in milliseconds. */
-function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, applier: Applier, present: number): unknown {
+function answerTo(
+  query: Exclude<TableQuery, { readonly kind: 'backup' }>,
+  { applier, limitClock }: QueriedReplica,
+  present: number,
+): unknown {
   const { table, lossMemory } = applier;
   switch (query.kind) {
     case 'losses':
       return lossMemory.read(query, present);
     case 'inspect':
-      return table.views.inspect(query.name, present) ?? null;
+      return table.views.inspect(query.name, present, limitClock) ?? null;
     case 'list':
-      return table.views.list({ prefix: query.prefix, limit: query.limit, after: query.after }, present);
+      return table.views.list({ prefix: query.prefix, limit: query.limit, after: query.after }, present, limitClock);
     case 'sessions':
       return table.views.sessions(present);
     case 'session-page':

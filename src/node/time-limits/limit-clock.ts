@@ -15,6 +15,7 @@ import type { RunningLimits, TimeLimit, TimeLimitWatcher } from '../../table/ind
  *
  * Neither is early. An entry is applied only after it was proposed, so each way adds up periods that lie after the start
  * and do not overlap. Each period is measured by one clock, and the clocks of two nodes are never compared.
+ * `LimitDeadlines.logBeforeStop` says why that also holds for the two checkpoints of a stop.
  */
 export class LimitClock implements TimeLimitWatcher {
   /** When this node loaded the table. Whatever the table had then counts as applied at this time. */
@@ -60,6 +61,22 @@ export class LimitClock implements TimeLimitWatcher {
     const byStart = Math.max(startedAt + limit.ms, endAt);
     const byCheckpoint = Math.max(this.#checkpointAt + remainingMs, latestAt + limit.extensionMs);
     return Math.min(byStart, byCheckpoint);
+  }
+
+  /** Whole milliseconds until `deadlineOf`; 0 after it. */
+  leftMsOf(limit: Readonly<TimeLimit>): number {
+    return Math.max(0, Math.min(limit.ms, Math.ceil(this.deadlineOf(limit) - this.#clock.now())));
+  }
+
+  /** When this node last applied the start or an extension of a limit that still runs. Undefined if none runs. */
+  latestChangeAt(): number | undefined {
+    let latestAt: number | undefined;
+    for (const limit of this.#startedAt.keys()) {
+      const startedAt = this.startOf(limit);
+      const changedAt = this.#extensions.get(limit)?.latestAt ?? startedAt;
+      latestAt = Math.max(latestAt ?? changedAt, changedAt);
+    }
+    return latestAt;
   }
 
   /** Tells `leader` of the running limits, the oldest first, and then of each change until `unwatch`. */

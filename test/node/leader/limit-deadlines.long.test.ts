@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Command, leaseLimitMs, timeLimitsLevel } from '../../../src/commands/index.ts';
+import { type Command, leaseLimitMs, leaseTtlMs, timeLimitsLevel } from '../../../src/commands/index.ts';
 import { LimitDeadlines } from '../../../src/node/leader/limit-deadlines.ts';
 import { LimitClock } from '../../../src/node/time-limits/limit-clock.ts';
 import { secretOf } from '../../table/choices.ts';
@@ -58,6 +58,10 @@ class Leader {
     this.harness.restart();
     this.#clock = new LimitClock(this.harness.table.timeLimits, { now: () => this.now });
     this.elect();
+  }
+
+  stop(isAllApplied = true): void {
+    this.#duty?.logBeforeStop(this.now, isAllApplied, () => undefined);
   }
 
   sweepAt(now: number): void {
@@ -173,6 +177,44 @@ describe('an extended limit', () => {
     });
 
     expect(running).toEqual([1, 0]);
+  });
+
+  it('is sent with a ttl that lasts for its expireAfter, and at most 2 ms longer', () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 201, max: Number.MAX_SAFE_INTEGER }), (ms) => {
+        expect([0, 1, 2]).toContain(leaseLimitMs(leaseTtlMs(ms)) - ms);
+      }),
+    );
+  });
+
+  it.each([1_000, 5_000])('loses no time and gains none at a stop after its extension to %i ms', (ttlMs) => {
+    const leader = new Leader();
+    const secure = leasing(leader);
+    secure(2_000);
+    leader.run(2_400);
+    const end = secure(ttlMs);
+    leader.now += 200;
+
+    leader.stop();
+    leader.commit();
+    leader.restart();
+
+    expect(leader.run()).toBeGreaterThanOrEqual(end);
+    expect(leader.now).toBeLessThanOrEqual(end + 100);
+  });
+
+  it('gets no time from before its start if that was not applied when the node began to stop', () => {
+    const leader = new Leader();
+    const secure = leasing(leader);
+    secure(1_000);
+    leader.now = 900;
+
+    leader.stop(false);
+    const end = secure(2_000);
+    leader.commit();
+    leader.restart();
+
+    expect(leader.run()).toBeGreaterThanOrEqual(end);
   });
 
   it('ends with the latest of all its times, and at most two intervals later for each restart', () => {

@@ -49,6 +49,8 @@ export class ClusterWatch {
   #loggedMs = 0;
   /** Whether a limit has run since the last checkpoint. */
   #hadLimit = false;
+  /** How many short checkpoints may still come. A single node has two from its stop until its next start is logged. */
+  #stopCheckpoints = 0;
 
   constructor(world: LimitWorld) {
     this.#world = world;
@@ -67,6 +69,11 @@ export class ClusterWatch {
         if (entry.index > this.#index) this.#onCommitted(entry, events, table);
       },
     });
+    const stop = world.stop.bind(world);
+    world.stop = (nodeId, done) => {
+      if (world.nodeIds.length === 1) this.#stopCheckpoints = 2;
+      stop(nodeId, done);
+    };
     this.#sampleSoon();
   }
 
@@ -109,6 +116,8 @@ export class ClusterWatch {
     this.#hadLimit ||= this.limits.running.length > 0;
     const commands = decodeBatch(entry.payload).commands.map(withoutGuard);
     for (const command of commands) if (command.kind === 'time-passed') this.#onCheckpoint(command);
+    if (this.#world.faults.stopping.size === 0 && commands.some(({ kind }) => kind === 'started'))
+      this.#stopCheckpoints = 0;
     for (const event of events) this.#onEvent(event, commands, table);
     for (const command of commands) {
       if (command.kind === 'overdue' && table.views.isCurrent(command))
@@ -125,7 +134,11 @@ export class ClusterWatch {
 
   /** Each checkpoint widens the bound of T2, so needless ones must not pass. */
   #onCheckpoint({ fromMs, ms }: { readonly fromMs: number; readonly ms: number }): void {
-    if (fromMs !== this.#loggedMs || ms < 1_000 || !this.#hadLimit) {
+    const isUsual = ms >= 1_000 && this.#hadLimit;
+    const isOfStop = !isUsual && this.#stopCheckpoints > 0 && (this.#hadLimit || this.limits.running.length > 0);
+    if (isOfStop) this.#world.count('checkpoints at the stop of a single node');
+    this.#stopCheckpoints = Math.max(0, this.#stopCheckpoints - 1);
+    if (fromMs !== this.#loggedMs || !(isUsual || isOfStop)) {
       this.#world.journal.violate('T2', `a checkpoint of ${ms} ms from ${fromMs} ms was needless`);
     }
     this.#loggedMs += ms;
