@@ -1,4 +1,5 @@
 // At most one reminder for each user in a period, whichever process is asked. The lease is never released: it runs out.
+// Its time passes only while a node runs. For a script that starts its own node each time, use oncePerTick.
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,7 +14,7 @@ const node = await Holdfast.open({ dataDir: join(directory, 'data') });
 
 async function remind(user) {
   // One id serves all callers, because tryAcquire also refuses the id that has the lease.
-  const term = await node.createLease(`reminder/${user}`, 'cooldown').tryAcquire({ ttl: cooldownMs });
+  const term = await node.createLease(`reminder/${user}`, 'cooldown').tryAcquire({ expireAfter: cooldownMs });
   console.log(term === null ? `${user} has just had a reminder` : `${user} gets a reminder`);
   return term !== null;
 }

@@ -6,15 +6,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Holdfast } from 'holdfast';
 
+// An answer can take so long that its time is over, and another owner has the key.
+const isUsable = (term) => term !== null && term.remaining() > 0;
+
 const createStore = (holdfast) => ({
-  /** Resolves to the fencing token, or to null if the key is taken. */
+  /** Resolves to the fencing token, or to null if the owner cannot rely on the key. `ttl` should be 500 ms or more. */
   async acquire(key, owner, ttl) {
-    const term = await holdfast.createLease(key, owner).tryAcquire({ ttl });
-    return term?.fencingToken ?? null;
+    const term = await holdfast.createLease(key, owner).tryAcquire({ expireAfter: ttl });
+    return isUsable(term) ? term.fencingToken : null;
   },
   /** Resolves to false if the owner does not have the key. */
   async renew(key, owner, ttl) {
-    return (await holdfast.createLease(key, owner).extend({ ttl })) !== null;
+    return isUsable(await holdfast.createLease(key, owner).extend({ expireAfter: ttl }));
   },
   release(key, owner) {
     return holdfast.createLease(key, owner).release();

@@ -164,7 +164,7 @@ async function openProvider<P extends Provider>(
   return await opening({ signal: settings.signal, what: mode === 'client' ? 'connect' : 'open' }, async () => {
     const inbox = new HostInbox();
     const host = await openHost(mode, plan, inbox).catch(rethrow);
-    return new Kind({ host, inbox, label, sessionLabel: settings.label, settings });
+    return new Kind({ host, inbox, label, sessionLabel: settings.label, isShared: mode === 'shared', settings });
   });
 }
 

@@ -9,6 +9,7 @@ export { type CampaignOptions, Election, Leadership, type RunOptions } from './a
 export type {
   AcquireOptions,
   AttachOptions,
+  ExpiringLeaseOptions,
   GuardOptions,
   HoldersMeant,
   HoldersOptions,

@@ -435,7 +435,8 @@ export class RemoteGateway implements Gateway {
     const known = this.#sessions.get(session);
     if (known?.open.has(sequence) !== true) return;
     if (answer.kind !== 'queued') known.open.delete(sequence);
-    if (answer.kind === 'granted') this.#connection.replacement.granted(answer.token);
+    if (answer.kind === 'granted' || answer.kind === 'already-granted' || answer.kind === 'leased')
+      this.#connection.replacement.granted(answer.token);
     known.listener.answered(sequence, answer);
   }
 

@@ -1,7 +1,6 @@
 /** The sessions of a process in the cluster: their requests, heartbeats and holds. */
 
 export { type AcquireOutcome, type AcquireParams, acquiredKind } from './acquire/acquisition.ts';
-export { Countdown } from './countdown.ts';
 export type { ConversionOutcome, ConversionParams } from './holds/conversion.ts';
 export { answerMs } from './holds/grant-request.ts';
 export type { Hold, HoldListener } from './holds/hold.ts';
@@ -12,6 +11,7 @@ export {
   type ImmediateOutcome,
   type OperatorRequestBody,
   operatorRequestOf,
+  outdated,
 } from './requests/immediate-request.ts';
 export type {
   AbandonReason,

@@ -10,18 +10,22 @@ import { errorFor, type Failure, lapsingNonce, type OutageSource, sealedCluster 
 import { LockMetrics } from '../metrics/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
 import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquire/acquisition.ts';
+import { LeftoverWarning } from './acquire/leftover-warning.ts';
 import { WaitSurveys } from './acquire/wait-survey.ts';
+import { Countdowns } from './countdown.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
 import type { HoldView } from './holds/hold-view.ts';
 import { LossLog } from './losses/loss-log.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
-import { nameOf } from './requests/acquire-request.ts';
+import { nameOf, namesOf } from './requests/acquire-request.ts';
+import { afterDeliveries } from './requests/after-deliveries.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
 import type { PendingCall, TerminationCause } from './requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from './requests/request-session.ts';
 import { SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
+import { marginOf } from './session-lease.ts';
 import { StateChanges } from './state-changes.ts';
 import { UnreportedLosses } from './unreported-losses.ts';
 
@@ -31,6 +35,8 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
   readonly label: string;
   /** Whether this is the session of a node's own process. */
   readonly isHome: boolean;
+  /** Whether the process uses a shared node. */
+  readonly isShared?: boolean | undefined;
   /** Logs losses, and that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
 }
@@ -75,6 +81,7 @@ export class SessionPool implements OutageSource {
   #isRetiring = false;
   #outageOfTurn: { readonly found: Failure | undefined } | undefined;
   readonly #outage: OutageWatch | undefined;
+  readonly #leftovers: LeftoverWarning | undefined;
   readonly #losses: LossLog;
   readonly #local: LocalQueues;
   readonly #deps: SessionDeps;
@@ -106,6 +113,7 @@ export class SessionPool implements OutageSource {
       clock,
       ttlMs,
       metrics,
+      countdowns: new Countdowns(clock, marginOf(ttlMs)),
       changes,
       releases,
       sends,
@@ -125,6 +133,7 @@ export class SessionPool implements OutageSource {
       acquire: (params, done) => this.#start(params, unmeasured, 0, done),
     });
     if (logger === undefined || outage === undefined) return;
+    if (options.isShared === true) this.#leftovers = new LeftoverWarning(options, logger);
     this.#outage = new OutageWatch({
       clock,
       label,
@@ -151,6 +160,22 @@ export class SessionPool implements OutageSource {
   /** A query, which needs no session, starts to wait. Call the returned function when it is answered. */
   beginQuery(): () => void {
     return this.#outage?.beginQuery() ?? (() => undefined);
+  }
+
+  get countdowns(): Countdowns {
+    return this.#deps.countdowns;
+  }
+
+  /** See `Gateway`. */
+  get clusterId(): string | undefined {
+    return this.#options.gateway.clusterId;
+  }
+
+  /** The same after reading the messages that wait in a thread, which can run listeners. */
+  latestClusterId(): string | undefined {
+    const { gateway, changes } = this.#deps;
+    afterDeliveries(gateway, () => changes.make(() => gateway.inbox?.deliver()));
+    return gateway.clusterId;
   }
 
   get ttlMs(): number {
@@ -215,7 +240,8 @@ export class SessionPool implements OutageSource {
     startedAt: number,
     done: (outcome: AcquireOutcome<HoldView>) => void,
   ): PendingCall {
-    const acquisition = new Acquisition(params, deps, startedAt, done);
+    const watched = this.#leftovers?.watch(namesOf(params.request), done) ?? done;
+    const acquisition = new Acquisition(params, deps, startedAt, watched);
     deps.changes.make(() => {
       const isRefused = this.#isRetiring && this.#refusal === undefined && !acquisition.continuesWork;
       if (isRefused) acquisition.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
@@ -226,7 +252,8 @@ export class SessionPool implements OutageSource {
 
   /** Sends a request that never waits in a queue. `done` is called once, at the latest one session TTL later. */
   run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): Pick<ImmediateRequest, 'withdraw'> {
-    const request = new ImmediateRequest(params, this.#deps, done);
+    const watched = params.body.kind === 'take-lease' ? this.#leftovers?.watch([params.body.name], done) : undefined;
+    const request = new ImmediateRequest(params, this.#deps, watched ?? done);
     this.#deps.changes.make(() => this.#admit(request));
     return request;
   }

@@ -296,7 +296,8 @@ export class Session implements AcquiringSession {
     const release = answer.kind === 'session-expired' ? this.#handlers.get(sequence) : undefined;
     if (release?.outlastsSession === true) release.over(this.#terminationBy('unknown', undefined));
     // The cluster cancels the upgrade of a hold whose time is over. After a suspend, only the clocks tell that.
-    if (answer.kind === 'granted' || answer.kind === 'cancelled') this.check(uptimeEveryMsAtGrant);
+    if (answer.kind === 'granted' || answer.kind === 'cancelled' || answer.kind === 'leased')
+      this.check(uptimeEveryMsAtGrant);
     // This answer to a cancel can bring the grant to a caller that still waits.
     if (answer.kind === 'already-granted') this.check(uptimeEveryMsAtGrant);
     this.#deliver(sequence, answer);
@@ -427,6 +428,7 @@ export class Session implements AcquiringSession {
     this.#evidence.onBeatScheduled(dueAt);
     this.#beatTimer = this.deps.changes.after(ms, () => {
       this.check();
+      this.deps.countdowns.compareClocks();
       this.deps.metrics.heartbeatDelays.observe(this.checkedAt - dueAt);
       if (!this.isOpen) return;
       if (!this.#lease.isAnswered) this.#setJeopardy(true);

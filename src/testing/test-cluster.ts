@@ -1,6 +1,6 @@
 // biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
 
-import { LockHandle } from '../api/locks/index.ts';
+import { type LeaseTerm, LockHandle } from '../api/locks/index.ts';
 import type { HoldfastClient, LockProvider } from '../api/provider/index.ts';
 import { knownLevels } from '../commands/index.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
@@ -280,6 +280,8 @@ export class TestCluster implements AsyncDisposable {
    * Unlike a real loss, this starts no `lockDelay`: the next waiter gets the lock at once. To test a lock delay,
    * `isolate` the holder until its session has expired.
    *
+   * The term of a lease has no session, so its lease is released by force.
+   *
    * @example
    * ```ts
    * await cluster.lose(handle);
@@ -288,14 +290,19 @@ export class TestCluster implements AsyncDisposable {
    * @throws Rejects with a RangeError if the handle does not hold its lock, and with {@link NotReadyError} if no node
    * knows a leader.
    */
-  async lose(handle: LockHandle): Promise<void> {
-    if (!(handle instanceof LockHandle)) throw wrongType('lose(handle): a handle of this cluster is needed');
+  async lose(handle: LockHandle | LeaseTerm): Promise<void> {
+    if (typeof handle?.fencingToken !== 'number' || typeof handle.remaining !== 'function')
+      throw wrongType('lose(handle): a handle of this cluster is needed, or the term of a lease');
     const { name, fencingToken } = handle;
     const reader = this.nodeIds.find((id) => this.#cluster.isAlive(id) && this.#cluster.runtime(id).isReady);
     if (reader === undefined) throw new NotReadyError('no node knows a leader, so no session can be ended');
     const { holders } = await this.settle(this.node(reader).inspect(name));
     const holder = holders.find(({ token }) => token === fencingToken);
-    if (holder === undefined || !handle.isHeld) {
+    if (holder?.lease === true) {
+      const by = { token: fencingToken, actor: 'test', reason: 'cluster.lose' };
+      return void (await this.settle(this.node(reader).forceRelease(name, by)));
+    }
+    if (holder === undefined || !(handle instanceof LockHandle) || !handle.isHeld) {
       throw outOfRange(`lock ${JSON.stringify(name)} is not held with token ${fencingToken} here`);
     }
     // Only the node that serves the session can end it; the others ignore the call.

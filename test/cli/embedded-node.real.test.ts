@@ -24,6 +24,15 @@ it('locks shows labels and metadata as text, to a client whose token has quotes'
   expect(results[0]?.out).toMatch(/METADATA\n1 .* web-2 .* job 8$/m);
 });
 
+it('locks shows when a lease ends', async () => {
+  using directory = temporaryDirectory();
+  const listen = await freeAddress();
+  await using node = await Holdfast.open({ dataDir: directory.path, listen });
+  await node.createLease('x', 'order').tryAcquire({ expireAfter: 86_400_000 });
+
+  expect((await run(['locks'], { HOLDFAST_ENDPOINTS: listen })).out).toMatch(/EXPIRES\nx .* a lease .* in 24 h$/m);
+});
+
 it('health finds the node of HOLDFAST_CONFIG', async () => {
   using directory = temporaryDirectory();
   const options = { dataDir: join(directory.path, 'data'), healthListen: await freeAddress() };

@@ -115,6 +115,22 @@ describe('spans', () => {
   beforeAll(() => void context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable()));
   afterAll(() => context.disable());
 
+  it('and metrics show the taking of a lease as an acquire', async () => {
+    exporter.reset();
+    const node = (await start({ nodes: 1 })).node('a');
+    instrument(node, { tracer });
+
+    for (const id of ['ann', 'bob']) await node.createLease('x', id).tryAcquire({ ttl: 60_000 });
+
+    expect(exporter.getFinishedSpans().map(({ attributes }) => attributes)).toMatchObject(
+      [true, false].map((isGranted) => ({ 'holdfast.lock.kind': 'lease', 'holdfast.granted': isGranted })),
+    );
+    for (const outcome of ['granted', 'busy'])
+      expect(node.metrics()).toMatch(
+        new RegExp(`acquire_duration_seconds_count.*kind="lease",outcome="${outcome}"} 1`),
+      );
+  });
+
   it('of the work in `use` are children of the hold span, a child of the caller span, across awaits', async () => {
     exporter.reset();
     const cluster = await start({ nodes: 1 });

@@ -1,4 +1,5 @@
-import { assert, expect, it, onTestFinished } from 'vitest';
+import { assert, expect, it, onTestFinished, vi } from 'vitest';
+import { forgetWarnings } from '../../src/platform/ignored-input.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { codeOf, start } from './start.ts';
@@ -73,7 +74,7 @@ it('a term counts from its call, and ends at a suspend or its release', async ()
   const { cluster, lease, term, calledAt } = await leased();
   expect(term.remaining()).toBeCloseTo(calledAt + ttl - cluster.now);
   cluster.suspend('taker');
-  await cluster.advance(500);
+  await cluster.advance(1_500);
   cluster.resume('taker');
   expect(term.remaining()).toBe(0);
 
@@ -125,6 +126,9 @@ it('a lease checks its arguments, and accepts the largest ttl', async () => {
     { ttl: 99 },
     { ttl: Infinity },
     { ttl, maxHold: ttl },
+    { ttl, expireAfter: ttl },
+    { expireAfter: 200 },
+    { expireAfter: '5s' },
     { ttl, timeout: -1 },
   ]) {
     expect(await codeOf(lease.extend(options as never))).toBe('INVALID_ARGUMENT');
@@ -200,4 +204,143 @@ it('the first call of a client waits through an outage for as long as its timeou
   await Promise.all(cluster.nodeIds.map((id) => cluster.restart(id)));
 
   expect(await cluster.settle(taken)).toMatchObject({ name: 'cart' });
+});
+
+it.each([201, 500, 2_500, 30_000])('a lease with expireAfter %i is free just after that time', async (expireAfter) => {
+  const { cluster, taker, other } = await leased();
+  const [lease, calledAt] = [taker.createLease('key', 'order'), cluster.now];
+  const term = await lease.tryAcquire({ expireAfter });
+  await lease.extend({ expireAfter: 201, ttl: undefined });
+  expect(term?.remaining()).toBeCloseTo(((expireAfter - 200) * 8) / 9, -1);
+
+  await cluster.settle(other.acquireLock('key'));
+
+  expect(cluster.now - calledAt).toBeGreaterThanOrEqual(expireAfter);
+  expect(cluster.now - calledAt).toBeLessThan(expireAfter + 150);
+});
+
+it('short suspends and steps of the clock shorten a term for good, also if nobody looks in between', async () => {
+  const { cluster, term, calledAt } = await leased();
+  cluster.suspend('taker');
+  await cluster.advance(500);
+  cluster.resume('taker');
+  for (let step = 0; step < 3; step += 1) {
+    await cluster.advance(3_000);
+    cluster.jumpClock('taker', 900);
+  }
+
+  expect(term.remaining()).toBeCloseTo(calledAt + ttl - cluster.now - 2_700, -1);
+  cluster.jumpClock('taker', -2_700);
+  expect(term.remaining()).toBeCloseTo(calledAt + ttl - cluster.now - 2_700, -1);
+  cluster.jumpClock('taker', 1_100);
+  expect(term.remaining()).toBe(0);
+});
+
+it('each node shows when a lease or a maxHold ends, and nothing for other holds', async () => {
+  const { cluster, taker, other, lease } = await leased();
+  await taker.acquireLock('bounded', { maxHold: 20_000 });
+  await taker.acquireLock('plain');
+  await lease.extend({ expireAfter: 60_000 });
+  await cluster.advance(5_000);
+
+  for (const reader of [other, ...cluster.nodeIds.map((id) => cluster.node(id))]) {
+    const { locks } = await cluster.settle(reader.list());
+    const seconds = locks.map(({ holders: [first] }) => first?.expiresIn && Math.round(first.expiresIn / 1_000));
+    expect(seconds).toEqual([15, undefined, 55]);
+  }
+});
+
+it('a time that looks like a timestamp gets one warning, and one that means never gets none', async () => {
+  const { taker, lease } = await leased();
+  forgetWarnings();
+  const emit = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => emit.mockRestore());
+
+  await lease.extend({ ttl: Number.MAX_SAFE_INTEGER });
+  for (const ms of [1_000, 2_000]) await lease.extend({ expireAfter: Date.now() + ms });
+  await taker.acquireLock('y', { maxHold: Date.now() });
+
+  expect(emit.mock.calls.map(([text]) => String(text).split(' looks like a timestamp')[0])).toEqual([
+    'expireAfter',
+    'maxHold',
+  ]);
+});
+
+it('the first calls of new clients need no time', async () => {
+  const cluster = await start({ time: 'virtual' });
+  const lease = () => cluster.client().createLease('x', 'order');
+
+  expect(await lease().tryAcquire({ ttl })).not.toBeNull();
+  expect(await lease().extend({ ttl })).not.toBeNull();
+  expect(await lease().release()).toBe(true);
+});
+
+it('a test can make a lease get lost', async () => {
+  const { cluster, lease, term } = await leased();
+
+  await cluster.lose(term);
+
+  expect(await lease.extend({ ttl })).toBeNull();
+  await expect(cluster.lose(term)).rejects.toThrow(RangeError);
+});
+
+it('a release that keeps losing against extensions says so', async () => {
+  const cluster = await start({ time: 'virtual', networkDelay: 10 });
+  const lease = cluster.client().createLease('x', 'order');
+  await cluster.settle(lease.tryAcquire({ ttl }));
+
+  const released = lease.release({ timeout: 500 }).catch((error) => error);
+  for (let ms = 0; ms < 600; ms += 10) {
+    void codeOf(lease.extend({ ttl }));
+    await cluster.advance(10);
+  }
+
+  expect(await released).toMatchObject({ code: 'TIMEOUT', message: expect.stringContaining('stop extending it') });
+});
+
+it('a request that is still on its way after unknown does not disturb the term of a second try', async () => {
+  const cluster = await start({ time: 'virtual' });
+  const [first, second] = cluster.nodeIds.filter((id) => id !== cluster.node(id).status().leader);
+  assert(first !== undefined && second !== undefined);
+  const lease = (id: string) => cluster.node(id).createLease('x', 'order');
+  await lease(first).release();
+  cluster.isolate(first);
+  await expect(cluster.settle(lease(first).tryAcquire({ ttl: 100, timeout: 100 }))).rejects.toMatchObject({
+    outcome: 'unknown',
+  });
+
+  expect(await cluster.settle(lease(second).extend({ ttl }))).toBeNull();
+  const term = await cluster.settle(lease(second).tryAcquire({ ttl }));
+  cluster.heal();
+  await cluster.advance(5_000);
+
+  expect(term !== null && (await cluster.settle(cluster.node(first).verify(term)))).toBe(true);
+});
+
+it.each([30, 300])('runs of %i ms with their own node add up to the end of a lease', async (runMs) => {
+  const cluster = await start({ time: 'virtual', nodes: 1 });
+  const take = () => cluster.node('a').createLease('x', 'cooldown').tryAcquire({ expireAfter: 500 });
+  await take();
+
+  let runs = 0;
+  do {
+    await cluster.advance(runMs);
+    await cluster.node('a').close();
+    await cluster.restart('a');
+    runs += 1;
+  } while (runs < 30 && (await take()) === null);
+
+  expect(runs).toBe(Math.ceil(500 / runMs));
+});
+
+it.each([5, 6])('a reentry that is released during its extension still extends the hold at level %i', async (level) => {
+  const cluster = await atLevel(level);
+  const [client, options] = [cluster.client(), { owner: 'o', reentrant: true, maxHold: 5_000 }];
+  const outer = await cluster.settle(client.acquireLock('x', options));
+  const inner = await cluster.settle(client.acquireLock('x', options));
+
+  await cluster.settle(Promise.all([inner.extend(ttl), inner.release()]));
+  await cluster.advance(10_000);
+
+  expect(await cluster.settle(outer.verify())).toBe(true);
 });

@@ -38,7 +38,8 @@ export {
 } from './handle.ts';
 export { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 export { answerTo } from './immediate-request.ts';
-export { DistributedLease, type LeaseCallOptions, type LeaseOptions, type LeaseTerm } from './lease.ts';
+export { DistributedLease, type LeaseTerm } from './lease.ts';
+export type { ExpiringLeaseOptions, LeaseCallOptions, LeaseOptions } from './lease-options.ts';
 export { LevelRequests } from './level-requests.ts';
 export { DistributedLock } from './lock.ts';
 export type { LockRequest } from './lock-requests.ts';

@@ -1,23 +1,20 @@
-import { type Answer, type HolderView, leasesLevel, type RequestBody, validateOwner } from '../../commands/index.ts';
+import {
+  type Answer,
+  answers,
+  type HolderView,
+  leasesLevel,
+  type RequestBody,
+  validateOwner,
+} from '../../commands/index.ts';
 import { LockError, wrongType } from '../../errors.ts';
 import { type Clock, waitAtMost, whenAborted } from '../../platform/index.ts';
-import { Countdown, errorForAnswer, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
+import { errorForAnswer, outdated, type SessionPool } from '../../session/index.ts';
+import { checkKeys, checkSignal } from '../arguments.ts';
 import { checkTimeout } from './acquire-options.ts';
 import { answerTo } from './immediate-request.ts';
+import { observeLease } from './lease-metrics.ts';
+import { type ExpiringLeaseOptions, type LeaseCallOptions, type LeaseOptions, ttlMsIn } from './lease-options.ts';
 import type { Levels } from './level-requests.ts';
-
-/** Options of every call of a lease. */
-export interface LeaseCallOptions extends SignalOptions {
-  /** Milliseconds to wait for the cluster's answer. Without a finite value above 0, it is one session TTL. */
-  readonly timeout?: number | undefined;
-}
-
-/** Options for taking or extending a lease. */
-export interface LeaseOptions extends LeaseCallOptions {
-  /** Whole milliseconds from the call for which the lease lasts at least: 100 or more. The cluster adds a margin. */
-  readonly ttl: number;
-}
 
 /** What one call has secured of a lease. It can be the `guard` of a request, and be passed to `verify`. */
 export interface LeaseTerm {
@@ -26,8 +23,9 @@ export interface LeaseTerm {
   /** Higher than that of every earlier grant of any lock in the cluster. An extension keeps it. */
   readonly fencingToken: number;
   /**
-   * Milliseconds that are left of the `ttl` of this call, by the clocks of this process. It is 0 after a suspend, and after
-   * `release` of the same {@link DistributedLease} object. It knows nothing of other extensions and releases.
+   * Milliseconds that are left of the time of this call. It never rises. It is 0 after a long suspend, once this process uses
+   * another cluster, and after `release` of the same {@link DistributedLease} object.
+   * It knows nothing of other extensions and releases.
    */
   remaining(): number;
 }
@@ -43,10 +41,13 @@ export interface LeaseDeps {
 
 /** One call, which can consist of several requests. */
 interface Call {
+  readonly method: 'tryAcquire' | 'extend' | 'release';
   readonly what: string;
   readonly signal: AbortSignal | undefined;
   readonly deadline: number;
   readonly timeoutMs: number;
+  /** The cluster of its latest request. The process may use another one by the time it reads the answer. */
+  sentTo?: string | undefined;
 }
 
 /** What the terms of one token share. */
@@ -55,8 +56,6 @@ interface Tenure {
   /** A release may have ended the terms with up to this many extensions; -1 if none was sent. */
   releasedUpTo: number;
 }
-
-const ttlMsMin = 100;
 
 /** The pause before the feature level is asked for again. */
 const againMs = 100;
@@ -91,8 +90,8 @@ export class DistributedLease {
   }
 
   /**
-   * Takes the lease for at least `ttl` milliseconds. Resolves to `null` if the lock is held, even by this id, or if others
-   * wait for it.
+   * Takes the lease for at least `ttl`, or until `expireAfter` has passed. Resolves to `null` if the lock is held, even by
+   * this id, or if others wait for it.
    *
    * @example
    * ```ts
@@ -101,21 +100,22 @@ export class DistributedLease {
    * ```
    * @throws Rejects with a TypeError or RangeError for wrong options.
    * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. After the outcome `unknown`, this id may have the
-   * lease until it runs out: nothing is released in the background.
+   * lease, or get it later, until it runs out: nothing is released in the background.
    * @throws Rejects with {@link KindMismatchError} if the name is in use as another kind of lock, and with
    * {@link LimitExceededError} if there are too many leases.
    * @throws Rejects with {@link UpgradePendingError} if the cluster cannot rise to feature level 6.
    */
-  tryAcquire(options: LeaseOptions): Promise<LeaseTerm | null> {
-    return this.#secure('take-lease', 'tryAcquire', options);
+  async tryAcquire(options: LeaseOptions | ExpiringLeaseOptions): Promise<LeaseTerm | null> {
+    const [ttlMs, call] = [ttlMsIn(options, 'tryAcquire'), this.#callOf('tryAcquire', options)];
+    return await observeLease(this.#deps, this.name, () => this.#secure('take-lease', ttlMs, call));
   }
 
   /**
-   * Like {@link DistributedLease.tryAcquire}, but lets the lease that this id holds last for at least `ttl` milliseconds from
-   * now. It keeps its token, and never gets shorter. Resolves to `null` if this id does not hold it.
+   * Like {@link DistributedLease.tryAcquire}, but lets the lease that this id holds last for the given time from now.
+   * It keeps its token, and never gets shorter. Resolves to `null` if this id does not hold it.
    */
-  extend(options: LeaseOptions): Promise<LeaseTerm | null> {
-    return this.#secure('extend-lease', 'extend', options);
+  async extend(options: LeaseOptions | ExpiringLeaseOptions): Promise<LeaseTerm | null> {
+    return await this.#secure('extend-lease', ttlMsIn(options, 'extend'), this.#callOf('extend', options));
   }
 
   /**
@@ -135,10 +135,12 @@ export class DistributedLease {
   }
 
   async #release(call: Call): Promise<boolean> {
-    if (!this.#deps.levels.has(leasesLevel) && (await this.#isUnleased(call))) return false;
     let answer = await this.#ask({ kind: 'extend-lease', name: this.name, id: this.#id, ttlMs: 0 }, call);
     // An extension can come in between. Only a call that still waits asks again.
-    while (answer.kind === 'leased') answer = await this.#end(answer, call);
+    for (let overtaken = 0; answer.kind === 'leased'; overtaken += 1) {
+      const remark = `, which ${overtaken} extensions have overtaken (stop extending it, and release it again),`;
+      answer = await this.#end(answer, overtaken > 1 ? { ...call, what: `${call.what}${remark}` } : call);
+    }
     return answer.kind === 'released';
   }
 
@@ -177,29 +179,29 @@ export class DistributedLease {
     return this.#tenure;
   }
 
-  async #secure(kind: 'take-lease' | 'extend-lease', method: string, options: LeaseOptions): Promise<LeaseTerm | null> {
-    if (typeof options !== 'object')
-      throw wrongType(`${method} of a lease needs its time: pass { ttl } in milliseconds`);
-    checkKeys(options, ['ttl', 'timeout', 'signal'], `${method} of a lease`);
-    const ttlMs = checkWhole(options.ttl, 'ttl', ttlMsMin);
+  async #secure(kind: 'take-lease' | 'extend-lease', ttlMs: number, call: Call): Promise<LeaseTerm | null> {
     const { name } = this;
-    const countdown = new Countdown(this.#deps.clock, ttlMs);
-    const answer = await this.#ask({ kind, name, id: this.#id, ttlMs }, this.#callOf(method, options));
+    const remainingMs = this.#deps.pool.countdowns.start(ttlMs);
+    const answer = await this.#ask({ kind, name, id: this.#id, ttlMs }, call);
     if (answer.kind !== 'leased') return null;
     const { token, extensions } = answer;
     const tenure = this.#tenureOf(token);
-    return {
-      name,
-      fencingToken: token,
-      remaining: () => (extensions <= tenure.releasedUpTo ? 0 : countdown.remainingMs),
+    const { sentTo } = call;
+    let isOver = false;
+    const remaining = (): number => {
+      // A release that fails takes its mark back, but a term that has shown 0 stays there.
+      isOver ||= extensions <= tenure.releasedUpTo || this.#deps.pool.latestClusterId() !== sentTo;
+      return isOver ? 0 : remainingMs();
     };
+    return { name, fencingToken: token, remaining };
   }
 
-  #callOf(method: string, { timeout, signal }: LeaseCallOptions): Call {
+  #callOf(method: Call['method'], { timeout, signal }: LeaseCallOptions): Call {
     const { clock, pool } = this.#deps;
     const timeoutMs = checkTimeout(timeout) || pool.ttlMs;
     const deadline = clock.now() + timeoutMs;
     return {
+      method,
       what: `${method} of lease ${JSON.stringify(this.name)}`,
       signal: checkSignal(signal),
       deadline,
@@ -225,12 +227,22 @@ export class DistributedLease {
     }
   }
 
+  /** A request can wait in this process while its fleet is founded again, at a lower level. It then begins anew. */
   async #ask(body: RequestBody, call: Call): Promise<Answer> {
     const { pool, levels } = this.#deps;
-    const { what, signal, timeoutMs } = call;
-    if (!levels.has(leasesLevel)) await this.#reachLevel(call);
-    const request = { body, undone: `${what} was not confirmed`, limitMs: this.#leftMs(call), timeoutMs };
+    const { method, what, signal, timeoutMs } = call;
+    const { clusterId } = pool;
+    if (!levels.has(leasesLevel)) {
+      if (method === 'release' && (await this.#isUnleased(call))) return answers.notHeld;
+      await this.#reachLevel(call);
+    }
+    const isOutdated = (): boolean => {
+      call.sentTo = pool.clusterId;
+      return call.sentTo !== clusterId && !levels.has(leasesLevel);
+    };
+    const request = { body, undone: `${what} was not confirmed`, limitMs: this.#leftMs(call), timeoutMs, isOutdated };
     const answer = await answerTo(pool, request, { signal, what });
+    if (answer === outdated) return await this.#ask(body, call);
     const { kind } = answer;
     if (kind === 'leased' || kind === 'released' || kind === 'busy' || kind === 'not-held') return answer;
     throw errorForAnswer({ name: this.name, shown: `lease ${JSON.stringify(this.name)}` }, answer);

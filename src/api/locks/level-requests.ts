@@ -43,6 +43,10 @@ export class LevelRequests {
     this.#deps = deps;
   }
 
+  get isWaiting(): boolean {
+    return this.#open.size > 0;
+  }
+
   has(level: number): boolean {
     return this.#deps.level() >= level;
   }

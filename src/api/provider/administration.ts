@@ -88,10 +88,15 @@ export class Administration {
   readonly #gateway: Gateway;
   readonly #clock: Clock;
   readonly #ended: AbortSignal;
+  readonly #nextRoute: () => Promise<void>;
   #mayHaveEffect = false;
 
-  /** `ended` aborts when the call has settled, for example because it was cancelled. Nothing is sent after that. */
-  constructor(gateway: Gateway, clock: Clock, ended: AbortSignal) {
+  /**
+   * `ended` aborts when the call has settled, for example because it was cancelled. Nothing is sent after that.
+   * `nextRoute` resolves when the connection or the leader changes.
+   */
+  constructor(gateway: Gateway, clock: Clock, ended: AbortSignal, nextRoute: () => Promise<void>) {
+    this.#nextRoute = nextRoute;
     this.#gateway = gateway;
     this.#clock = clock;
     this.#ended = ended;
@@ -222,7 +227,7 @@ export class Administration {
   async #repeat(request: AdminRequest): Promise<void> {
     let failingSince = this.#clock.now();
     for (;;) {
-      const startedAt = this.#clock.now();
+      const [startedAt, rerouted] = [this.#clock.now(), this.#nextRoute()];
       try {
         return await this.#ask((done) => this.#gateway.administer(request, done));
       } catch (error) {
@@ -230,7 +235,7 @@ export class Administration {
         if (this.#clock.now() - startedAt > leaderlessMsMax / 2) failingSince = this.#clock.now();
         if (!(error instanceof ConnectionError) || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
       }
-      await this.pause(againMs);
+      await Promise.race([rerouted, this.pause(againMs)]);
     }
   }
 

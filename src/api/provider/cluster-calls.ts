@@ -39,6 +39,8 @@ export class ClusterCalls {
   readonly #administering = new Set<(error: ShuttingDownError) => void>();
   /** Why the node of this process has stopped by itself. */
   #failure: Failure | undefined;
+  /** Resolves at the next change of the route. Undefined until a call has needed it. */
+  #rerouted: Promise<void> | undefined;
 
   constructor(deps: ClusterCallsDeps) {
     this.#deps = deps;
@@ -83,7 +85,7 @@ export class ClusterCalls {
       new Promise((resolve, reject) => {
         this.#administering.add(reject);
         whenAborted(call.signal, () => this.#administering.delete(reject));
-        const requests = new Administration(gateway, clock, call.signal);
+        const requests = new Administration(gateway, clock, call.signal, () => this.#nextRoute());
         const catchingUp = this.#deps.catchingUp?.();
         const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#deps.pool.outage);
         (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, (error: unknown) =>
@@ -111,6 +113,20 @@ export class ClusterCalls {
   /** Rejects the changes that are still pending after the node or connection has closed. */
   abandon(): void {
     for (const reject of [...this.#administering]) reject(closed('unknown'));
+  }
+
+  #nextRoute(): Promise<void> {
+    if (this.#rerouted !== undefined) return this.#rerouted;
+    let resolveFormer = (): void => undefined;
+    const renew = (): Promise<void> => {
+      resolveFormer();
+      this.#rerouted = new Promise((resolve) => {
+        resolveFormer = resolve;
+      });
+      return this.#rerouted;
+    };
+    this.#deps.gateway.watchRoute?.(() => void renew());
+    return renew();
   }
 
   #read(query: Query, signal: AbortSignal | undefined): Promise<Answered> {

@@ -113,6 +113,7 @@ export interface ProviderDeps {
   readonly label: string;
   /** What others see beside the locks, if that is not `label`. */
   readonly sessionLabel?: string | undefined;
+  readonly isShared?: boolean | undefined;
   readonly settings: { readonly logger: Logger; readonly sessionTtl: number; readonly closeTimeout: number };
 }
 
@@ -150,13 +151,14 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   });
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
-  constructor({ host, inbox, label: name, sessionLabel: label = name, settings }: ProviderDeps, kind: ProviderKind) {
+  constructor(deps: ProviderDeps, kind: ProviderKind) {
     super();
+    const { host, inbox, label: name, sessionLabel: label = name, isShared, settings } = deps;
     const { gateway, clock, random } = host;
     const { logger, sessionTtl: ttlMs, closeTimeout: closeTimeoutMs } = settings;
     const { isHome, catchingUp } = kind;
     const [outage, stoppedBy] = [() => host.outage, () => host.stoppedBy];
-    const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, logger, outage, stoppedBy });
+    const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, isShared, logger, outage, stoppedBy });
     pool.metrics.provider = this;
     const { source, remove } = addSource({ ...kind.measured, name, sessions: pool });
     const shutDown = async (leftMs: number): Promise<void> => {
@@ -273,9 +275,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   createLease(name: string, id: string): DistributedLease {
     warnOfSurplus('createLease', arguments, 2, 'pass options to tryAcquire or extend');
     return new DistributedLease(checkName(name), id, {
-      pool: this.#pool,
+      ...this.#context,
       clock: this.#host.clock,
-      levels: this.#context.levels,
       delayClose: (release) => this.#shutdown.outlast(release),
       inspect: (signal) => this.inspect(name, { signal }),
     });
@@ -487,11 +488,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   /**
-   * Whether a request for a lock, or another one with a session, has no answer yet.
+   * Whether a request for a lock, for a feature level, or another one with a session has no answer yet.
    * @internal
    */
   get isWaiting(): boolean {
-    return this.#pool.openRequests > 0;
+    return this.#pool.openRequests > 0 || this.#calls.levels.isWaiting;
   }
 
   /**

@@ -6,7 +6,7 @@ import { GrantRequest } from '../holds/grant-request.ts';
 import type { Grants, GrantTerms, OpenRequest } from '../holds/grants.ts';
 import type { Hold } from '../holds/hold.ts';
 import { HoldView } from '../holds/hold-view.ts';
-import { type AcquireRequest, isRepeatable, nameOf, partsOf } from '../requests/acquire-request.ts';
+import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf } from '../requests/acquire-request.ts';
 import { errorForAnswer } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
@@ -84,8 +84,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   get names(): readonly string[] {
-    const { request } = this;
-    return request.kind === 'acquire-all' ? request.parts.map(({ name }) => name) : [request.name];
+    return namesOf(this.request);
   }
 
   get needsTerms(): boolean {

@@ -25,3 +25,6 @@ const writeOf = (name: string): Part => ({ name, mode: 'W', permits: 1, limit: 0
 /** The name of the lock; with several, that of the first. */
 export const nameOf = (request: AcquireRequest): string =>
   request.kind === 'acquire-all' ? (request.parts[0]?.name ?? '') : request.name;
+
+export const namesOf = (request: AcquireRequest): readonly string[] =>
+  request.kind === 'acquire-all' ? request.parts.map(({ name }) => name) : [request.name];

@@ -17,7 +17,12 @@ export interface ImmediateRequestParams {
   readonly timeoutMs?: number | undefined;
   /** See `Outgoing`. */
   readonly isPatient?: boolean | undefined;
+  /** Is asked when the request is about to leave this process. If it is true, the request gets `outdated` instead. */
+  readonly isOutdated?: (() => boolean) | undefined;
 }
+
+/** Stands for the answer to a request that was not sent. Compare it by identity. */
+export const outdated: Answer = { kind: 'stale' };
 
 /** The requests of administrators, such as a forced release. */
 export type OperatorRequestBody = Extract<RequestBody, { readonly kind: OperatorRequest['kind'] }>;
@@ -47,12 +52,13 @@ export class ImmediateRequest implements ReplyHandler {
   ticket: Ticketed['ticket'];
   readonly #deps: SessionDeps;
   readonly #timer: Timer;
+  readonly #isOutdated: ImmediateRequestParams['isOutdated'];
   #done: ((outcome: ImmediateOutcome) => void) | undefined;
   #isSent = false;
 
   /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
-    { body, undone, limitMs, timeoutMs, isPatient }: ImmediateRequestParams,
+    { body, undone, limitMs, timeoutMs, isPatient, isOutdated }: ImmediateRequestParams,
     deps: SessionDeps,
     done: (outcome: ImmediateOutcome) => void,
   ) {
@@ -61,11 +67,16 @@ export class ImmediateRequest implements ReplyHandler {
     this.isPatient = isPatient;
     this.deadline = deps.clock.now() + waitMs;
     this.#deps = deps;
+    this.#isOutdated = isOutdated;
     this.#done = done;
     this.#timer = deps.changes.after(waitMs, () => this.#timeOut(`${undone} within ${timeoutMs ?? waitMs} ms`));
   }
 
   begin(session: RequestSession): void {
+    if (this.#isOutdated?.() === true) {
+      this.#deps.sends.remove(this);
+      return this.answered(outdated);
+    }
     this.#isSent = true;
     session.send(this.body, this);
   }

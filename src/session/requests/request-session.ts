@@ -2,6 +2,7 @@ import type { RequestBody, Sequence, SessionId } from '../../commands/index.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
+import type { Countdowns } from '../countdown.ts';
 import type { PendingReleases } from '../pending-releases.ts';
 import type { SendQueue } from '../sending/send-queue.ts';
 import type { StateChanges } from '../state-changes.ts';
@@ -14,6 +15,7 @@ export interface SessionDeps {
   readonly clock: Clock;
   readonly ttlMs: number;
   readonly metrics: LockMetrics;
+  readonly countdowns: Countdowns;
   readonly changes: StateChanges;
   readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;

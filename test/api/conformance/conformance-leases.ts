@@ -11,9 +11,11 @@ export const leasing = (pair: () => Pair): void => {
     const options = { ttl: 600_000 };
     const token = (await here.tryAcquire(options))?.fencingToken;
 
-    expect((await subject.inspect(name)).holders).toMatchObject([{ token, session: 0, lease: true }]);
+    expect((await subject.inspect(name)).holders).toMatchObject([
+      { token, session: 0, lease: true, expiresIn: expect.any(Number) },
+    ]);
     expect(await there.tryAcquire(options)).toBeNull();
-    expect(await there.extend(options)).toMatchObject({ fencingToken: token });
+    expect(await there.extend({ expireAfter: 600_000 })).toMatchObject({ fencingToken: token });
     expect([await here.release(), await there.release(), await here.extend(options)]).toEqual([true, false, null]);
   });
 

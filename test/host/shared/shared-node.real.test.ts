@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, rmdir, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -240,4 +241,26 @@ it('a process that closes while it starts the node leaves nothing open', async (
   await lock.close();
   expect(await readHostRecord(dataDir)).toBeUndefined();
   expect((await inPlace()).filter((name) => name.startsWith('.socket-'))).toEqual([]);
+});
+
+it('each process that the lock of a killed run refuses gets one warning, and none for a living holder', async () => {
+  const options = { dataDir: join(directory.path, 'data'), shared: true, sessionTtl: 600_000 };
+  const script = `
+    import { Holdfast } from '${new URL('../../../dist/src/index.js', import.meta.url)}';
+    await (await Holdfast.open(${JSON.stringify(options)})).acquireLock('job');
+    process.kill(process.pid, 'SIGKILL');`;
+  spawnSync(process.execPath, ['--input-type=module', '-e', script]);
+
+  for (const role of ['host', 'client']) {
+    const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes('dataDirTimeout'));
+    const provider = await share({ logger });
+    await provider.tryAcquireLock('living');
+    expect([provider.role, await provider.tryAcquireLock('living'), warnings()]).toEqual([role, null, []]);
+
+    const lease = provider.createLease('job', 'id');
+    const take = () => (role === 'host' ? provider.tryAcquireLock('job') : lease.tryAcquire({ ttl: 1_000 }));
+    expect([await take(), await take()]).toEqual([null, null]);
+    expect(warnings().map(([about]) => about)).toEqual([{ lock: 'job' }]);
+  }
 });

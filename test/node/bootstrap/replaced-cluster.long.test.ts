@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { DistributedLease } from '../../../src/api/locks/index.ts';
+import { ClusterCalls } from '../../../src/api/provider/cluster-calls.ts';
 import { RemoteGateway } from '../../../src/client/index.ts';
 import type { QueryOutcome } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
@@ -17,6 +19,22 @@ const wrongCluster = (text: string) => ({
   kind: 'failed',
   error: { code: 'WRONG_CLUSTER', retryable: false, message: expect.stringContaining(text) },
 });
+
+/** Runs until the client has taken a lease. */
+async function takeLease(cluster: SimulatedCluster, { pool, remote }: FleetClient) {
+  const { levels } = new ClusterCalls({ ...remote, pool, isClosed: () => false });
+  const deps = {
+    pool,
+    levels,
+    clock: remote.clock,
+    delayClose: () => Promise.reject(),
+    inspect: () => Promise.reject(),
+  };
+  const taken = new DistributedLease('cart', 'order', deps).tryAcquire({ ttl: 600_000, timeout: 60_000 });
+  const nextTurn = () => new Promise((resolve) => setImmediate(resolve, 'waits'));
+  while ((await Promise.race([taken, nextTurn()])) === 'waits') cluster.time.advance(50);
+  return await taken;
+}
 
 describe('a client of a fleet that was founded anew', () => {
   it('follows it, and gets higher tokens', () => {
@@ -52,6 +70,31 @@ describe('a client of a fleet that was founded anew', () => {
     untilFounded(cluster);
 
     expect(ended(cluster, client.ask(waitFor('next')))).toMatchObject(wrongCluster('lower tokens'));
+  });
+
+  it('does not follow a cluster that began below the token of its lease', async () => {
+    const cluster = foundedCluster();
+    const client = new FleetClient(cluster, 'client');
+    expect(ask(cluster, { kind: 'tokens', above: 2 ** 51 })).toEqual({ ok: true });
+    await takeLease(cluster, client);
+    startBlank(cluster);
+    untilFounded(cluster);
+
+    expect(ended(cluster, client.ask(waitFor('next')))).toMatchObject(wrongCluster('lower tokens'));
+  });
+
+  it('raises its level for a lease that was asked for during the outage, and ends former terms', async () => {
+    const cluster = foundedCluster();
+    const client = new FleetClient(cluster, 'client');
+    const former = await takeLease(cluster, client);
+    cluster.time.advance(1_000);
+    for (const id of three) cluster.kill(id);
+    cluster.time.advance(ttlMax);
+    cluster.startAll();
+    startBlank(cluster);
+
+    expect(await takeLease(cluster, client)).toMatchObject({ name: 'cart' });
+    expect(former?.remaining()).toBe(0);
   });
 
   it('does not follow a cluster with other founders', () => {

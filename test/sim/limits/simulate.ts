@@ -33,6 +33,10 @@ const coverage: Coverage = {
     ...holdKinds.map((kind) => `maxHold ends: ${kind}`),
     ...fates.flatMap((fate) => [`${fate} during a call`, `${fate} after a call`]),
     'holds that begin as orphans',
+    'terms with ttl under clocks of different rates',
+    'terms with expireAfter under clocks of different rates',
+    'terms that a step of the clock has shortened',
+    'estimates of an end',
     'extensions that raced an expiry',
     'maxHold ends after an extension',
     'lease ends after an extension',
@@ -42,7 +46,15 @@ const coverage: Coverage = {
     'stalls of over a TTL',
     'workers that work after the faults',
   ],
-  rare: ['nodes: 1', 'nodes: 3', 'nodes: 5', 'bursts of flights', 'killed workers', 'raises of the level'],
+  rare: [
+    'checkpoints at the stop of a single node',
+    'nodes: 1',
+    'nodes: 3',
+    'nodes: 5',
+    'bursts of flights',
+    'killed workers',
+    'raises of the level',
+  ],
 };
 
 export const limitsLayer: Layer = { name: 'limits', faults: limitFaults, coverage, run: simulateLimits };

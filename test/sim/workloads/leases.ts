@@ -1,6 +1,7 @@
 import { leaseLimitMs } from '../../../src/commands/index.ts';
-import type { RandomStream } from '../../../src/testing/index.ts';
-import type { World } from '../world/world.ts';
+import type { LeaseTerm } from '../../../src/index.ts';
+import type { NodeClock, RandomStream } from '../../../src/testing/index.ts';
+import type { Client, World } from '../world/world.ts';
 import type { ClientPair } from './client-pair.ts';
 import { type LeaseCall, LeaseOracle, type LeaseResult } from './lease-oracle.ts';
 
@@ -34,6 +35,7 @@ export class Leases {
   readonly #clients: ClientPair;
   readonly #setting: LeaseSetting;
   readonly #stream: RandomStream;
+  readonly #termStream: RandomStream;
   /** By token: the cluster that has granted it. */
   readonly #origins = new Map<number, string | undefined>();
   #isOver = false;
@@ -43,6 +45,7 @@ export class Leases {
     this.#clients = clients;
     this.#setting = setting;
     this.#stream = world.stream('leases');
+    this.#termStream = world.stream('terms');
     for (const name of used) world.spawn(() => this.#use(name));
     world.spawn(() => this.#keep());
     const counted = new Set<string>();
@@ -117,6 +120,31 @@ export class Leases {
     }
   }
 
+  /** Each node has an estimate for a lease, which is no longer than anybody has asked for. */
+  async #inspect(provider: Client['provider'], term: LeaseTerm): Promise<void> {
+    const { holders } = await provider.inspect(term.name);
+    const holder = holders.find(({ token }) => token === term.fencingToken);
+    if (holder === undefined) return;
+    const { expiresIn = -1 } = holder;
+    if (expiresIn < 0 || expiresIn > leaseLimitMs(this.#setting.ttlMsMax) + 2)
+      this.#world.journal.violate('E1', `${term.name} is said to expire in ${expiresIn} ms`);
+    this.#world.count('estimates of an end');
+  }
+
+  /** A small step forward shortens a term by that step, and the step back does not undo it. */
+  #stepClock(term: LeaseTerm, clock: NodeClock): void {
+    const [world, before] = [this.#world, term.remaining()];
+    const ms = this.#termStream.between(50, 0.9 * Math.max(200, world.ttlMs / 10));
+    const [ahead = 0, back = 0] = [ms, -ms].map((step) => {
+      clock.stepWall(step);
+      return term.remaining();
+    });
+    // It can be less, if the clock was set back during the call.
+    if (before - ahead > ms + 25 || ahead > before || back > ahead)
+      world.journal.violate('E1', `${before} ms became ${ahead} and ${back} ms at a step of ${ms} ms and back`);
+    if (ahead > 0 && before - ahead > ms - 25) world.count('terms that a step of the clock has shortened');
+  }
+
   async #call(kind: Kind, name: string, id: string, ttl: number): Promise<LeaseCall['outcome']> {
     const [world, oracle] = [this.#world, this.#oracle];
     const { name: host, provider, gateway, clock } = await this.#clients.running(this.#stream.pick([0, 1] as const));
@@ -134,7 +162,15 @@ export class Leases {
     const start = async (): Promise<void> => {
       if (kind === 'lock') return await provider.createLock(name).use(resolved);
       const lease = provider.createLease(name, id);
-      resolved(await (kind === 'release' ? lease.release() : lease[kind]({ ttl })));
+      if (kind === 'release') return resolved(await lease.release());
+      const options = this.#termStream.chance(0.5) ? { ttl } : { expireAfter: leaseLimitMs(ttl) };
+      const term = await lease[kind](options);
+      resolved(term);
+      if (term === null) return;
+      const areRatesEqual = [...world.cluster.clockRates.values()].every((rate) => rate === 1);
+      if (!areRatesEqual) world.count(`terms with ${Object.keys(options)} under clocks of different rates`);
+      if (this.#termStream.chance(0.1)) world.spawn(() => world.call(host, 'inspect', this.#inspect(provider, term)));
+      if (world.has('clocks') && this.#termStream.chance(0.1)) this.#stepClock(term, clock);
     };
     await world.call(host, `${kind} of ${name}`, start());
     if (call.outcome === 'unknown') oracle.rejected(call, world.now, 'unknown');
