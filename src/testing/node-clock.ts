@@ -133,17 +133,24 @@ export class NodeClock implements Clock {
     this.#machine.stepWall(ms);
   }
 
-  /** Delivers an external event, such as a message. It waits while the thread is stopped. */
+  /** Delivers an external event, such as a message. It waits while the thread is stopped, and behind those that have waited. */
   deliver(run: () => void): void {
     if (!this.#isAlive) return;
-    if (this.isStopped) this.#missedMessages.push(run);
-    else run();
+    if (!this.isStopped && this.#missedMessages.length === 0) return run();
+    this.#missedMessages.push(run);
+    if (!this.isStopped) this.#deliverOldestSoon();
+  }
+
+  #deliverOldestSoon(): void {
+    this.#time.at(0, () => {
+      if (this.#isAlive && !this.isStopped) this.#missedMessages.shift()?.();
+    });
   }
 
   #catchUp(): void {
     if (this.isStopped) return;
     for (const run of this.#missedTimers.splice(0)) this.soon(run);
-    for (const run of this.#missedMessages.splice(0)) this.#time.at(0, () => this.deliver(run));
+    for (const _ of this.#missedMessages) this.#deliverOldestSoon();
   }
 
   #run(run: () => void): void {
