@@ -74,6 +74,15 @@ groups:
           summary: Somebody has been waiting for a lock of cluster {{ $labels.cluster }} for {{ $value | humanizeDuration }}
           description: "`holdfast locks` shows who holds the lock and who waits."
 
+      - alert: HoldfastQuotaLow
+        expr: max by (cluster, quota) (holdfast_cluster_quota_used / holdfast_cluster_quota_limit) >= 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.quota }}
+          description: All programs share this limit. `holdfast doctor` says what happens when it is reached, and how to make room.
+
       - alert: HoldfastDiskLow
         expr: holdfast_node_disk_free_bytes < 2 * holdfast_node_disk_reserve_bytes
         for: 10m

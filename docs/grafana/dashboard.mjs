@@ -81,6 +81,15 @@ const rows = {
       { '{{node}}': `max by (node) (${perHour('holdfast_node_leader_changes_total')})` },
     ],
   ],
+  Quotas: [
+    [
+      'Share in use',
+      'percentunit',
+      {
+        '{{cluster}} {{quota}}': `max by (cluster, quota) (holdfast_cluster_quota_used{${ours}} / holdfast_cluster_quota_limit{${ours}})`,
+      },
+    ],
+  ],
 };
 
 const datasource = { type: 'prometheus', uid: '$datasource' };

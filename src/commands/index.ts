@@ -124,6 +124,8 @@ export {
   nameBytesMax,
   partsMax,
   permitsMax,
+  type QuotaName,
+  type QuotaUsage,
   raisedTokenMax,
   reportedTokensMax,
   sessionPageMax,

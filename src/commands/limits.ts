@@ -48,6 +48,25 @@ export const defaultTableLimits: TableLimits = {
   resultBytesMax: 67_108_864,
 };
 
+/** A quota is a limit that all sessions share. Metrics have these names as labels, so they never change. */
+export type QuotaName =
+  | 'sessions'
+  | 'locks'
+  | 'leases'
+  | 'sticky_holds'
+  | 'registers'
+  | 'register_bytes'
+  | 'results'
+  | 'result_bytes'
+  | 'node_ids';
+
+export interface QuotaUsage {
+  readonly quota: QuotaName;
+  /** Results can exceed their limit. */
+  readonly used: number;
+  readonly limit: number;
+}
+
 /** The name of the limit in a `limit-exceeded` answer. */
 export type LimitName =
   | 'holds per session'

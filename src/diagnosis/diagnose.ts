@@ -10,6 +10,7 @@ import { hiddenChecks } from './rules/hidden-checks.ts';
 import { links } from './rules/links.ts';
 import { losses } from './rules/losses.ts';
 import { members } from './rules/members.ts';
+import { quotas } from './rules/quotas.ts';
 import { refusedFiles } from './rules/refused-files.ts';
 import { releases } from './rules/releases.ts';
 import { resources } from './rules/resources.ts';
@@ -24,6 +25,7 @@ const rules: readonly ((state: ClusterState) => readonly Finding[])[] = [
   refusedFiles,
   links,
   members,
+  quotas,
   resources,
   clocks,
   releases,

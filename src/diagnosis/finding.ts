@@ -11,6 +11,7 @@ export const checks = [
   'member',
   'spare',
   'snapshots',
+  'quota',
   'disk',
   'heap',
   'descriptors',

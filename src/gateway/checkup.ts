@@ -1,4 +1,6 @@
 import { z } from 'zod';
+import type { QuotaUsage } from '../commands/index.ts';
+import { isQuotaName } from './quotas.ts';
 
 /**
  * What a node tells `holdfast doctor` about itself. It travels in the field `checkup` of the answer to the query `status`,
@@ -28,6 +30,8 @@ export interface Checkup {
    * `admin` gets no names. Absent before 0.5.0.
    */
   readonly stuckHolds?: { readonly count: number; readonly names: readonly string[] } | undefined;
+  /** Empty if the node has no lock table. `denied`: see {@link withoutQuotas}. Absent up to 0.5.0. */
+  readonly quotas?: readonly QuotaUsage[] | 'denied' | undefined;
   /** Absent for a simulated node. */
   readonly process?: ProcessCheckup | undefined;
   /** Absent for a simulated node, and for a client without the permission `admin`. */
@@ -90,13 +94,25 @@ export const checkupIn = (answer: unknown): Checkup | undefined => answerSchema.
 
 /** The answer to the query `status`, for a client without the permission `admin`. */
 export function withoutConfiguration(answer: unknown): unknown {
-  if (!isObject(answer) || !('checkup' in answer) || !isObject(answer.checkup)) return answer;
+  if (!hasCheckup(answer)) return answer;
   const stuck = checkupIn(answer)?.stuckHolds;
   const stuckHolds = stuck && { count: stuck.count, names: [] };
   return { ...answer, checkup: { ...answer.checkup, stuckHolds, configuration: undefined } };
 }
 
+/** The same answer for a client that may not inspect all names either, because quotas count the locks of everyone. */
+export const withoutQuotas = (answer: unknown): unknown =>
+  hasCheckup(answer) ? { ...answer, checkup: { ...answer.checkup, quotas: 'denied' } } : answer;
+
+const hasCheckup = (answer: unknown): answer is { readonly checkup: object } =>
+  isObject(answer) && 'checkup' in answer && isObject(answer.checkup);
+
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** Leaves out the quotas that later releases add. */
+const quotasSchema = z
+  .array(z.object({ quota: z.string(), used: z.number(), limit: z.number() }))
+  .transform((all) => all.flatMap(({ quota, used, limit }) => (isQuotaName(quota) ? [{ quota, used, limit }] : [])));
 
 const answerSchema = z.object({
   checkup: z.object({
@@ -113,6 +129,7 @@ const answerSchema = z.object({
       .optional(),
     failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
     stuckHolds: z.object({ count: z.number(), names: z.array(z.string()) }).optional(),
+    quotas: z.union([quotasSchema, z.literal('denied')]).optional(),
     process: z
       .object({
         lowMemory: z

@@ -36,6 +36,7 @@ export {
   type ProcessCheckup,
   type SicknessCause,
   withoutConfiguration,
+  withoutQuotas,
 } from './checkup.ts';
 export {
   type ClusterEvent,
@@ -109,6 +110,7 @@ export {
   unsentText,
   withOutage,
 } from './outage.ts';
+export { quotaShortageOf } from './quotas.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
 export { isLapsing, lapsingNonce } from './session-nonce.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

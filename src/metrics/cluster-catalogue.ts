@@ -30,6 +30,12 @@ export const clusterCatalogue: readonly Metric[] = [
   gauge('sessions', 'Sessions of nodes and clients.', ({ sessions }) => single(sessions)),
   gauge('orphaned_holds', 'Sticky holds whose sessions have ended.', ({ orphans }) => single(orphans)),
   gauge('results', 'Results of single flights that are stored.', ({ results }) => single(results)),
+  gauge('quota_used', 'How much of each quota is in use.', ({ quotas }) =>
+    quotas.map(({ quota, used }) => ({ labels: { quota }, value: used })),
+  ),
+  gauge('quota_limit', 'The size of each quota.', ({ quotas }) =>
+    quotas.map(({ quota, limit }) => ({ labels: { quota }, value: limit })),
+  ),
   gauge('last_fencing_token', 'The highest fencing token so far.', ({ tokens }) => single(tokens)),
   gauge('members', 'Members by role: voter, standby or observer.', ({ members }) =>
     each('role', Object.entries(members)),

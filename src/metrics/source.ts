@@ -1,3 +1,4 @@
+import type { QuotaUsage } from '../commands/index.ts';
 import type { MemoryUse } from '../platform/index.ts';
 import type { Histogram } from './histogram.ts';
 import type { LockMetrics } from './lock-metrics.ts';
@@ -29,6 +30,7 @@ export interface ClusterFigures {
   readonly orphans: number;
   /** Results of single flights. */
   readonly results: number;
+  readonly quotas: readonly QuotaUsage[];
   /** The last fencing token. */
   readonly tokens: number;
   /** How long the oldest request has been waiting in a queue, in milliseconds; 0 if none waits. */

@@ -52,6 +52,7 @@ function clusterFigures({ clock }: RuntimeOptions, members: NodeStatus['members'
     tokens,
     orphans: views.orphans,
     results: views.results,
+    quotas: views.quotas(),
     oldestWaitMs: () => Math.max(0, clock.wall() - (views.oldestWait() ?? Number.POSITIVE_INFINITY)),
     members: { voter: voters, standby: members.length - voters - observers, observer: observers },
     spareVoters: replica.voters.spare,

@@ -40,6 +40,7 @@ import { SnapshotTransfers } from './snapshots/transfers.ts';
 import { Applier, type TableListener } from './state/applier.ts';
 import { Checkpoints } from './state/checkpoints.ts';
 import { DiskWatch } from './status/disk-watch.ts';
+import { QuotaWatch } from './status/quota-watch.ts';
 import { RoleReports } from './status/role-reports.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
 import { LimitClock } from './time-limits/limit-clock.ts';
@@ -90,6 +91,7 @@ export class Replica {
   readonly #installer: SnapshotInstaller;
   readonly #levelRecord: LevelRecord;
   readonly #diskWatch: DiskWatch;
+  readonly #quotaWatch: QuotaWatch;
   readonly #addressReports: AddressReports = new AddressReports();
   readonly #departures: Departures = new Departures();
   readonly driver: Driver;
@@ -155,6 +157,7 @@ export class Replica {
       failed: (error) => this.#fail(error),
     });
     this.#diskWatch = new DiskWatch(options);
+    this.#quotaWatch = new QuotaWatch(options.logger);
     this.#snapshots = this.#snapshotTransfers();
   }
 
@@ -444,6 +447,7 @@ export class Replica {
     this.#forwarder.sendReceipts();
     this.connections.sweep();
     this.#diskWatch.check();
+    this.#quotaWatch.check(this.views.quotas());
     this.#deps.statusWatchers.notify();
     const { lastIndex } = this.#core.status;
     this.#deps.pendingRequests.retry(now, { appliedIndex: this.#applier.head.position.index, lastIndex });

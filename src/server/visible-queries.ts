@@ -7,6 +7,7 @@ import {
   type RecentLosses,
   recentLossesOf,
   withoutConfiguration,
+  withoutQuotas,
 } from '../gateway/index.ts';
 
 type Done = (outcome: QueryOutcome) => void;
@@ -18,7 +19,7 @@ const stepRows = 1_000;
 /**
  * Answers lists, events and losses without the locks that a client may not see. It gets as many rows as it asked for, if
  * there are so many, because a shorter page means the end of the list.
- * Only administrators see the configuration in a status.
+ * Only administrators see the configuration in a status. Its quotas are also for those who may see all locks.
  */
 export class VisibleQueries implements Pick<Gateway, 'query'> {
   readonly #node: Pick<Gateway, 'query'>;
@@ -45,9 +46,11 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
   }
 
   #status(query: Query, done: Done): void {
-    this.#node.query(query, (outcome) =>
-      done(outcome.ok ? { ...outcome, value: withoutConfiguration(outcome.value) } : outcome),
-    );
+    this.#node.query(query, (outcome) => {
+      if (!outcome.ok) return done(outcome);
+      const status = withoutConfiguration(outcome.value);
+      done({ ...outcome, value: this.#maySee(undefined) ? status : withoutQuotas(status) });
+    });
   }
 
   #one(query: ListQuery, done: Done): void {

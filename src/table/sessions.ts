@@ -1,7 +1,6 @@
 import {
   type Answer,
   lossesKeptMax,
-  manySessionsLevel,
   type OpenSession,
   type OperatorAction,
   type RecordHost,
@@ -15,7 +14,7 @@ import {
 import { invariant } from './invariant.ts';
 import { classifyStart, isAtHome, supersede } from './node-runs.ts';
 import { type LockRecord, type RequestFingerprint, RequestRecord, Session } from './records.ts';
-import type { TableState } from './state.ts';
+import { sessionLimitOf, type TableState } from './state.ts';
 
 /** The result of an open. */
 export type Opening =
@@ -40,15 +39,14 @@ export class Sessions {
   }
 
   open(command: OpenSession): Opening {
-    const { counters, limits, sessions, sessionsByNonce, runs, changes, founders, level } = this.#state;
+    const { counters, sessions, sessionsByNonce, runs, changes, founders } = this.#state;
     const known = sessionsByNonce.get(command.nonce);
     if (known !== undefined) return this.#openAgain(known, command);
     if (command.home !== undefined && !isAtHome(command.home, runs.get(command.home.node))) {
       return { refused: 'superseded' };
     }
     if (command.ttlMs > (founders?.ttlMax ?? Number.POSITIVE_INFINITY)) return { refused: 'ttl' };
-    const isFullForLevel = level < manySessionsLevel && sessions.size >= limits.earlySessionsMax;
-    if (isFullForLevel || sessions.size >= limits.sessionsMax) return { refused: 'limit-exceeded' };
+    if (sessions.size >= sessionLimitOf(this.#state)) return { refused: 'limit-exceeded' };
     counters.sessions += 1;
     const { nonce, ttlMs, home, label } = command;
     const session = new Session({ id: counters.sessions, nonce, ttlMs, home, label, openedAt: counters.time });

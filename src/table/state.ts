@@ -3,6 +3,7 @@ import {
   firstLevel,
   type HoldName,
   type MemberSettings,
+  manySessionsLevel,
   type RecordedFounders,
   type SessionId,
   type TableLimits,
@@ -153,6 +154,11 @@ export const newState = (limits: TableLimits): TableState => ({
   aheadMs: 0,
   seal: noSeal(),
 });
+
+/** How many sessions the cluster can have at its feature level. */
+export function sessionLimitOf({ level, limits }: TableState): number {
+  return level < manySessionsLevel ? Math.min(limits.earlySessionsMax, limits.sessionsMax) : limits.sessionsMax;
+}
 
 /** Finds a current hold of any session. Undefined if it never existed, or was released, lost or upgraded. */
 export function findHold(

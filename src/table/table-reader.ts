@@ -11,6 +11,7 @@ import {
   lossesKeptMax,
   type Presence,
   type QueuedRequest,
+  type QuotaUsage,
   type RegisterView,
   type ResultView,
   type RevokedHold,
@@ -28,7 +29,7 @@ import { firstNames, rangeOf } from './collections/name-paging.ts';
 import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
-import { findHold } from './state.ts';
+import { findHold, sessionLimitOf } from './state.ts';
 
 /** Maximum number of holders, and of waiters, in one view. */
 export const viewMax = 1_000;
@@ -302,6 +303,22 @@ export class TableReader {
       if (first !== undefined && first.arrival < (oldest?.arrival ?? Number.POSITIVE_INFINITY)) oldest = first;
     }
     return oldest && oldest.since - oldest.aheadMs;
+  }
+
+  /** How full each quota is, by the same totals that decide a refusal. It counts nothing itself. */
+  quotas(): readonly QuotaUsage[] {
+    const { limits, sessions, locks, totals, registers, results, runs } = this.#state;
+    return [
+      { quota: 'sessions', used: sessions.size, limit: sessionLimitOf(this.#state) },
+      { quota: 'locks', used: locks.size, limit: limits.locksMax },
+      { quota: 'leases', used: totals.leases, limit: limits.leasesMax },
+      { quota: 'sticky_holds', used: totals.sticky, limit: limits.stickyMax },
+      { quota: 'registers', used: registers.byName.size, limit: limits.registersMax },
+      { quota: 'register_bytes', used: registers.bytes, limit: limits.registerBytesMax },
+      { quota: 'results', used: results.byName.size, limit: limits.resultsMax },
+      { quota: 'result_bytes', used: results.bytes, limit: limits.resultBytesMax },
+      { quota: 'node_ids', used: runs.size, limit: limits.nodesMax },
+    ];
   }
 
   counts(): Counts {

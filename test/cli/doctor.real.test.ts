@@ -80,7 +80,7 @@ describe('a single node', () => {
     ]);
   });
 
-  it('hides its configuration and its losses from a client without those permissions', async () => {
+  it('hides its configuration, quotas and losses from a client without those permissions', async () => {
     const { endpoint } = await single({ auth: { rules: [{ who: '*', acquire: ['*'] }] } });
 
     const { code, short } = await doctor([endpoint]);
@@ -90,11 +90,22 @@ describe('a single node', () => {
       'losses',
       'permissions node',
       'plaintext node',
+      'quota',
       'releases node',
       'second-cluster node',
     ];
     expect(short).toEqual([...hidden.map((check) => `unknown ${check}`), 'warning spare']);
     expect(code).toBe(0);
+  });
+
+  it.each([
+    { rights: { admin: true }, isShown: true },
+    { rights: { inspect: ['*'] }, isShown: true },
+    { rights: { inspect: ['app/*'] }, isShown: false },
+  ])('shows its quotas to a client with $rights: $isShown', async ({ rights, isShown }) => {
+    const { endpoint } = await single({ auth: { rules: [{ who: '*', ...rights }] } });
+
+    expect((await doctor([endpoint])).short.includes('unknown quota')).toBe(!isShown);
   });
 
   it('is warned for as long as it refuses its file of permissions', async () => {

@@ -235,3 +235,33 @@ tests:
             exp_annotations:
               summary: Cluster one has changed its leader 15 times in 15 minutes
               description: Look for a slow disk, a busy or paused process, and a bad network. The logs of the nodes name pauses.
+
+  - name: one quota that fills up, as two nodes report it
+    interval: 1m
+    input_series:
+      - series: holdfast_cluster_quota_used{node="a", cluster="one", quota="leases"}
+        values: 199999x5 200000x5
+      - series: holdfast_cluster_quota_limit{node="a", cluster="one", quota="leases"}
+        values: 250000x11
+      - series: holdfast_cluster_quota_used{node="b", cluster="one", quota="leases"}
+        values: 199999x5 200000x5
+      - series: holdfast_cluster_quota_limit{node="b", cluster="one", quota="leases"}
+        values: 250000x11
+      - series: holdfast_cluster_quota_used{node="a", cluster="one", quota="locks"}
+        values: 200000x11
+      - series: holdfast_cluster_quota_limit{node="a", cluster="one", quota="locks"}
+        values: 2000000x11
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: HoldfastQuotaLow
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: HoldfastQuotaLow
+        exp_alerts:
+          - exp_labels:
+              cluster: one
+              quota: leases
+              severity: warning
+            exp_annotations:
+              summary: Cluster one uses 80% of its quota of leases
+              description: All programs share this limit. `holdfast doctor` says what happens when it is reached, and how to make room.

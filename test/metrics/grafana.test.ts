@@ -31,7 +31,7 @@ const metricsIn = (expression: string): readonly string[] => expression.match(/\
 
 describe('the dashboard and the alerts', () => {
   it('are complete', () => {
-    expect(alerts).toHaveLength(10);
+    expect(alerts).toHaveLength(11);
     expect(expressions.length).toBeGreaterThan(20);
   });
 

@@ -50,6 +50,19 @@ describe('metrics of the cluster', () => {
     expect(second.isHeld).toBe(true);
   });
 
+  it('show at every node how full a quota is', async () => {
+    const cluster = await start();
+    const leases = (name: string) => cluster.nodeIds.map((id) => at(cluster, id, name, { quota: 'leases' }));
+    await cluster.settle(cluster.node('a').createLease('x', 'id').tryAcquire({ ttl: 2_000 }));
+    await cluster.advance(1_000);
+    expect(leases('cluster_quota_used')).toEqual([1, 1, 1]);
+    expect(leases('cluster_quota_limit')).toEqual([250_000, 250_000, 250_000]);
+
+    await cluster.advance(3_000);
+
+    expect(leases('cluster_quota_used')).toEqual([0, 0, 0]);
+  });
+
   it('count sticky holds that have outlived their sessions', async () => {
     const cluster = await start();
     await cluster.node('a').acquireLock('x', { sticky: true });

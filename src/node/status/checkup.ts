@@ -1,5 +1,6 @@
 import { type CoreStatus, nodeIdOf } from '../../../raft/index.ts';
 import type { Checkup, FailedSnapshots, SicknessCause } from '../../gateway/index.ts';
+import type { TableReader } from '../../table/index.ts';
 import type { RuntimeOptions } from '../options.ts';
 
 /** What only a member knows. */
@@ -7,7 +8,7 @@ interface MemberParts {
   readonly status: CoreStatus;
   readonly failedSnapshots: readonly FailedSnapshots[];
   readonly fitness: { readonly sickness: { readonly cause: SicknessCause } | undefined };
-  readonly views: { locksWithStuckHolds(): readonly string[] };
+  readonly views: Pick<TableReader, 'locksWithStuckHolds' | 'quotas'>;
 }
 
 /** The most locks that a checkup names. */
@@ -30,6 +31,7 @@ export function checkupOf(
     revertedMembers: member?.status.progress.filter(({ reverted }) => reverted).map(({ id }) => nodeIdOf(id)),
     failedSnapshots: member?.failedSnapshots ?? [],
     stuckHolds,
+    quotas: member?.views.quotas() ?? [],
     ...checkup?.(),
   };
 }

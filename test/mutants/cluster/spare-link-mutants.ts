@@ -158,8 +158,8 @@ export const spareLinkMutants: readonly Mutant[] = [
     id: 'many-sessions-at-any-level',
     guard: 'the limit of sessions rises only with the feature level',
     in: 'Sessions',
-    find: 'if (isFullForLevel || sessions.size',
-    plant: 'if (sessions.size',
+    find: 'sessionLimitOf(this.#state)',
+    plant: 'this.#state.limits.sessionsMax',
     killer: { tests: ['test/table/grants.test.ts'] },
   },
   {

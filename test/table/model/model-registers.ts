@@ -68,5 +68,5 @@ export class ModelRegisters {
   }
 }
 
-const bytesOf = (registers: readonly { readonly name: string; readonly value: string }[]): number =>
+export const bytesOf = (registers: readonly { readonly name: string; readonly value: string }[]): number =>
   registers.reduce((sum, { name, value }) => sum + Buffer.byteLength(name) + Buffer.byteLength(value), 0);

@@ -19,6 +19,7 @@ import {
 import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
 import { Model } from './model.ts';
 import type { ModelClaim } from './model-claims.ts';
+import { quotasOf } from './model-quotas.ts';
 
 const tightResults = { resultsMax: 1, resultBytesMax: 20 };
 
@@ -56,7 +57,8 @@ function runSteps(
   compare: (actual: unknown, expected: unknown) => void,
 ): { readonly harness: TableHarness; readonly model: Model } {
   const harness = new TableHarness(limits);
-  const model = new Model({ ...defaultTableLimits, ...limits });
+  const allLimits = { ...defaultTableLimits, ...limits };
+  const model = new Model(allLimits);
   const generator = new CommandGenerator(model);
   for (const step of steps) {
     if (step === 'checkpoint') harness.checkpoint();
@@ -67,6 +69,7 @@ function runSteps(
       compare(harness.apply(command, step.stamp), model.apply(step.stamp, command));
       compare(resultsOf(harness), expectedResultsOf(model));
       compare(limitTexts(limitsIn(harness)), limitTexts(model.timeLimits));
+      compare(JSON.stringify(harness.table.views.quotas()), JSON.stringify(quotasOf(model, allLimits)));
     }
   }
   return { harness, model };
@@ -336,6 +339,21 @@ function fatesOfAbsence(steps: readonly Step[]): readonly string[] {
   });
 }
 
+/** Describes what each command does to the usage of quotas. */
+function changesOfQuotas(steps: readonly Step[]): readonly string[] {
+  const model = new Model(defaultTableLimits);
+  const generator = new CommandGenerator(model);
+  return steps.flatMap((step) => {
+    if (typeof step === 'string') return [];
+    const before = quotasOf(model, defaultTableLimits);
+    model.apply(step.stamp, generator.write(step));
+    return quotasOf(model, defaultTableLimits).flatMap(({ quota, used }, at) => {
+      const change = used - (before[at]?.used ?? 0);
+      return change === 0 ? [] : `${quota} ${change > 0 ? 'rise' : 'fall'}`;
+    });
+  });
+}
+
 const everyCycle = ['deadlock of 1', 'deadlock of 2', 'deadlock of 3'];
 
 // There is no timeout, because the duration depends only on the machine.
@@ -420,6 +438,17 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     const sequences = fc.sample(absenceSteps, { numRuns: 300, seed: 7 });
 
     expect(missing(everyFateOfAbsence, 5, sequences, [{}], fatesOfAbsence)).toEqual([]);
+  });
+
+  it('are driven to raise and lower the usage of every quota', () => {
+    const sequences = fc.sample(fc.oneof(randomSteps, transferSteps, flightSteps, leaseSteps), {
+      numRuns: 400,
+      seed: 8,
+    });
+    const changes = new TableHarness().table.views.quotas().flatMap(({ quota }) => [`${quota} rise`, `${quota} fall`]);
+
+    // Node ids are never forgotten.
+    expect(missing(changes, 5, sequences, [{}], changesOfQuotas)).toEqual(['node_ids fall']);
   });
 
   it('are driven to deadlock cycles of one, two and more steps', () => {

@@ -1,0 +1,41 @@
+import { quotaShortageOf } from '../../gateway/index.ts';
+import type { ClusterState } from '../cluster-state.ts';
+import type { Finding } from '../finding.ts';
+import { checkupOf, type Reply } from '../observation.ts';
+
+/** Quotas that are full, or almost. All nodes of a cluster share them, so the most recent table that is reported counts. */
+export const quotas = ({ clusters }: ClusterState): readonly Finding[] => clusters.flatMap(findingsOf);
+
+function findingsOf(cluster: readonly Reply[]): readonly Finding[] {
+  const reports = cluster
+    .filter(({ checkup }) => checkup !== undefined)
+    .toSorted((one, other) => other.status.appliedIndex - one.status.appliedIndex)
+    .map((reply) => checkupOf(reply)?.quotas);
+  const newest = reports.filter((report) => typeof report === 'object').find(({ length }) => length > 0);
+  if (newest === undefined) {
+    if (reports.includes('denied')) return [denied];
+    return reports.includes(undefined) ? [unsupported] : [];
+  }
+  return newest
+    .flatMap((usage) => quotaShortageOf(usage) ?? [])
+    .map(({ refusesCalls, message, remedy }) => ({
+      check: 'quota',
+      severity: refusesCalls ? 'error' : 'warning',
+      message,
+      remedy,
+    }));
+}
+
+const denied: Finding = {
+  check: 'quota',
+  severity: 'unknown',
+  message: 'this client may not see how full the quotas are',
+  remedy: 'run this command with the permission admin, or inspect for all names',
+};
+
+const unsupported: Finding = {
+  check: 'quota',
+  severity: 'unknown',
+  message: 'the nodes run an earlier release, which does not report how full the quotas are',
+  remedy: 'upgrade them: see docs/upgrades.md',
+};
