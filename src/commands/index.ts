@@ -125,6 +125,8 @@ export {
   nameBytesMax,
   partsMax,
   permitsMax,
+  type QuotaName,
+  type QuotaUsage,
   raisedTokenMax,
   reportedTokensMax,
   sessionPageMax,
