@@ -340,8 +340,8 @@ function fatesOfAbsence(steps: readonly Step[]): readonly string[] {
 }
 
 /** Describes what each command does to the usage of quotas. */
-function changesOfQuotas(steps: readonly Step[]): readonly string[] {
-  const model = new Model(defaultTableLimits);
+function changesOfQuotas(steps: readonly Step[], limits: Partial<typeof tight>): readonly string[] {
+  const model = new Model({ ...defaultTableLimits, ...limits });
   const generator = new CommandGenerator(model);
   return steps.flatMap((step) => {
     if (typeof step === 'string') return [];
@@ -441,14 +441,14 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
   });
 
   it('are driven to raise and lower the usage of every quota', () => {
-    const sequences = fc.sample(fc.oneof(randomSteps, transferSteps, flightSteps, leaseSteps), {
-      numRuns: 400,
-      seed: 8,
-    });
+    const sequences = [
+      ...[leaseSteps, flightSteps].flatMap((some) => fc.sample(some, { numRuns: 50, seed: 4 })),
+      ...[randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 })),
+    ];
     const changes = new TableHarness().table.views.quotas().flatMap(({ quota }) => [`${quota} rise`, `${quota} fall`]);
 
     // Node ids are never forgotten.
-    expect(missing(changes, 5, sequences, [{}], changesOfQuotas)).toEqual(['node_ids fall']);
+    expect(missing(changes, 5, sequences, [tight, {}], changesOfQuotas)).toEqual(['node_ids fall']);
   });
 
   it('are driven to deadlock cycles of one, two and more steps', () => {
