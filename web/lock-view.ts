@@ -81,7 +81,9 @@ export class LockView {
       ['Since', `${clockTime(holder.since, now)}, for ${duration(now - holder.since)}`],
       [
         'Process',
-        [holder.node === null ? 'remote client' : ['node ', nameText(holder.node)], `, session ${holder.session}`],
+        holder.session === 0
+          ? 'none'
+          : [holder.node === null ? 'remote client' : ['node ', nameText(holder.node)], `, session ${holder.session}`],
       ],
       ['Session', lifeOf(holder, lock.asOf)],
       ['Deadline', deadlineOf(holder)],

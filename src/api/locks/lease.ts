@@ -53,6 +53,8 @@ interface Call {
 /** What the terms of one token share. */
 interface Tenure {
   readonly token: number;
+  /** A restored cluster keeps the token, and counts extensions anew. */
+  readonly clusterId: string | undefined;
   /** A release may have ended the terms with up to this many extensions; -1 if none was sent. */
   releasedUpTo: number;
 }
@@ -145,7 +147,7 @@ export class DistributedLease {
   }
 
   async #end({ token, extensions }: Answer & { readonly kind: 'leased' }, call: Call): Promise<Answer> {
-    const tenure = this.#tenureOf(token);
+    const tenure = this.#tenureOf(token, call);
     const before = tenure.releasedUpTo;
     tenure.releasedUpTo = Math.max(before, extensions);
     const releases = ++this.#releases;
@@ -174,8 +176,9 @@ export class DistributedLease {
     return lock?.holders.every(({ lease }) => lease !== true) === true;
   }
 
-  #tenureOf(token: number): Tenure {
-    if (this.#tenure?.token !== token) this.#tenure = { token, releasedUpTo: -1 };
+  #tenureOf(token: number, { sentTo: clusterId }: Call): Tenure {
+    if (this.#tenure?.token !== token || this.#tenure.clusterId !== clusterId)
+      this.#tenure = { token, clusterId, releasedUpTo: -1 };
     return this.#tenure;
   }
 
@@ -185,7 +188,7 @@ export class DistributedLease {
     const answer = await this.#ask({ kind, name, id: this.#id, ttlMs }, call);
     if (answer.kind !== 'leased') return null;
     const { token, extensions } = answer;
-    const tenure = this.#tenureOf(token);
+    const tenure = this.#tenureOf(token, call);
     const { sentTo } = call;
     let isOver = false;
     const remaining = (): number => {
@@ -237,6 +240,7 @@ export class DistributedLease {
       await this.#reachLevel(call);
     }
     const isOutdated = (): boolean => {
+      // This is the moment at which the request leaves.
       call.sentTo = pool.clusterId;
       return call.sentTo !== clusterId && !levels.has(leasesLevel);
     };
