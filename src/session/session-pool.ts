@@ -62,6 +62,8 @@ const retiring = 'this node or client is closing: it grants locks only to an own
 export class SessionPool implements OutageSource {
   readonly metrics: LockMetrics;
   readonly surveys: WaitSurveys;
+  /** Only with a shared node. */
+  readonly leftovers: LeftoverWarning | undefined;
   readonly #options: SessionPoolOptions;
   readonly #sends: SendQueue<RequestSession>;
   /** Sessions that may still exist in the cluster. */
@@ -81,7 +83,6 @@ export class SessionPool implements OutageSource {
   #isRetiring = false;
   #outageOfTurn: { readonly found: Failure | undefined } | undefined;
   readonly #outage: OutageWatch | undefined;
-  readonly #leftovers: LeftoverWarning | undefined;
   readonly #losses: LossLog;
   readonly #local: LocalQueues;
   readonly #deps: SessionDeps;
@@ -133,7 +134,7 @@ export class SessionPool implements OutageSource {
       acquire: (params, done) => this.#start(params, unmeasured, 0, done),
     });
     if (logger === undefined || outage === undefined) return;
-    if (options.isShared === true) this.#leftovers = new LeftoverWarning(options, logger);
+    if (options.isShared === true) this.leftovers = new LeftoverWarning(options, logger);
     this.#outage = new OutageWatch({
       clock,
       label,
@@ -240,7 +241,7 @@ export class SessionPool implements OutageSource {
     startedAt: number,
     done: (outcome: AcquireOutcome<HoldView>) => void,
   ): PendingCall {
-    const watched = this.#leftovers?.watch(namesOf(params.request), done) ?? done;
+    const watched = this.leftovers?.watch(namesOf(params.request), done) ?? done;
     const acquisition = new Acquisition(params, deps, startedAt, watched);
     deps.changes.make(() => {
       const isRefused = this.#isRetiring && this.#refusal === undefined && !acquisition.continuesWork;
@@ -252,7 +253,7 @@ export class SessionPool implements OutageSource {
 
   /** Sends a request that never waits in a queue. `done` is called once, at the latest one session TTL later. */
   run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): Pick<ImmediateRequest, 'withdraw'> {
-    const watched = params.body.kind === 'take-lease' ? this.#leftovers?.watch([params.body.name], done) : undefined;
+    const watched = params.body.kind === 'take-lease' ? this.leftovers?.watch([params.body.name], done) : undefined;
     const request = new ImmediateRequest(params, this.#deps, watched ?? done);
     this.#deps.changes.make(() => this.#admit(request));
     return request;

@@ -10,7 +10,7 @@ import {
 } from '../../errors.ts';
 import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
 import { type Clock, type Logger, reasonOf, rethrow, sleep, whenAborted } from '../../platform/index.ts';
-import { afterEffect, answerMs } from '../../session/index.ts';
+import { afterEffect, answerMs, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
 import { decodeFlag, decodeRegister, type LockInspection, type ReadQueue } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
@@ -53,7 +53,7 @@ export type TickResult<T> = { readonly ran: true; readonly value: T } | { readon
 /** What a `TickWait` needs to know of the node or client. */
 export interface TickWaitDeps {
   readonly clock: Clock;
-  readonly pool: OutageSource & { whenStopped(listener: () => void): () => void };
+  readonly pool: OutageSource & Pick<SessionPool, 'whenStopped'> & Partial<Pick<SessionPool, 'leftovers'>>;
 }
 
 /** What a scheduled job uses. The lock and the register have the name of the job. */
@@ -267,13 +267,16 @@ function checkInTurn(tick: Tick, consistency: Consistency): Promise<boolean> {
  * holder for a slot whose work has ended, such as a waiter that has died.
  */
 async function isNeedless(tick: Tick, consistency: Consistency): Promise<boolean> {
+  const skipped = tick.skips ? tick.pool.leftovers?.begin([tick.lock.name]) : undefined;
   const record = await readRecord(tick, consistency);
   if (record.has(tick.due)) return true;
   if (!tick.skips) return false;
   const harmless = [tick.due, ...(tick.at === 'end' ? record.done : [])].map(metadataOf);
-  return (await tick.inspectLock(tick.wait.ended)).holders.some(
+  const isRunning = (await tick.inspectLock(tick.wait.ended)).holders.some(
     ({ metadata }) => !harmless.some((text) => text === metadata),
   );
+  if (isRunning) skipped?.();
+  return isRunning;
 }
 
 const metadataOf = (slot: number): string => `slot ${slot}`;

@@ -33,12 +33,19 @@ export class LeftoverWarning {
     this.#logger = logger;
   }
 
-  /** Watches a request for these locks. Returns what to call in place of `done`. */
-  watch<O extends Outcome>(names: readonly string[], done: (outcome: O) => void): (outcome: O) => void {
-    if (this.#hasWarned || (this.#names !== undefined && this.#leftoverIn(names) === undefined)) return done;
+  /** A call begins that wants these locks. Returns what to call if it is refused, unless that needs no warning. */
+  begin(names: readonly string[]): (() => void) | undefined {
+    if (this.#hasWarned || (this.#names !== undefined && this.#leftoverIn(names) === undefined)) return undefined;
     this.#ask();
+    return () => this.#refused(names);
+  }
+
+  /** Like `begin`, for a request. Returns what to call in place of `done`. */
+  watch<O extends Outcome>(names: readonly string[], done: (outcome: O) => void): (outcome: O) => void {
+    const refused = this.begin(names);
+    if (refused === undefined) return done;
     return (outcome) => {
-      if (isRefusal(outcome)) this.#refused(names);
+      if (isRefusal(outcome)) refused();
       done(outcome);
     };
   }

@@ -251,16 +251,19 @@ it('each process that the lock of a killed run refuses gets one warning, and non
     process.kill(process.pid, 'SIGKILL');`;
   spawnSync(process.execPath, ['--input-type=module', '-e', script]);
 
-  for (const role of ['host', 'client']) {
+  const runs: [string, (provider: FleetProvider) => Promise<unknown>, unknown][] = [
+    ['host', (each) => each.tryAcquireLock('job'), null],
+    ['client', (each) => each.createLease('job', 'id').tryAcquire({ ttl: 1_000 }), null],
+    ['client', (each) => each.oncePerTick('job', Date.now(), () => 1, { at: 'end', overlap: 'skip' }), { ran: false }],
+  ];
+  for (const [role, take, refusal] of runs) {
     const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
     const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes('dataDirTimeout'));
     const provider = await share({ logger });
     await provider.tryAcquireLock('living');
     expect([provider.role, await provider.tryAcquireLock('living'), warnings()]).toEqual([role, null, []]);
 
-    const lease = provider.createLease('job', 'id');
-    const take = () => (role === 'host' ? provider.tryAcquireLock('job') : lease.tryAcquire({ ttl: 1_000 }));
-    expect([await take(), await take()]).toEqual([null, null]);
+    expect([await take(provider), await take(provider)]).toEqual([refusal, refusal]);
     expect(warnings().map(([about]) => about)).toEqual([{ lock: 'job' }]);
   }
 });
