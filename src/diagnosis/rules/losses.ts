@@ -57,7 +57,8 @@ function counted(
   if (total === 0) return [];
   const byCause = counts.map(([cause, count]) => `${count} ${causes.get(cause) ?? cause}`).join(', ');
   const last = listed.find(({ cause }) => !intended.has(cause));
-  const example = last && `. The last was ${JSON.stringify(last.name)}, held by ${JSON.stringify(last.label)}`;
+  const holder = last?.session === 0 ? 'a lease or sticky hold' : `held by ${JSON.stringify(last?.label)}`;
+  const example = last && `. The last was ${JSON.stringify(last.name)}, ${holder}`;
   const lost = total === 1 ? '1 lock was lost' : `${total} locks were lost`;
   const command = hasLeader ? 'holdfast locks NAME' : 'holdfast locks NAME --local';
   return [
