@@ -100,6 +100,7 @@ export {
   type LevelRange,
   leasesLevel,
   levelHold,
+  levelOfFacts,
   levelOfMessage,
   levelOfTuple,
   levelToSend,

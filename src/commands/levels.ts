@@ -1,5 +1,6 @@
 import { answerFormats } from './answer-formats.ts';
 import { type Command, withoutGuard } from './command.ts';
+import type { Fact } from './fact.ts';
 
 /**
  * Feature levels. A level is a number for everything that the nodes and clients of a cluster must understand of each
@@ -224,6 +225,10 @@ const restoreNumber = 55;
 
 /** Whether the cell is the JSON of a lease or an extended hold. No value can match, because its quotes are escaped. */
 const isFactWithLimit = (cell: unknown): boolean => typeof cell === 'string' && cell.includes('"limitMs":');
+
+/** The level that a reader of these facts must know. It refuses a backup that states a higher one than its own. */
+export const levelOfFacts = (facts: readonly Fact[]): number =>
+  facts.some((fact) => 'limitMs' in fact) ? leasesLevel : levelOfMessage('queries', 'backup');
 
 /** The level that a node must know to understand this message or query. */
 export function levelOfMessage(

@@ -30,6 +30,21 @@ describe('a backup', () => {
     directory.remove();
   });
 
+  it('states a level that earlier releases refuse only while it has a lease or an extended hold', async () => {
+    const node = await start();
+    const level = async (): Promise<number> => JSON.parse((await collected(node.backup()))[0] ?? '').level;
+    const sticky = await node.acquireLock('deploy', { sticky: true, maxHold: 600_000 });
+    expect(node.status().level).toBeGreaterThanOrEqual(6);
+    expect(await level()).toBe(2);
+
+    await sticky.extend(600_000);
+    expect(await level()).toBe(6);
+    await sticky.release();
+    expect(await level()).toBe(2);
+    await node.createLease('order', 'seven').tryAcquire({ ttl: 600_000 });
+    expect(await level()).toBe(6);
+  });
+
   it('is restored by a client into a new cluster, with registers, limits, sticky holds and higher tokens', async () => {
     const old = await start();
     await old.changeSemaphoreLimit('pool', 7);

@@ -1,5 +1,5 @@
 import type { Position } from '../../../raft/index.ts';
-import { type Fact, factText } from '../../commands/index.ts';
+import { type Fact, factText, levelOfFacts } from '../../commands/index.ts';
 import type { BackupPage } from '../../gateway/index.ts';
 import { BoundedMap, type Clock, type Timer } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
@@ -61,7 +61,7 @@ export class BackupPages {
     this.#drop(backup);
     const { counters, others, sessionTtlMax } = table.facts();
     const facts = [counters, ...others];
-    const snapshot = { level: table.level, term, index, sessionTtlMax, facts, timer: this.#expiry(backup) };
+    const snapshot = { level: levelOfFacts(others), term, index, sessionTtlMax, facts, timer: this.#expiry(backup) };
     this.#snapshots.set(backup, snapshot);
     return snapshot;
   }

@@ -1,5 +1,5 @@
 import type { Opened, Store } from '../../../storage/index.ts';
-import { defaultTableLimits, factText } from '../../commands/index.ts';
+import { defaultTableLimits, factText, levelOfFacts } from '../../commands/index.ts';
 import type { BackupPage } from '../../gateway/index.ts';
 import { asError } from '../failure.ts';
 import { decodeBatch } from './batch-codec.ts';
@@ -57,5 +57,5 @@ function backupIn(opened: Opened, loader: TableLoader): StoredBackup {
   const { counters, others, sessionTtlMax } = table.facts();
   const facts = [counters, ...others].map(factText);
   const { term, index } = entries.at(-1) ?? checkpoint.position;
-  return { clusterId, page: { level: table.level, term, index, sessionTtlMax, facts, hasMore: false } };
+  return { clusterId, page: { level: levelOfFacts(others), term, index, sessionTtlMax, facts, hasMore: false } };
 }
