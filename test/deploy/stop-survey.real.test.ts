@@ -32,3 +32,11 @@ it('--can-stop asks the members itself if the node lacks the route or its leader
   const refusal = { exitCode: 69, message: expect.stringContaining('c does not answer') };
   await expect(canStop(404, { nodeId })).rejects.toMatchObject(refusal);
 });
+
+it('--can-stop says that it may not ask, and blames no voter, if it may open no session', async () => {
+  await using cluster = await InProcessCluster.start({ node: { auth: { rules: [{ who: 'ops', admin: true }] } } });
+  const refusal = (): Promise<unknown> => canStop(503, { nodeId: 'a', endpoint: cluster.addressOf('a') }).catch(String);
+
+  // A new cluster still writes some entries by itself.
+  await expect.poll(refusal).toMatch(/"cannot tell whether a can stop: this command may not ask[^;]*an operator"/);
+});

@@ -83,9 +83,13 @@ it('tells from two surveys whether a node can stop, before any node reports a fa
   };
   const withoutWrite = (nodeId: string): string | undefined => stopObstacle(nodeId, survey(cluster), survey(cluster));
   cluster.time.advance(1_000);
-  expect(withoutWrite(leader)).toContain('has stored no new entry');
+  expect(withoutWrite(leader)).toMatch(/^cannot tell .*: the cluster has written no new entry$/);
   expect(three.map(obstacleFor)).toEqual([undefined, undefined, undefined]);
   expect(obstacleFor('stranger')).toContain('not of one cluster');
+
+  const distrust = { endpoint: `${followers[0]}:7400`, error: 'unknown token', cause: 'denied' } as const;
+  const answers = survey(cluster).answers.map((answer) => (answer.endpoint === distrust.endpoint ? distrust : answer));
+  expect(stopObstacle(leader, survey(cluster), stateOf({ answers }))).toMatch(/^cannot tell .*unknown token/);
 
   cluster.diskMs.set(followers[0], 60_000);
   expect(obstacleFor(leader)).toContain(`${followers[0]} has stored no new entry`);

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { variableIn } from '../../config/index.ts';
 import { reasonOf, stateOf, stopObstacle } from '../../diagnosis/index.ts';
-import { type Address, formatAddress, messageOf, parseAddress } from '../../platform/index.ts';
+import { type Address, codeOf, formatAddress, messageOf, parseAddress } from '../../platform/index.ts';
 import { connectWith } from '../common/connect.ts';
 import { survey } from '../inspect/survey.ts';
 import { askHealth, type HealthReply, healthUrl, reachableAt } from './health-request.ts';
@@ -40,12 +40,15 @@ async function obstacleFor(nodeId: string, endpoints: string): Promise<string | 
     throw new Error(former.silences.map((silence) => `${silence.endpoint}: ${reasonOf(silence)}`).join('; '));
   }
   // A failed attempt can be enough: a client without permission for the lock has still opened a session.
-  const failure = await writeToLog(endpoints).then(() => undefined, messageOf);
-  const obstacle = stopObstacle(nodeId, former, stateOf(await survey({ endpoints, connectTimeout })));
-  return obstacle === undefined || failure === undefined
-    ? obstacle
-    : `${obstacle} (taking a test lock failed: ${failure})`;
+  const failure = await writeToLog(endpoints).then(() => undefined, whyUnwritten);
+  return stopObstacle(nodeId, former, stateOf(await survey({ endpoints, connectTimeout })), failure);
 }
+
+const whyUnwritten = (error: unknown): string =>
+  codeOf(error) === 'PERMISSION_DENIED'
+    ? `this command may not ask, because an earlier release is checked with a session (${messageOf(error)}). ` +
+      'Set HOLDFAST_TLS_DIR or HOLDFAST_TOKEN_FILE to the credentials of an operator'
+    : `taking a test lock failed: ${messageOf(error)}`;
 
 /** In an idle cluster, a hanging disk looks healthy. */
 async function writeToLog(endpoints: string): Promise<void> {
