@@ -107,6 +107,7 @@ export {
   sealedCluster,
   timeoutError,
   unsentText,
+  waitingFleet,
   withOutage,
 } from './outage.ts';
 export { revokedHoldOf } from './revoked-hold.ts';

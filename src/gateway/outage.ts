@@ -10,8 +10,16 @@ export interface OutageSource {
 /** Why a cluster that can be reached opens no session and answers no query. */
 export const sealedCluster: Failure = {
   code: 'CONNECTION',
-  text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal"',
+  text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal" (in a program, restore() or unseal())',
 };
+
+/** Why a fleet that can be reached opens no session. `ttlMsMax` is its longest session TTL. */
+export const waitingFleet = (ttlMsMax: number): Failure => ({
+  code: 'CONNECTION',
+  text:
+    `the fleet has not opened a session for this process yet. After its founding or an outage, it waits ${ttlMsMax} ms, ` +
+    'until no holder of another cluster can be left',
+});
 
 /** What errors say of a call that was given up while it waited for its turn. */
 export const neverLeft = 'the request never left this process';

@@ -1,4 +1,4 @@
-import type { Failure, Gateway } from '../gateway/index.ts';
+import { type Failure, type Gateway, waitingFleet } from '../gateway/index.ts';
 import { type Clock, type Logger, report, type Timer } from '../platform/index.ts';
 
 /** How long the cluster must be unreachable before that is logged, in milliseconds. Longer than an election. */
@@ -13,9 +13,11 @@ export interface OutageWatchDeps {
   readonly outage: () => Failure | undefined;
   /** Whether requests wait for an answer. */
   readonly isWaiting: () => boolean;
-  /** Whether requests wait for a session, which a cluster opens at once unless it is sealed. */
+  /** Whether requests wait for a session, which a cluster opens at once unless it is sealed, or a fleet that waits. */
   readonly isOpening: () => boolean;
-  readonly gateway: Pick<Gateway, 'query'>;
+  /** For how long that session has been asked for. */
+  readonly openingMs: () => number;
+  readonly gateway: Pick<Gateway, 'query' | 'fleetTtlMs'>;
 }
 
 /** Why requests wait, and what to log when that is over. */
@@ -35,6 +37,7 @@ export class OutageWatch {
   /** Whether there was a delay at the last check. */
   #wasOut = false;
   #reported: Delay | undefined;
+  #hasReportedFleet = false;
   #isClosed = false;
 
   constructor(deps: OutageWatchDeps) {
@@ -64,6 +67,7 @@ export class OutageWatch {
     this.#timer = undefined;
     const { outage, isOpening, gateway } = this.#deps;
     const found = outage();
+    if (!isOpening()) this.#hasReportedFleet = false;
     if (found?.kind === 'full-leader') {
       this.#logChange({ text: `disk space: ${found.text}`, end: 'no request waits for disk space any more' });
     } else if (found !== undefined) {
@@ -72,10 +76,21 @@ export class OutageWatch {
         end: 'the cluster can be reached again',
       });
     } else if (isOpening()) {
-      gateway.query({ kind: 'status' }, (answer) =>
-        this.#logChange(answer.ok && isSealed(answer.value) ? seal : undefined),
-      );
+      gateway.query({ kind: 'status' }, (answer) => {
+        if (answer.ok && isSealed(answer.value)) return this.#logChange(seal);
+        this.#logChange(undefined);
+        if (answer.ok) this.#logFleetWait();
+      });
     } else this.#logChange(undefined);
+  }
+
+  /** That wait is over before a second check could confirm it, so the age of the request for a session does. */
+  #logFleetWait(): void {
+    const { gateway, isOpening, openingMs, logger, label } = this.#deps;
+    if (this.#isClosed || this.#hasReportedFleet || gateway.fleetTtlMs === undefined) return;
+    if (!isOpening() || openingMs() < warnAfterMs / 2) return;
+    this.#hasReportedFleet = true;
+    logger.warn({ label }, `requests wait, because ${waitingFleet(gateway.fleetTtlMs).text}`);
   }
 
   #logChange(found: Delay | undefined): void {

@@ -6,13 +6,21 @@ import {
   SessionExpiredError,
   ShuttingDownError,
 } from '../errors.ts';
-import { errorFor, type Failure, lapsingNonce, type OutageSource, sealedCluster } from '../gateway/index.ts';
+import {
+  errorFor,
+  type Failure,
+  lapsingNonce,
+  type OutageSource,
+  sealedCluster,
+  waitingFleet,
+} from '../gateway/index.ts';
 import { LockMetrics } from '../metrics/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
 import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquire/acquisition.ts';
 import { WaitSurveys } from './acquire/wait-survey.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
 import type { HoldView } from './holds/hold-view.ts';
+import { canRaiseTtl } from './losses/diagnosis.ts';
 import { LossLog } from './losses/loss-log.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
@@ -133,6 +141,7 @@ export class SessionPool implements OutageSource {
       outage,
       isWaiting: () => this.openRequests > 0,
       isOpening: () => sends.size > 0 && !hasSession(),
+      openingMs: () => this.#current?.heartbeatAgeMs ?? 0,
     });
   }
 
@@ -145,7 +154,13 @@ export class SessionPool implements OutageSource {
         this.#outageOfTurn = undefined;
       });
     }
-    return this.#outageOfTurn.found ?? (gateway.isSealed === true ? sealedCluster : undefined);
+    return this.#outageOfTurn.found ?? (gateway.isSealed === true ? sealedCluster : this.#fleetWait);
+  }
+
+  get #fleetWait(): Failure | undefined {
+    const { fleetTtlMs, route } = this.#options.gateway;
+    const isAwaited = this.#current?.isOpen === false && route === 'open';
+    return fleetTtlMs !== undefined && isAwaited ? waitingFleet(fleetTtlMs) : undefined;
   }
 
   /** A query, which needs no session, starts to wait. Call the returned function when it is answered. */
@@ -155,6 +170,10 @@ export class SessionPool implements OutageSource {
 
   get ttlMs(): number {
     return this.#options.ttlMs;
+  }
+
+  get canRaiseTtl(): boolean {
+    return canRaiseTtl({ ttlMs: this.ttlMs, fleetTtlMs: this.#options.gateway.fleetTtlMs });
   }
 
   /** Requests without a final answer. Counts all sessions: retired ones may have many waiters. */

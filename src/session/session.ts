@@ -16,7 +16,7 @@ import { errorFor, type SessionListener } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import type { AcquiringSession } from './acquire/acquisition.ts';
 import { Grants } from './holds/grants.ts';
-import { diagnose } from './losses/diagnosis.ts';
+import { againstOtherCluster, diagnose } from './losses/diagnosis.ts';
 import { EvidenceRecord } from './losses/evidence-record.ts';
 import {
   type ParkedRequest,
@@ -351,7 +351,8 @@ export class Session implements AcquiringSession {
     const failure = end === 'unknown' ? this.deps.stoppedBy?.() : undefined;
     if (failure !== undefined) {
       const refuse: Refuse = (outcome) => errorFor(failure, { outcome });
-      return { reason: 'failed', text: failure.text, refuse, sparesReleases: false, hasLapsed: false };
+      const remedy = failure.code === 'WRONG_CLUSTER' ? `. ${againstOtherCluster(this.deps.gateway.fleetTtlMs)}` : '';
+      return { reason: 'failed', text: `${failure.text}${remedy}`, refuse, sparesReleases: false, hasLapsed: false };
     }
     const cause = this.#explainEnd(end, by);
     return {

@@ -46,6 +46,33 @@ describe('the diagnosis of a loss', () => {
     expect(diagnose({ ...quiet, ...evidence })).toEqual({ kind: 'unclear', text: expect.stringContaining(observed) });
   });
 
+  it.each([
+    [undefined, 'sealed on a single node, or join'],
+    [20_000, 'set founded'],
+  ])('names another cluster and the setting against it, and no longer TTL (fleet TTL %s)', (fleetTtlMs, setting) => {
+    const refused: Failure = { code: 'WRONG_CLUSTER', text: 'node a belongs to cluster 2, not to 1' };
+    const samples = [...seen(unreachable, 4_000, 6_000), ...seen(refused, 9_000)];
+
+    const { kind, text } = diagnose({ ...quiet, fleetTtlMs, samples });
+
+    expect(kind).toBe('other-cluster');
+    expect(text).toContain(setting);
+    expect(text).not.toContain('sessionTtl');
+  });
+
+  it.each<[string, Partial<Evidence>]>([
+    ['no measurement', {}],
+    ['a suspend', { suspendedMs: 9_000 }],
+    ['a block', { loopStalls: [quiet.silence] }],
+    ['a paused thread', { thread: { stalls: [quiet.silence], blockMsMax: 0 } }],
+    ['late answers', { acknowledgedAt: 4_000 }],
+    ['no leader', { samples: seen(leaderless, 7_000, 8_000) }],
+    ['no node', { samples: seen(unreachable, 7_000, 8_000) }],
+  ])('advises a longer TTL after %s only if the fleet allows one', (_, evidence) => {
+    expect(diagnose({ ...quiet, ...evidence, fleetTtlMs: 20_000 }).text).toContain('sessionTtl');
+    expect(diagnose({ ...quiet, ...evidence, fleetTtlMs: 10_000 }).text).not.toContain('sessionTtl');
+  });
+
   it('points the guest of a shared node to its host, and not to the network', () => {
     const outage = { ...unreachable, endpoints: [{ endpoint: 'unix:/data/.socket-1', text: 'no answer yet' }] };
 

@@ -162,7 +162,7 @@ export class Ownership {
     const givenUp = `${text}, so the partition is given up`;
     if (this.#hold.isGone) report(logger, { logLevel: 'warn', text: givenUp, about: { lock: name } });
     else {
-      const cause = `${givenUp}. End own when stop aborts, or raise sessionTtl`;
+      const cause = `${givenUp}. End own when stop aborts${pool.canRaiseTtl ? ', or raise sessionTtl' : ''}`;
       const message = escapeControls(`partition ${JSON.stringify(name)} is lost: ${cause}`);
       const error = new LockLostError(message, { reason: 'overdue' });
       this.#loss.abort(error);

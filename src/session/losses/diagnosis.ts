@@ -17,6 +17,8 @@ export interface OutageSample {
 /** What a process has measured while its session went unconfirmed. */
 export interface Evidence {
   readonly ttlMs: number;
+  /** The longest TTL that the cluster allows, if it is a fleet. */
+  readonly fleetTtlMs?: number | undefined;
   /** From the sending of the last acknowledged heartbeat to the deadline, or to the present if that is earlier. */
   readonly silence: Span;
   /** When the acknowledgement of that heartbeat arrived. */
@@ -32,7 +34,7 @@ export interface Evidence {
 }
 
 export interface Diagnosis {
-  readonly kind: 'suspended' | 'not-running' | 'unreachable' | 'leaderless' | 'late' | 'unclear';
+  readonly kind: 'suspended' | 'not-running' | 'other-cluster' | 'unreachable' | 'leaderless' | 'late' | 'unclear';
   /** The cause, and then a sentence with what would have helped. */
   readonly text: string;
 }
@@ -57,7 +59,7 @@ const slowConnectionMs = 1_000;
  * finds its connections silent and its leader gone. If no measurement is decisive, the text lists what was observed.
  */
 export function diagnose(evidence: Evidence): Diagnosis {
-  const found = suspend(evidence) ?? stall(evidence);
+  const found = suspend(evidence) ?? stall(evidence) ?? otherCluster(evidence);
   if (found !== undefined) return found;
   const isUndisturbed = stalledMs(evidence) < intervals(evidence, notableIntervals);
   return (isUndisturbed ? (lateAnswers(evidence) ?? outage(evidence)) : undefined) ?? unclear(evidence);
@@ -66,8 +68,10 @@ export function diagnose(evidence: Evidence): Diagnosis {
 function suspend(evidence: Evidence): Diagnosis | undefined {
   if (evidence.suspendedMs < intervals(evidence, decisiveIntervals)) return undefined;
   const cause = `the machine was suspended for ${ms(evidence.suspendedMs)}`;
-  return { kind: 'suspended', text: `${cause}. Keep it awake while it holds locks, or ${raiseTtl(evidence)}` };
+  return { kind: 'suspended', text: `${cause}. Keep it awake while it holds locks${orRaiseTtl(evidence)}` };
 }
+
+const lookForPause = 'Look for a stop, a CPU limit or swapping';
 
 function stall(evidence: Evidence): Diagnosis | undefined {
   const { silence, loopStalls, thread } = evidence;
@@ -81,14 +85,15 @@ function stall(evidence: Evidence): Diagnosis | undefined {
     return { kind: 'not-running', text: `${what} for at least ${ms(lengthMs)}${before}. ${remedy}` };
   };
   if (thread !== undefined && isDecisive(thread.stalls)) {
-    const remedy = `Look for a stop, a CPU limit or swapping, or ${raiseTtl(evidence)}`;
+    const remedy = `${lookForPause}${orRaiseTtl(evidence)}`;
     const ofBoth = thread.stalls.flatMap((span) => loopStalls.map((other) => intersection(span, other)));
     if (isDecisive(ofBoth)) return named('this process did not run', ofBoth, remedy);
     return named('the thread of Holdfast did not run', thread.stalls, remedy);
   }
   if (!isDecisive(uncoveredStalls(evidence))) return undefined;
   if (thread === undefined) {
-    const remedy = `Raise sessionTtl (${ms(evidence.ttlMs)})${optionAdvice.againstBlocks}`;
+    const step = canRaiseTtl(evidence) ? `Raise sessionTtl (${ms(evidence.ttlMs)})` : lookForPause;
+    const remedy = `${step}${optionAdvice.againstBlocks}`;
     return named(`${optionAdvice.blockedLoop}this process did not run`, loopStalls, remedy);
   }
   const setting =
@@ -96,11 +101,25 @@ function stall(evidence: Evidence): Diagnosis | undefined {
   return named('the event loop was blocked', loopStalls, `${setting} above the longest block, or shorten the block`);
 }
 
+/** A longer TTL would only prolong the time in which both clusters have a holder. */
+function otherCluster({ samples, fleetTtlMs }: Evidence): Diagnosis | undefined {
+  const last = lastOutage(samples);
+  if (last?.code !== 'WRONG_CLUSTER') return undefined;
+  const text = `another cluster answers in place of this one: ${last.text}. ${againstOtherCluster(fleetTtlMs)}`;
+  return { kind: 'other-cluster', text };
+}
+
+/** What to do if the nodes of a client belong to another cluster. `fleetTtlMs` is undefined unless its own is a fleet. */
+export function againstOtherCluster(fleetTtlMs: number | undefined): string {
+  const setting = fleetTtlMs === undefined ? 'sealed on a single node, or join on several' : 'founded on the founders';
+  return `Check the addresses and data directories of the nodes. So that lost disks cannot lead to a second holder, set ${setting}`;
+}
+
 /** A node is also silent for a while when its answers begin to take longer, so only other outages speak against this. */
 function lateAnswers(evidence: Evidence): Diagnosis | undefined {
   if (!isSlow(evidence) || kindsIn(evidence).some((kind) => kind !== 'silent')) return undefined;
   const cause = `answers came too late: the last one took ${ms(roundTripMs(evidence))}`;
-  return { kind: 'late', text: `${cause}. Check the network and the load of the nodes, or ${raiseTtl(evidence)}` };
+  return { kind: 'late', text: `${cause}. Check the network and the load of the nodes${orRaiseTtl(evidence)}` };
 }
 
 /** The last finding counts, because it knows most: a node that is cut off first misses only its leader. */
@@ -110,9 +129,9 @@ function outage(evidence: Evidence): Diagnosis | undefined {
   const last = lastOutage(evidence.samples, kind);
   const supporting = kinds.filter((each) => each !== 'other');
   if (last === undefined || supporting.length < samplesMin) return undefined;
-  const outlast = `${raiseTtl(evidence)} to outlast such an outage`;
+  const outlast = orRaiseTtl(evidence, ' to outlast such an outage');
   if (kind === 'leaderless') {
-    const remedy = `Check with "holdfast status" that most voters run and reach each other, or ${outlast}`;
+    const remedy = `Check with "holdfast status" that most voters run and reach each other${outlast}`;
     return { kind, text: `no leader was known: ${last.text}. ${remedy}` };
   }
   const mayHaveTimedOut = roundTripMs(evidence) >= Math.min(intervals(evidence, 1), slowConnectionMs);
@@ -121,7 +140,7 @@ function outage(evidence: Evidence): Diagnosis | undefined {
   const check = isAtLocalSocket(last)
     ? 'Check that the process that hosts the shared node runs and is not blocked. Against blocks, set thread: true there'
     : 'Check the network for breaks and delays, and that the nodes run and are not blocked';
-  return { kind, text: `no node was reachable in time: ${last.text}. ${check}, or ${outlast}` };
+  return { kind, text: `no node was reachable in time: ${last.text}. ${check}${outlast}` };
 }
 
 /** The guests of a shared node reach it through a socket on their machine, and not through the network. */
@@ -138,7 +157,7 @@ function unclear(evidence: Evidence): Diagnosis {
     ...(suspendedMs > 0 ? [`the machine was suspended for ${ms(suspendedMs)}`] : []),
     lastOutage(samples)?.text ?? 'no outage was reported',
   ];
-  const remedy = `Read the logs of the nodes for that time, or ${raiseTtl(evidence)}`;
+  const remedy = `Read the logs of the nodes for that time${orRaiseTtl(evidence)}`;
   return { kind: 'unclear', text: `the cause is unclear; observed: ${observed.join('; ')}. ${remedy}` };
 }
 
@@ -185,6 +204,11 @@ const overlapMs = (spans: readonly Span[], within: Span): number =>
 
 const intervals = ({ ttlMs }: Evidence, count: number): number => count * heartbeatIntervalOf(ttlMs);
 
-const raiseTtl = ({ ttlMs }: Evidence): string => `raise sessionTtl (${ms(ttlMs)})`;
+/** The default TTL is already the longest that a fleet allows. */
+export const canRaiseTtl = ({ ttlMs, fleetTtlMs }: Pick<Evidence, 'ttlMs' | 'fleetTtlMs'>): boolean =>
+  fleetTtlMs === undefined || ttlMs < fleetTtlMs;
+
+const orRaiseTtl = (evidence: Evidence, purpose = ''): string =>
+  canRaiseTtl(evidence) ? `, or raise sessionTtl (${ms(evidence.ttlMs)})${purpose}` : '';
 
 const ms = (value: number): string => `${Math.floor(value)} ms`;

@@ -72,6 +72,7 @@ export class EvidenceRecord {
     if (at < deadline + intervalMs / 2) samples.push({ at, outage: outage?.() });
     return {
       ttlMs,
+      fleetTtlMs: gateway.fleetTtlMs,
       silence: { from: confirmedAt, to: Math.min(at, deadline) },
       acknowledgedAt: this.#roundTrip.to,
       loopStalls: untilNow(this.#loopStalls, { from: this.#beatDueAt, to: clock.now() }),
