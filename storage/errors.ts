@@ -41,4 +41,8 @@ export function assertContract(condition: boolean, expectation: string): asserts
 export const misuse = (what: string): StorageError => new StorageError('MISUSE', `storage: ${what}`);
 
 export const corrupt = (what: string, cause?: unknown): StorageError =>
-  new StorageError('CORRUPT_STORAGE', `${what}; this data must not be used: replace this member`, cause);
+  new StorageError(
+    'CORRUPT_STORAGE',
+    `${what}; this data must not be used: replace this member, or restore a backup if it is the only one`,
+    cause,
+  );

@@ -38,8 +38,17 @@ export class NewerFormatError extends Error {
   }
 }
 
-/** Says how a quarantined node gets its data back. */
-export const recoveryOf = ({ nodeId, founders }: Pick<RuntimeOptions, 'nodeId' | 'founders'>): string =>
-  founders === undefined
-    ? `Keep its disk for now. Unless another process runs as ${nodeId}, replace the node: see "A disk is lost" in docs/backup.md`
-    : 'Its process moves the data aside and joins again by itself, once the other nodes have a leader';
+/** Says how a quarantined node gets its data back. One that names no other member may still have admitted some. */
+export function recoveryOf({
+  nodeId,
+  founders,
+  members,
+}: Pick<RuntimeOptions, 'nodeId' | 'founders' | 'members'>): string {
+  if (founders !== undefined) {
+    return 'Its process moves the data aside and joins again by itself, once the other nodes have a leader';
+  }
+  const step = Object.keys(members ?? {}).some((id) => id !== nodeId)
+    ? 'replace the node: see "A disk is lost" in docs/backup.md'
+    : 'see "A single node" in docs/backup.md, or "A disk is lost" there if its cluster has other voters';
+  return `Keep its disk for now. Unless another process runs as ${nodeId}, ${step}`;
+}

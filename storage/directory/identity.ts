@@ -67,7 +67,7 @@ async function refuseOrphans(layout: Layout): Promise<void> {
   const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
   for (const path of [layout.log, layout.segments, ...layout.watermarks, ...tables, layout.verdict]) {
     if (!(await exists(path))) continue;
-    const message = `${layout.identity} is missing although ${path} is there: restore it, or replace this member`;
+    const message = `${layout.identity} is missing although ${path} is there: put it back, or see "A disk is lost" in docs/backup.md`;
     throw new StorageError('IDENTITY_LOST', message);
   }
 }

@@ -35,8 +35,9 @@ async function single(options: Partial<HoldfastOptions> = {}): Promise<{ node: H
 }
 
 describe('a single node', () => {
-  it('on loopback only lacks a spare, and the check changes nothing', async () => {
-    const { node, endpoint } = await single();
+  it('on loopback and with sealed only lacks a spare, and the check changes nothing', async () => {
+    const { node, endpoint } = await single({ sealed: true });
+    await node.unseal({ wait: false });
     // A new cluster raises its level by itself before the first session.
     await node.acquireLock('held');
     const before = node.status();
@@ -51,6 +52,12 @@ describe('a single node', () => {
     expect(code).toBe(0);
     expect(node.status()).toMatchObject({ commitIndex: before.commitIndex, level: before.level });
     expect(await printedBy(() => showStatus(flagsFor([endpoint])))).toMatchObject({ code: 0, errors: '' });
+  });
+
+  it('is told to set sealed against a second cluster, because it cannot have join', async () => {
+    const { findings } = await doctor([(await single()).endpoint]);
+
+    expect(findings.find(({ check }) => check === 'second-cluster')?.remedy).toContain('--sealed');
   });
 
   it('that was upgraded is told to raise its level, unless that is frozen or raised', async () => {
@@ -76,6 +83,7 @@ describe('a single node', () => {
     expect((await doctor([endpoint])).short).toEqual([
       'warning permissions node',
       'warning plaintext node',
+      'warning second-cluster node',
       'warning spare',
     ]);
   });
@@ -125,7 +133,7 @@ describe('a single node', () => {
 
     expect(out).toContain('warning: losses\n  at least 1 lock was lost in the last 60 min: 1 by a forced release');
     expect(out).toContain('orders/\\u{202e}7');
-    expect(out).toMatch(/1 node checked: 0 errors, 2 warnings, 0 unknown\n$/);
+    expect(out).toMatch(/1 node checked: 0 errors, 3 warnings, 0 unknown\n$/);
   });
 
   it('does not call locks lost that were handed over, or given up by closing a client', async () => {
@@ -137,7 +145,7 @@ describe('a single node', () => {
     await client.close();
 
     expect((await node.recentLosses({ limit: 0 }))?.countsByCause).toEqual({ closed: 1, 'handed-over': 1 });
-    expect((await doctor([endpoint])).short).toEqual(['warning spare']);
+    expect((await doctor([endpoint])).short).toEqual(['warning second-cluster node', 'warning spare']);
   });
 
   it('beside an endpoint where nobody listens is a warning on that endpoint', async () => {
@@ -146,7 +154,7 @@ describe('a single node', () => {
 
     const { code, short } = await doctor([endpoint, `127.0.0.1:${port}`]);
 
-    expect(short).toEqual(['warning endpoint', 'warning spare']);
+    expect(short).toEqual(['warning endpoint', 'warning second-cluster node', 'warning spare']);
     expect(code).toBe(0);
   });
 
@@ -180,7 +188,7 @@ describe('a single node', () => {
 
     expect(await doctor([endpoint])).toMatchObject({
       code: 69,
-      short: ['error grants node', 'warning disk node', 'warning spare'],
+      short: ['error grants node', 'warning disk node', 'warning second-cluster node', 'warning spare'],
     });
     expect(await printedBy(() => showStatus(flagsFor([endpoint])))).toMatchObject({
       code: 0,
@@ -191,9 +199,10 @@ describe('a single node', () => {
 
 it('nodes of different clusters are an error, also with the same id and behind one balancer', async () => {
   const endpoints = (await Promise.all([single(), single()])).map(({ endpoint }) => endpoint);
+  const short = ['error clusters', 'warning second-cluster node', 'warning second-cluster node'];
 
-  expect(await doctor(endpoints)).toMatchObject({ code: 69, short: ['error clusters'] });
-  expect(await doctor([await balancerFor(endpoints)])).toMatchObject({ code: 69, short: ['error clusters'] });
+  expect(await doctor(endpoints)).toMatchObject({ code: 69, short });
+  expect(await doctor([await balancerFor(endpoints)])).toMatchObject({ code: 69, short });
   expect(await printedBy(() => showStatus(flagsFor(endpoints)))).toMatchObject({
     code: 69,
     errors: expect.stringContaining('2 different clusters, which share no locks'),

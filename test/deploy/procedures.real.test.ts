@@ -3,6 +3,7 @@ import { runInThisContext } from 'node:vm';
 import { expect, it, onTestFinished } from 'vitest';
 import { checkHealth } from '../../src/cli/serve/health.ts';
 import { Holdfast, type HoldfastNode, type LockProvider } from '../../src/index.ts';
+import { collected } from '../backup/collected.ts';
 import { blocksOf, document, sectionOf } from '../docs/markdown.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
@@ -100,4 +101,22 @@ it('a new provider takes locks before the old one ends, and keeps them, by the m
   expect(await next.createRegister('balance').get()).toMatchObject({ value: '42' });
   expect(held.isHeld).toBe(true);
   await held.release();
+});
+
+it('a single node with sealed works with its data, and without them grants nothing before a restore', async () => {
+  const machines = new Machines(await freePorts(8));
+  await using first = await Holdfast.open(machines.optionsOf(1));
+  await writeBalance(first);
+  await first.close();
+  await using restarted = await Holdfast.open({ ...machines.optionsOf(1), sealed: true });
+  await writeBalance(restarted);
+  const lines = await collected(restarted.backup());
+  await restarted.close();
+
+  await using blank = await Holdfast.open({ ...machines.optionsOf(2), sealed: true, shared: true });
+  const refusal = (): Promise<unknown> => blank.acquireLock('ledger', { timeout: 100 }).catch(String);
+  await expect.poll(refusal).toContain('restore() or unseal()');
+  await blank.restore(lines, { wait: false });
+
+  expect(await blank.createRegister('balance').get()).toMatchObject({ value: '42' });
 });

@@ -220,12 +220,16 @@ function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput):
   const context = codeOf(error) === 'INVALID_ARGUMENT' ? { reason: messageFor(error) } : { err: error };
   if (!isTerminal) logger.fatal(context, `node ${settings.nodeId} cannot start`);
   printMessage(startErrorText(error, settings, nameOf));
-  if (codeOf(error) === 'QUARANTINED') printMessage(recoveryHint(settings));
+  if (codeOf(error) === 'QUARANTINED' && hasPeers(settings)) printMessage(recoveryHint(settings));
   return codeForNode(error);
 }
 
 /** For a node, `BACKEND` means that its own disk has failed. For a client, it means that a remote node has failed. */
 const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? exitCodes.dataDir : exitCodeFor(error));
+
+/** A single node has nobody to replace it. Its error names the steps. */
+const hasPeers = ({ nodeId, members, join }: ServeSettings): boolean =>
+  join === 'auto' || Object.keys(members ?? {}).some((id) => id !== nodeId);
 
 function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
   const steps = `keep this disk unless "holdfast status" shows that the other nodes have a leader. If they do, and no other process runs as ${nodeId}: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;

@@ -19,7 +19,7 @@ export function availability(state: ClusterState): readonly Finding[] {
   const isSealed = replies.some(({ status }) => status.isSealed === true && status.leader === leader.id);
   return [
     ...(isSealed ? [sealed] : []),
-    ...(leader.reply?.status.isDiskLow === true ? [fullLeader(leader.reply)] : []),
+    ...(leader.reply?.status.isDiskLow === true ? [fullLeader(leader.reply, votes)] : []),
     ...(votes.spare === 0 ? [withoutSpare(votes)] : []),
   ];
 }
@@ -172,12 +172,12 @@ const sealed: Finding = {
   brief: 'the cluster is sealed: nothing is granted until it is opened',
 };
 
-const fullLeader = (leader: Reply): Finding => ({
+const fullLeader = (leader: Reply, { voters }: Votes): Finding => ({
   ...about(leader),
   check: 'grants',
   severity: 'error',
   message: `nothing is granted, because the disk of the leader ${leader.status.nodeId} is almost full`,
-  remedy: 'free space on its disk, outside of the data directory. Another voter takes over if it has room',
+  remedy: `free space on its disk, outside of the data directory${voters.length > 1 ? '. Another voter takes over if it has room' : ''}`,
 });
 
 function withoutSpare({ voters, missing }: Votes): Finding {
@@ -187,11 +187,12 @@ function withoutSpare({ voters, missing }: Votes): Finding {
     return { ...found, message, remedy: `bring ${idsOf(missing)} back before you stop or restart any other node` };
   }
   const cause = voters.length === 1 ? `the only voter, ${idsOf(voters)},` : 'one of the two voters';
+  const section = voters.length === 1 ? 'From one node to three' : 'Adding nodes';
   return {
     ...found,
     isSetUp: true,
     message: `no failure to spare: if ${cause} fails, nothing is granted until it is back`,
-    remedy: 'if that matters, run three voters on different machines: see "Adding nodes" in docs/administration.md',
+    remedy: `if that matters, run three voters on different machines: see "${section}" in docs/administration.md`,
   };
 }
 
@@ -207,8 +208,8 @@ function withoutMembers(replies: readonly Reply[]): Finding {
     severity: 'error',
     message: `no member of a cluster answers: ${states.join('; ')}`,
     remedy: isAnyHalted
-      ? 'run "holdfast status" with the address of another node'
-      : 'if a node runs but does not answer the others, compare its listen address with its entry in members, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, but "holdfast status" with the addresses of all members can. If it had data, check the path and the volume of its data directory',
+      ? 'see its log, and run "holdfast status" with the address of another node if there is one'
+      : 'if a node runs but does not answer the others, compare its listen address with its entry in members or founders, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, but "holdfast status" with the addresses of all members can. If it had data, check the path and the volume of its data directory',
     brief: `node ${replies[0]?.status.nodeId} ${isAnyHalted ? 'takes no part in its cluster' : 'belongs to no cluster yet'}`,
   };
 }

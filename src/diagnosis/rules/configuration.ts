@@ -39,9 +39,16 @@ function openAccess({ status }: Reply, { exposedAt }: ConfigurationCheckup): Haz
   };
 }
 
-/** A node that is alone leaves no first cluster behind, and cannot have `join`. */
 function secondCluster({ status }: Reply, { mayFound }: ConfigurationCheckup): Hazard | undefined {
-  if (!mayFound || status.members.length < 2) return undefined;
+  if (!mayFound || status.members.length === 0) return undefined;
+  // A node that is alone cannot have `join`.
+  if (status.members.length === 1 && status.founders === undefined) {
+    return {
+      check: 'second-cluster',
+      message: `${status.nodeId} would form a new cluster after losing its disk, and grant locks that its clients still hold`,
+      remedy: 'start it with sealed (--sealed): see "A single node" in docs/backup.md',
+    };
+  }
   return {
     check: 'second-cluster',
     message: `${status.nodeId} could form a second cluster after losing its disk, alone or with other nodes that have lost theirs`,

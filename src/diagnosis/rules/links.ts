@@ -58,7 +58,7 @@ function brokenLinks({ members, leader, refusals }: ClusterState): readonly Find
  */
 function wrongAddress(
   { id, address, state }: MemberState,
-  { replies, atUnusedAddresses }: ClusterState,
+  { replies, atUnusedAddresses, isFleet }: ClusterState,
 ): Finding | undefined {
   const mismatch = replies
     .flatMap((reply) => checkupOf(reply)?.addressMismatches ?? [])
@@ -72,6 +72,6 @@ function wrongAddress(
     severity: 'status' in answer || answer.cause === 'refused' ? 'warning' : 'unknown',
     nodeId: id,
     message: `${id} advertises ${address} (tried from here: ${found}), but another node reaches it at ${mismatch.reachedAt}`,
-    remedy: `clients and new members are sent to ${address}. If that is wrong, correct advertise (--advertise) of ${id}, or else its own entry in members, and restart it when it can be spared. Otherwise check the network to that address`,
+    remedy: `clients and new members are sent to ${address}. If that is wrong, correct advertise (--advertise) of ${id}, or else its own entry in ${isFleet ? 'founders' : 'members'}, and restart it when it can be spared. Otherwise check the network to that address`,
   };
 }

@@ -7,7 +7,7 @@ import { removeHostRecord } from './host-record.ts';
 
 type DirectorySettings = Pick<
   NodeSettings,
-  'dataDir' | 'dataDirTimeout' | 'allowNetworkFileSystem' | 'logger' | 'application'
+  'dataDir' | 'dataDirTimeout' | 'allowNetworkFileSystem' | 'logger' | 'application' | 'founders'
 >;
 
 /** Locks the data directory of a node, and waits for it while it is in use, until `signal` aborts. Rejects with a `LockError`. */
@@ -27,8 +27,8 @@ export async function lockFor(settings: DirectorySettings, signal?: AbortSignal)
     return lock;
   } catch (error) {
     const failure = failureOf(asError(error));
-    throw errorFor(
-      failure.code === 'DATA_DIR_IN_USE' ? { ...failure, text: `${failure.text}. ${optionAdvice.share}` } : failure,
-    );
+    // The processes of a fleet cannot share a node.
+    const remedy = settings.founders === undefined ? optionAdvice.share : 'Give each process a directory of its own';
+    throw errorFor(failure.code === 'DATA_DIR_IN_USE' ? { ...failure, text: `${failure.text}. ${remedy}` } : failure);
   }
 }

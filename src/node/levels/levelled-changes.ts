@@ -152,7 +152,10 @@ export class LevelledChanges implements Duty {
     const isHeld = isLevelHeld(this.#deps.table().views.inspect(levelHold.name));
     if (!isHeld || request.kind === 'level') return undefined;
     const text = `this needs feature level ${level}, but an administrator holds the level`;
-    return { code: 'UPGRADE_PENDING', text: `${text}: run "holdfast level --raise" when no node has to go back` };
+    return {
+      code: 'UPGRADE_PENDING',
+      text: `${text}: run "holdfast level --raise" when no node has to go back (in a program, raiseLevel())`,
+    };
   }
 
   #next(request: LevelledRequest): Step {
@@ -266,7 +269,8 @@ function restoreStep(part: RestorePart, table: Table, above: () => number): Step
   return isSame && applied === part.part && parts === part.parts ? part : interrupted;
 }
 
-const startNew = 'restore into a new one, whose nodes were started with --sealed and empty data directories';
+const startNew =
+  'restore into a new one, whose nodes were started with --sealed (sealed: true) and empty data directories';
 
 const incomplete: Failure = {
   code: 'NOT_READY',

@@ -121,7 +121,7 @@ export class LeaveRequests implements Duty {
     if (areEnough && (!expectsStandby || now - request.startedAt >= electionTimeoutMs / 2)) steps.push(stepTo(others));
     const proposed = this.#propose(steps);
     if (proposed === undefined && !expectsStandby) {
-      const remedy = 'add another node first, or remove it with "holdfast members remove"';
+      const remedy = `add another node first${others.length > 0 ? ', or remove it with "holdfast members remove"' : ''}`;
       this.#refuse(request, `without it the cluster would survive fewer failures: ${remedy}`);
     }
     return proposed === 'proposed';

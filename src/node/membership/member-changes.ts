@@ -260,9 +260,11 @@ export class MemberChanges implements Duty {
     }
     if (joining === undefined) {
       if (view.waitedMs < joinMsMax) return 'wait';
-      return invalid(
-        `no blank node called ${nodeId} has asked to join: start it with --join and an empty data directory`,
-      );
+      const remedy =
+        this.#deps.founders() === undefined
+          ? 'start it with --join and an empty data directory'
+          : 'start its process, which joins by itself when the fleet has a place';
+      return invalid(`no blank node called ${nodeId} has asked to join: ${remedy}`);
     }
     if (role === 'observer' && joining.levelMax < observerLevel) {
       return invalid(`${nodeId} runs an earlier version of holdfast, which has no observers: upgrade it first`);
@@ -304,6 +306,7 @@ export class MemberChanges implements Duty {
     const missing = wanted - voters.length;
     if (learners.length >= missing) return setVoters(chooseVoters([...voters, ...learners], wanted, founders));
     const text = `${wanted} voters need ${missing - learners.length} more running members`;
+    if (founders !== undefined) return invalid(`${text}: start more processes, which join the fleet by themselves`);
     return invalid(`${text}: start nodes with --join, and run "holdfast members add"`);
   }
 

@@ -3,6 +3,7 @@ import os from 'node:os';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../../src/holdfast.ts';
 import { checkJoiningOptions } from '../../../src/host/auto-join/joining-settings.ts';
+import { lockFor } from '../../../src/host/embedded/lock-for.ts';
 import type { JoiningOptions } from '../../../src/options.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -155,4 +156,14 @@ it('/readyz of such a founder says the same', async () => {
     waiting.abort();
     await opening.catch(() => undefined);
   }
+});
+
+it('a founder whose directory is in use is not told to share it, which a fleet forbids', async () => {
+  using directory = temporaryDirectory();
+  await using _other = await Holdfast.open({ dataDir: directory.path });
+  const options = { ...valid, nodeId: 'a', listen: founders.a, dataDir: directory.path, dataDirTimeout: 0 };
+
+  const locking = lockFor(checkJoiningOptions(options).node({ founds: true, members: founders }));
+
+  await expect(locking).rejects.toThrow(/in use.*Give each process a directory of its own$/);
 });
