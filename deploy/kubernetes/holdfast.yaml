@@ -76,7 +76,7 @@ spec:
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
           # The pod of a drained machine waits, instead of moving beside another voter for good. Keep this equal to
-          # the replicas. For a trial on fewer machines, delete it.
+          # the replicas. With fewer machines, delete it, or a pod stays Pending. A change restarts all pods.
           minDomains: 3
           # Otherwise a tainted machine, such as a control plane, counts as an empty one, and no other may have two pods.
           nodeTaintsPolicy: Honor
