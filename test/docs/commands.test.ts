@@ -36,12 +36,15 @@ const commands: ReadonlyMap<string, ReadonlySet<string>> = new Map(
 
 const deletion = /\b(?:rm -|holdfast wipe|kubectl delete pvc|down --volumes)/;
 
-/** Whether a block deletes data although an earlier command has failed. Settings and background jobs report no failure. */
+/**
+ * Whether a block deletes data although an earlier command has failed. Settings and background jobs report no failure, and
+ * a trap is meant to clean up after one.
+ */
 function deletesAfterFailure(code: string): boolean {
   const steps = code
     .replace(/(?:&&|\\)\n/g, ' ')
     .split(/[\n;]/)
-    .filter((command) => !/^\s*(?:$|#|export )|&$/.test(command));
+    .filter((command) => !/^\s*(?:$|#|export |trap )|&$/.test(command));
   return steps.slice(1).some((command) => deletion.test(command));
 }
 
