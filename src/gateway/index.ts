@@ -108,6 +108,7 @@ export {
   sealedCluster,
   timeoutError,
   unsentText,
+  waitingFleet,
   withOutage,
 } from './outage.ts';
 export { quotaShortageOf } from './quotas.ts';
