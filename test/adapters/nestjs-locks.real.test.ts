@@ -183,6 +183,21 @@ describe('a request', () => {
     expect(error).toMatchObject({ message: expect.stringContaining('held by "b"') });
   });
 
+  it.each([
+    ['is busy', 503, 'Service Unavailable', freshName()],
+    ['has an invalid name', 500, 'Internal server error', '$'],
+  ])('whose inner lock %s gets a neutral %i', async (_what, statusCode, message, name) => {
+    const inner = await serving(
+      () => 'never',
+      () => WithLock(() => name, { timeout: 0 }),
+    );
+    const { orders, get } = await serving(() => inner.orders.call());
+    await using _held = statusCode === 503 ? await cluster.node('b').acquireLock(name) : undefined;
+
+    expect(await (await get()).json()).toEqual({ statusCode, message });
+    await expect(orders.call()).rejects.toMatchObject({ outcome: 'unknown' });
+  });
+
   it('gets a neutral 500 for a lost lock, which is logged once', async () => {
     const { get, log } = await serving(() => lose(currentLock()));
 

@@ -55,7 +55,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       handedOut?.conclude?.(undefined);
     };
     used.then(succeed, (error: unknown) => {
-      if (handedOut === undefined) return reject(hasBegun || isNested ? error : withStatus(error));
+      if (handedOut === undefined) return reject(hasBegun ? error : withStatus(error, isNested));
       if (isLossTold || handedOut.conclude?.(neutralized(error)) === true) return;
       runtime.logger.error(error, 'a lock was lost before the result of its method had ended');
     });
@@ -89,10 +89,11 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: Holdfas
 const hidesMessages = 'getHttpErrorMessage' in BaseExceptionFilter.prototype;
 
 /** Lets Nest answer a request that did not get its lock with 503 or 400. For other errors it says no more than 500. */
-function withStatus(error: unknown): unknown {
+function withStatus(error: unknown, isNested: boolean): unknown {
   if (!(error instanceof LockError)) return error;
   const status = statusOf(error);
-  if (status === 500) return error;
+  // The name of an inner lock comes from the application, not from the request.
+  if (status === 500 || (isNested && status === 400)) return error;
   return hidesMessages
     ? Object.assign(error, { status, statusCode: status, expose: false })
     : neutralError(error, status);
