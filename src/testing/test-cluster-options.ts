@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isNodeId, ttlMsMax, ttlMsMin } from '../commands/index.ts';
+import { isNodeId, knownLevels, ttlMsMax, ttlMsMin } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { Host, HostListener } from '../host/contract/index.ts';
 import { guardedLogger, type Logger, testLogger } from '../platform/index.ts';
@@ -28,6 +28,11 @@ export interface TestClusterOptions {
    * time is advanced. Default 0.
    */
   readonly networkDelay?: number | undefined;
+  /**
+   * The feature level at which the cluster begins, from 1. A call that needs a higher one raises it, or fails after
+   * `holdLevel()`. Default: the highest.
+   */
+  readonly level?: number | undefined;
   /** A logger with the methods of pino, for all nodes and clients. Default: no log. */
   readonly logger?: Logger | undefined;
 }
@@ -39,6 +44,7 @@ export interface TestClusterSettings {
   readonly seed: number;
   readonly sessionTtl: number;
   readonly networkDelay: number;
+  readonly level: number;
   readonly logger: Logger;
   /**
    * Called before the nodes start. With it, tests of this repository control single messages.
@@ -50,11 +56,6 @@ export interface TestClusterSettings {
    * @internal
    */
   readonly wrappers?: HostWrappers;
-  /**
-   * With it, tests of this repository begin below the highest feature level.
-   * @internal
-   */
-  readonly level?: number;
 }
 
 /**
@@ -90,6 +91,7 @@ const schema = z.strictObject({
   seed: z.int().min(0).max(0xffff_ffff).default(1),
   sessionTtl: z.int().min(ttlMsMin).max(ttlMsMax).default(10_000),
   networkDelay: z.int().min(0).max(1_000).default(0),
+  level: z.int().min(knownLevels.min).max(knownLevels.max).default(knownLevels.max),
   logger: z.unknown().optional(),
 });
 

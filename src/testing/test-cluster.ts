@@ -2,7 +2,6 @@
 
 import { LockHandle } from '../api/locks/index.ts';
 import type { HoldfastClient, LockProvider } from '../api/provider/index.ts';
-import { knownLevels } from '../commands/index.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { systemClock, warnOfSurplus } from '../platform/index.ts';
@@ -87,7 +86,7 @@ export class TestCluster implements AsyncDisposable {
     const cluster = new TestCluster(settings);
     try {
       await Promise.all(settings.nodeIds.map((id) => cluster.#start(id)));
-      await cluster.#raiseLevel(settings.level ?? knownLevels.max);
+      await cluster.#raiseLevel(settings.level);
     } catch (error) {
       await cluster.close();
       throw error;
