@@ -1,3 +1,5 @@
+import { identifyByName } from './error-identity.ts';
+
 /**
  * The effect of a failed call on the cluster.
  *
@@ -46,7 +48,7 @@ export type LockErrorCode =
 
 /**
  * Base class of all errors of locks and of the cluster. Only wrong arguments are reported as TypeError or RangeError
- * instead.
+ * instead. `instanceof` also recognizes these errors if they come from another copy of the package.
  *
  * @example
  * ```ts
@@ -549,6 +551,35 @@ export class PermissionDeniedError extends LockError {
   readonly code = 'PERMISSION_DENIED' as const;
   readonly retryable: boolean = false;
 }
+
+identifyByName({
+  LockError,
+  TimeoutError,
+  CancelledError,
+  ConnectionError,
+  LockLostError,
+  FencedError,
+  InvalidNameError,
+  BackendError,
+  SessionExpiredError,
+  LimitExceededError,
+  NotHeldError,
+  DeadlockError,
+  KindMismatchError,
+  SemaphoreLimitError,
+  QueueFullError,
+  OverloadedError,
+  ShuttingDownError,
+  NotReadyError,
+  QuarantinedError,
+  CorruptStorageError,
+  WrongClusterError,
+  DataDirInUseError,
+  EventsLostError,
+  UpgradePendingError,
+  RemovedError,
+  PermissionDeniedError,
+});
 
 /** Marks the TypeErrors and RangeErrors that this package throws for wrong arguments. */
 export interface InvalidArgument {

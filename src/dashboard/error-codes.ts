@@ -1,8 +1,6 @@
 import type { LockErrorCode } from '../errors.ts';
 import { codeOf } from '../platform/index.ts';
 
-// `instanceof` would fail for a provider of another copy of this package.
-
 const fieldOf = (error: unknown, name: string): unknown =>
   typeof error === 'object' && error !== null ? Reflect.get(error, name) : undefined;
 

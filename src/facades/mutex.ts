@@ -9,7 +9,6 @@ import {
   copyOptions,
   type DistributedLock,
   type LockHandle,
-  mayGoUnawaited,
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
@@ -129,17 +128,15 @@ export class Mutex {
    * process warning instead of rejecting: programs for async-mutex do not await the call.
    */
   release(options?: SignalOptions): Promise<void> {
-    return mayGoUnawaited(this.#release(options));
-  }
-
-  async #release(options: SignalOptions | undefined): Promise<void> {
+    // Not async: only the handle's own promise may go unawaited.
     const held = this.#held;
     this.#held = undefined;
-    if (held === undefined) return;
+    if (held === undefined) return Promise.resolve();
     // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
     if (held.isHeld || !held.signal.aborted) return held.release(options);
     const text = 'a mutex was lost before its release';
     report(silentLogger, { logLevel: 'error', text, err: held.signal.reason, about: { lock: this.name } });
+    return Promise.resolve();
   }
 
   /** Rejects all pending calls of this object with a `CancelledError` whose `cause` is `reason`. */

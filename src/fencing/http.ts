@@ -129,9 +129,13 @@ export const admitRequest = (fence: Fence, resource: string, headers: HeadersLik
  */
 export const fencingStatusOf = (error: unknown): 400 | 412 | 428 | undefined => {
   if (error instanceof FencedError) return 412;
-  if (error instanceof FencingHeaderError) return error.fault === 'missing' ? 428 : 400;
+  if (isHeaderError(error)) return error.fault === 'missing' ? 428 : 400;
   return undefined;
 };
+
+/** It may come from another copy of this package. */
+const isHeaderError = (error: unknown): error is FencingHeaderError =>
+  typeof error === 'object' && error !== null && 'fault' in error && 'code' in error && error.code === 'FENCING_HEADER';
 
 const valuesOf = (headers: HeadersLike, header: string): readonly string[] => {
   if (typeof headers !== 'object' || headers === null) throw wrongType('headers must be an object');

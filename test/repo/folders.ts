@@ -48,7 +48,8 @@ export const folders: readonly Folder[] = [
   folder('raft', { isPure: true }),
   // Settings need only the second file.
   folder('commands', { isPure: true, entries: ['index', 'node-id'] }),
-  folder('errors.ts'),
+  folder('error-identity.ts'),
+  folder('errors.ts', { values: 'error-identity.ts' }),
   folder('platform', { packages: ['jsonc-parser'], entries: ['index', 'files/index', 'ignored-input'] }),
   folder('access', { values: 'commands platform', packages: ['zod'] }),
   folder('table', { isPure: true, values: 'commands' }),

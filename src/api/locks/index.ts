@@ -74,4 +74,3 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './semaphore.ts';
-export { mayGoUnawaited } from './unconfirmed-release.ts';
