@@ -55,6 +55,6 @@ if (isDry) {
   git('tag', '--annotate', '--cleanup=verbatim', '--message', `${version}\n\n${notes}\n`, `v${version}`);
   console.log(`The commit and the tag v${version} are here only. To publish them:\n`);
   console.log(
-    `  git push --follow-tags\n  npm publish\n\nThe notes: git tag --list --format='%(contents:body)' v${version}`,
+    `  git push --follow-tags\n  npm publish --ignore-scripts=false\n\nThe notes: git tag --list --format='%(contents:body)' v${version}`,
   );
 }
