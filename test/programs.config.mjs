@@ -13,6 +13,7 @@ const programs = [
   'test/chaos/scenario',
   'test/chaos/child/main',
   'test/chaos/child/thread/main',
+  'test/last-release/main',
   'test/fuzz/main',
   'test/fuzz/worker/main',
   'bench/main',
