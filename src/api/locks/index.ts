@@ -75,4 +75,3 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './semaphore.ts';
-export { mayGoUnawaited } from './unconfirmed-release.ts';
