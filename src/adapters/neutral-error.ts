@@ -1,7 +1,7 @@
 import { STATUS_CODES } from 'node:http';
 import { InvalidNameError, LockError, ShuttingDownError } from '../errors.ts';
 
-/** The status for a request that did not get its lock. 503: the work has not begun, and the caller can try again. */
+/** The status for a request that did not get its lock. 503: the work under that lock has not begun. */
 export function statusOf(error: LockError): number {
   if (error instanceof InvalidNameError) return 400;
   return error.retryable || error instanceof ShuttingDownError ? 503 : 500;

@@ -46,7 +46,7 @@ function secondCluster({ status }: Reply, { mayFound }: ConfigurationCheckup): H
     return {
       check: 'second-cluster',
       message: `${status.nodeId} would form a new cluster after losing its disk, and grant locks that its clients still hold`,
-      remedy: 'start it with sealed (--sealed): see "A single node" in docs/backup.md',
+      remedy: 'once it has granted a lock, start it with sealed (--sealed): see "A single node" in docs/backup.md',
     };
   }
   return {
