@@ -92,6 +92,7 @@ export type {
   SessionListener,
 } from './gateway.ts';
 export { leaveCluster } from './leave-cluster.ts';
+export { leftoverLocksIn, withoutLeftovers } from './leftover-locks.ts';
 export {
   type Loss,
   type LossCause,

@@ -7,6 +7,7 @@ import {
   type RecentLosses,
   recentLossesOf,
   withoutConfiguration,
+  withoutLeftovers,
   withoutQuotas,
 } from '../gateway/index.ts';
 
@@ -86,12 +87,6 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     return { ...value, events: value.events.filter((event) => this.#maySee('name' in event ? event.name : undefined)) };
   }
 }
-
-/** They are names of locks, which this client may not be allowed to see. */
-const withoutLeftovers = (status: unknown): unknown =>
-  typeof status === 'object' && status !== null && 'leftoverLocks' in status
-    ? { ...status, leftoverLocks: [] }
-    : status;
 
 const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
 

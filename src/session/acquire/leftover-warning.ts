@@ -1,12 +1,10 @@
-import { z } from 'zod';
+import { leftoverLocksIn } from '../../gateway/index.ts';
 import { type Logger, report } from '../../platform/index.ts';
 import type { ImmediateOutcome } from '../requests/immediate-request.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
 import type { AcquireOutcome } from './acquisition.ts';
 
 type Outcome = AcquireOutcome | ImmediateOutcome;
-
-const statusSchema = z.object({ leftoverLocks: z.array(z.string()) });
 
 const text =
   'a lock is held by an earlier process that has not returned to this shared node. If it was killed, the lock stays until ' +
@@ -60,7 +58,7 @@ export class LeftoverWarning {
     this.#deps.gateway.query({ kind: 'status' }, (outcome) => {
       this.#isAsking = false;
       if (!outcome.ok) return;
-      this.#names = new Set(statusSchema.safeParse(outcome.value).data?.leftoverLocks);
+      this.#names = new Set(leftoverLocksIn(outcome.value));
       this.#answeredAt = this.#deps.clock.now();
     });
   }
