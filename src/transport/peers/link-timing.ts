@@ -4,7 +4,7 @@ import type { TransportTiming } from '../limits.ts';
 /** A link makes one attempt at a time. Longer limits would delay its return after a partition. */
 const factorMax = 4;
 
-/** A peer that is connected to this node is not cut off. It may have a long queue, in which an attempt must keep its place. */
+/** A peer that is connected to this node is running. It may have a long queue, in which an attempt must keep its place. */
 const connectedFactorMax = 16;
 
 /** The round trips from the start of a connection to the peer's introduction: TCP, TLS, HTTP/2 and the introduction. */

@@ -60,6 +60,8 @@ it.for(releases.slice(-2))(
     const [setJoin = '', upgrade = '', rollBack = '', raise = ''] = blocksAt(page, '### Upgrading Holdfast');
     for (const block of [...blocksAt(page, '## On three machines'), setJoin]) await shop.type(block);
 
+    // A repeated rollout would stop a replica of the former layout that looks unhealthy.
+    await shop.type('ready 10.0.0.3');
     expect(await shop.type(upgrade)).not.toContain('second-cluster');
     await expectWorking(present, levelOf[release]);
     await shop.type(rollBack);

@@ -102,7 +102,7 @@ it('warns of little heap, few descriptors and a clock that is ahead', async () =
   await vi.waitFor(async () => expect((await doctor([listen])).short).toEqual(expected), polling);
 });
 
-it('warns only the founders of a fleet that lack founded, and a shared node of nothing but its missing spare', async () => {
+it('warns only the founders of a fleet that lack founded, and a shared node of nothing but its missing spare and seal', async () => {
   const { shared: listen = '', ...founders } = await freeAddresses([...three, 'shared']);
   const open = (nodeId: string, dataDir: string, founded: boolean) =>
     closedAtEnd(
