@@ -35,7 +35,10 @@ export const administering = (pair: () => Pair): void => {
         () => subject.removeMember(members, { force: true }),
         { ...outOfRange, message: expect.stringContaining('needs a voter') },
       ],
-      [() => subject.resizeMembers(9), { ...outOfRange, message: expect.stringContaining('start nodes with --join') }],
+      [
+        () => subject.resizeMembers(9),
+        { ...outOfRange, message: expect.stringMatching(/start nodes with --join|join the fleet by themselves/) },
+      ],
       [() => subject.resizeMembers(10), outOfRange],
       [() => subject.resizeMembers(0), outOfRange],
       [() => subject.addMember(''), wrongType],
