@@ -11,10 +11,20 @@ import { comparisonOf, type Report } from './comparison.ts';
 const product = ['raft', 'storage', 'src', 'web', 'dist', 'package.json'];
 
 const publicTests = [
-  ...['api', 'testing', 'facades', 'fencing', 'adapters', 'config', 'metrics', 'dashboard'].map(
-    (name) => `test/${name}/`,
-  ),
-  'test/host/conformance',
+  ...[
+    'api',
+    'testing',
+    'facades',
+    'fencing',
+    'adapters',
+    'config',
+    'metrics',
+    'dashboard',
+    'backup',
+    'cli',
+    'host',
+    'security',
+  ].map((name) => `test/${name}/`),
   'test/e2e/cli/',
   'test/e2e/json-output',
 ];

@@ -11,6 +11,9 @@ const unevenMsMin = 500;
 /** Away, and home again. */
 const unluckyMovesMax = 2;
 
+/** How often a client may leave a node whose write has stalled. In a run, each node has dozens of such writes. */
+const stallMovesMax = 3;
+
 /** A client takes a node for dead that has been silent for this many intervals of pings. */
 const silentIntervals = 2;
 
@@ -28,9 +31,16 @@ export function checkRest(
   sickness: Sickness,
   longestPairMs: () => number,
 ): void {
-  const { cluster, gateways } = simulation;
-  const { leaving } = cluster;
   const { pingIntervalMs, timings } = simulation.conditions;
+  checkLeadership(simulation, journal, sickness);
+  if (pauseMsOf(sickness, timings.diskStallTimeoutMs) <= silentIntervals * pingIntervalMs)
+    checkClients(simulation, journal, sickness, longestPairMs);
+}
+
+function checkLeadership(simulation: NodeSimulation, journal: Journal, sickness: Sickness): void {
+  const { cluster } = simulation;
+  const { leaving } = cluster;
+  const { timings } = simulation.conditions;
   const forcesElections =
     sickness.kind === 'slow-disk' && sickness.writeMs >= timings.diskStallTimeoutMs + timings.electionTimeoutMs;
   const transfers = new Set<number | 'from an avoiding node'>();
@@ -42,15 +52,26 @@ export function checkRest(
     transfers.add(forcesElections && avoids(from) && !avoids(to) ? 'from an avoiding node' : packet.message.term);
     if (transfers.size > 1) journal.violate('H4', `${from} hands on to ${to}, as number ${transfers.size}`);
   };
-  if (pauseMsOf(sickness, timings.diskStallTimeoutMs) > silentIntervals * pingIntervalMs) return;
+}
+
+function checkClients(
+  simulation: NodeSimulation,
+  journal: Journal,
+  sickness: Sickness,
+  longestPairMs: () => number,
+): void {
+  const { cluster, gateways } = simulation;
+  const { pingIntervalMs } = simulation.conditions;
   /** The one client that may have found its node worse than another by chance. */
   let unlucky: string | undefined;
   let unluckyMoves = 0;
   let unluckyDials = 0;
   let searchesUntil = 0;
+  const stalls = new Stalls(simulation);
   const mustRest = (): boolean => !simulation.isOver && cluster.time.now >= searchesUntil;
   const watchLeader = (): void => {
     if (cluster.leader() === undefined) searchesUntil = cluster.time.now + settleMs;
+    stalls.watch();
     if (!simulation.isOver) cluster.time.at(watchMs, watchLeader);
   };
   watchLeader();
@@ -63,7 +84,7 @@ export function checkRest(
     longestPairMs() + watchMs >= lastResortIntervals * pingIntervalMs;
   const returns = new Returns();
   simulation.onDial = (client, endpoint) => {
-    if (!mustRest() || returns.allowsDial(client, endpoint)) return;
+    if (!mustRest() || returns.allowsDial(client, endpoint) || stalls.allowsDial(client)) return;
     // It needs a new spare link after each move, and another one to try its former node.
     if (client === unlucky && ++unluckyDials <= 2 * unluckyMovesMax) return;
     if (isLastResort(client, endpoint)) triedLeader.add(client);
@@ -74,8 +95,9 @@ export function checkRest(
     simulation.onServed.set(gateway, () => {
       const nodeId = gateway.view?.nodeId;
       const client = `c${at + 1}`;
-      const isReturn = nodeId !== home && returns.moved(client, home, nodeId, !mustRest());
-      if (nodeId !== home && !isReturn && mustRest()) {
+      if (nodeId === home) return;
+      const mayLeave = !mustRest() || stalls.allowsMove(client, home, nodeId);
+      if (!returns.moved(client, home, nodeId, mayLeave) && !mayLeave) {
         if (unevenMsOf(sickness) >= unevenMsMin) unlucky ??= client;
         unluckyMoves += 1;
         if (client !== unlucky || unluckyMoves > unluckyMovesMax) journal.violate('H5', `${client} leaves ${home}`);
@@ -86,7 +108,50 @@ export function checkRest(
 }
 
 /**
- * A client that leaves a node while it may search avoids that node for half a minute or more, and goes back only then. For that
+ * A node is not ready while a write exceeds `diskStallTimeoutMs`. Equally slow disks do that at different moments. Until the
+ * write ends, such a disk looks like one that hangs, so a client may leave for a node that is ready.
+ */
+class Stalls {
+  readonly #simulation: NodeSimulation;
+  readonly #stalledAt = new Map<string | undefined, number>();
+  readonly #readyAt = new Map<string | undefined, number>();
+  readonly #moves = new Map<string, number>();
+  readonly #needsSpare = new Set<string>();
+
+  constructor(simulation: NodeSimulation) {
+    this.#simulation = simulation;
+  }
+
+  watch(): void {
+    const { cluster, nodeIds } = this.#simulation;
+    if (this.#simulation.isOver) return;
+    for (const nodeId of nodeIds) {
+      const runtime = cluster.runtime(nodeId);
+      if (runtime.isReady) this.#readyAt.set(nodeId, cluster.time.now);
+      else if (runtime.isConnected) this.#stalledAt.set(nodeId, cluster.time.now);
+    }
+  }
+
+  allowsMove(client: string, from: string | undefined, to: string | undefined): boolean {
+    this.watch();
+    // A write can end while the client attaches its sessions.
+    const since = this.#simulation.cluster.time.now - 2 * watchMs;
+    const moves = this.#moves.get(client) ?? 0;
+    const isBetter = (this.#stalledAt.get(from) ?? 0) > since && (this.#readyAt.get(to) ?? 0) > since;
+    if (!isBetter || moves >= stallMovesMax) return false;
+    this.#moves.set(client, moves + 1);
+    this.#needsSpare.add(client);
+    this.#simulation.count('moves from a stalled write among slow disks');
+    return true;
+  }
+
+  allowsDial(client: string): boolean {
+    return this.#needsSpare.delete(client);
+  }
+}
+
+/**
+ * A client that leaves a node for a good reason avoids that node for half a minute or more, and goes back only then. For that
  * it needs one dial to the node, one move, and one dial for its next spare link.
  */
 class Returns {
@@ -100,11 +165,11 @@ class Returns {
   }
 
   /** Returns whether the client has gone back. */
-  moved(client: string, from: string | undefined, to: string | undefined, isSearching: boolean): boolean {
-    if (isSearching) for (const allowed of [this.#moves, this.#dials]) allowed.add(`${client} ${from}`);
+  moved(client: string, from: string | undefined, to: string | undefined, hasReason: boolean): boolean {
+    if (hasReason) for (const allowed of [this.#moves, this.#dials]) allowed.add(`${client} ${from}`);
     this.#dials.delete(`${client} ${to}`);
     const isReturn = this.#moves.delete(`${client} ${to}`);
-    if (isReturn && !isSearching) this.#needsSpare.add(client);
+    if (isReturn && !hasReason) this.#needsSpare.add(client);
     return isReturn;
   }
 }
