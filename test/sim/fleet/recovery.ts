@@ -56,7 +56,7 @@ export async function recover(fleet: FleetSimulation, clients: RemoteClients): P
   await requireService(fleet, clients);
 }
 
-/** Members of several lost clusters wait their two minutes one after the other: see "Special cases" in docs/fleets.md. */
+/** Members of several lost clusters wait their two minutes one after the other: see docs/internals/membership.md. */
 export function furtherWaitsMs(fleet: Pick<FleetSimulation, 'mountedClusters' | 'isViable'>): number {
   const clusters = fleet.mountedClusters;
   return clusters.some((cluster) => fleet.isViable(cluster)) ? 0 : 120_000 * Math.max(0, clusters.length - 1);
