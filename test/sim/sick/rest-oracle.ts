@@ -12,7 +12,13 @@ const unevenMsMin = 500;
 const unluckyMovesMax = 2;
 
 /** How often a client may leave a node whose write has stalled. In a run, each node has dozens of such writes. */
-const stallMovesMax = 3;
+const stallMovesMax = 2;
+
+/** After such a move, it needs a new spare link, whose node may have stalled too. */
+const dialsPerStallMove = 4;
+
+/** For how long it then avoids the node, less the time that a move can take. */
+const avoidedMs = 29_000;
 
 /** A client takes a node for dead that has been silent for this many intervals of pings. */
 const silentIntervals = 2;
@@ -84,6 +90,7 @@ function checkClients(
     longestPairMs() + watchMs >= lastResortIntervals * pingIntervalMs;
   const returns = new Returns();
   simulation.onDial = (client, endpoint) => {
+    journal.note(client, `dials ${endpoint}`);
     if (!mustRest() || returns.allowsDial(client, endpoint) || stalls.allowsDial(client)) return;
     // It needs a new spare link after each move, and another one to try its former node.
     if (client === unlucky && ++unluckyDials <= 2 * unluckyMovesMax) return;
@@ -96,8 +103,9 @@ function checkClients(
       const nodeId = gateway.view?.nodeId;
       const client = `c${at + 1}`;
       if (nodeId === home) return;
-      const mayLeave = !mustRest() || stalls.allowsMove(client, home, nodeId);
-      if (!returns.moved(client, home, nodeId, mayLeave) && !mayLeave) {
+      const mayLeave = !mustRest() || (sickness.kind === 'slow-disk' && stalls.allowsMove(client, home, nodeId));
+      const isReturn = returns.moved(client, home, nodeId, mayLeave) && !stalls.isAvoided(client, nodeId);
+      if (!isReturn && !mayLeave) {
         if (unevenMsOf(sickness) >= unevenMsMin) unlucky ??= client;
         unluckyMoves += 1;
         if (client !== unlucky || unluckyMoves > unluckyMovesMax) journal.violate('H5', `${client} leaves ${home}`);
@@ -116,7 +124,9 @@ class Stalls {
   readonly #stalledAt = new Map<string | undefined, number>();
   readonly #readyAt = new Map<string | undefined, number>();
   readonly #moves = new Map<string, number>();
-  readonly #needsSpare = new Set<string>();
+  readonly #dialsLeft = new Map<string, number>();
+  /** By `client node`. */
+  readonly #leftAt = new Map<string, number>();
 
   constructor(simulation: NodeSimulation) {
     this.#simulation = simulation;
@@ -140,13 +150,21 @@ class Stalls {
     const isBetter = (this.#stalledAt.get(from) ?? 0) > since && (this.#readyAt.get(to) ?? 0) > since;
     if (!isBetter || moves >= stallMovesMax) return false;
     this.#moves.set(client, moves + 1);
-    this.#needsSpare.add(client);
+    this.#dialsLeft.set(client, dialsPerStallMove);
+    this.#leftAt.set(`${client} ${from}`, this.#simulation.cluster.time.now);
     this.#simulation.count('moves from a stalled write among slow disks');
     return true;
   }
 
   allowsDial(client: string): boolean {
-    return this.#needsSpare.delete(client);
+    const left = this.#dialsLeft.get(client) ?? 0;
+    this.#dialsLeft.set(client, left - 1);
+    return left > 0;
+  }
+
+  isAvoided(client: string, nodeId: string | undefined): boolean {
+    const leftAt = this.#leftAt.get(`${client} ${nodeId}`);
+    return leftAt !== undefined && this.#simulation.cluster.time.now < leftAt + avoidedMs;
   }
 }
 

@@ -16,3 +16,10 @@ describe('healthy processes keep their locks, and are soon served at normal spee
     expect(new Map(counts).get('pairs that were timed')).toBeGreaterThan(0);
   });
 });
+
+it('among equally slow disks, clients leave only a node whose write has stalled', { timeout }, async () => {
+  const { failure, counts } = await simulateSickness(506_082_998);
+
+  expect(failure?.report).toBeUndefined();
+  expect(new Map(counts).get('moves from a stalled write among slow disks')).toBeGreaterThan(0);
+});
