@@ -13,8 +13,7 @@ import {
   type UnguardedCommand,
   withoutGuard,
 } from '../commands/index.ts';
-import type { AdminRequest, Failure, Gateway, OpenRequest, SessionListener } from '../gateway/index.ts';
-import type { Runtime } from '../node/index.ts';
+import type { AdminRequest, Failure, OpenRequest, SessionListener } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {
   type ClientMessage,
@@ -32,31 +31,11 @@ import type { ClientPermissions } from './client-permissions.ts';
 import { ClientQueries } from './client-queries.ts';
 import { DeniedRequests, limitExceeded } from './denied-requests.ts';
 import type { HeartbeatBatcher } from './heartbeat-batcher.ts';
+import type { SessionNode } from './serving-node.ts';
 import { VisibleQueries } from './visible-queries.ts';
 
-export type ServingNode = Omit<Gateway, 'submit'> &
-  Pick<
-    Runtime,
-    | 'attach'
-    | 'submit'
-    | 'takenFrom'
-    | 'detach'
-    | 'connected'
-    | 'disconnected'
-    | 'forgetOpening'
-    | 'hasRoom'
-    | 'blockage'
-    | 'isKnown'
-    | 'finalAnswerTo'
-    | 'isReady'
-    | 'isDiskLow'
-    | 'retire'
-    | 'status'
-    | 'watchStatus'
-  >;
-
 export interface ClientStreamDeps {
-  readonly node: ServingNode;
+  readonly node: SessionNode;
   readonly clock: Clock;
   readonly channel: ClientChannel;
   readonly permissions: ClientPermissions;

@@ -14,9 +14,10 @@ import type {
 } from '../transport/index.ts';
 import { ClientLoad, type LoadLimits } from './client-load.ts';
 import { ClientPermissions } from './client-permissions.ts';
-import { ClientStream, type ServingNode } from './client-stream.ts';
+import { ClientStream } from './client-stream.ts';
 import { HeartbeatBatcher } from './heartbeat-batcher.ts';
 import { Pacer } from './pacer.ts';
+import type { ServingNode } from './serving-node.ts';
 import { TurnEnd } from './turn-end.ts';
 import { ViewFeed } from './view-feed.ts';
 

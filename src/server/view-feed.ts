@@ -2,8 +2,9 @@ import type { NodeStatus } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import { type ClusterView, isCrowded } from '../protocol/index.ts';
 import type { ClientLoad } from './client-load.ts';
-import type { ClientStream, ServingNode } from './client-stream.ts';
+import type { ClientStream } from './client-stream.ts';
 import { Pacer } from './pacer.ts';
+import type { AnnouncedNode } from './serving-node.ts';
 
 type Reader = Pick<ClientStream, 'sendView' | 'awaitsReadiness'>;
 
@@ -30,7 +31,7 @@ export class ViewFeed {
   }
 
   /** A new client gets the view at once. */
-  add(reader: Reader, node: ServingNode, status: NodeStatus): void {
+  add(reader: Reader, node: AnnouncedNode, status: NodeStatus): void {
     this.#readers.add(reader);
     this.update(node, status);
     reader.sendView();
@@ -42,7 +43,7 @@ export class ViewFeed {
     this.#load.count(this.#readers.size);
   }
 
-  update(node: ServingNode, { nodeId, role, leader, members }: NodeStatus): void {
+  update(node: AnnouncedNode, { nodeId, role, leader, members }: NodeStatus): void {
     this.#load.count(this.#readers.size);
     const view: ClusterView = {
       nodeId,

@@ -1,7 +1,6 @@
 import type { Failure, Gateway } from '../gateway/index.ts';
 import type { Host, HostListener, NodeReader } from '../host/contract/index.ts';
-import { leaderlessness } from '../host/embedded/index.ts';
-import type { Runtime } from '../node/index.ts';
+import { type ControlledNode, leaderlessness } from '../host/embedded/index.ts';
 import type { Clock, Random } from '../platform/index.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -11,7 +10,7 @@ export class SimulatedHost implements Host {
   readonly random: Random;
   readonly role = 'host';
   readonly server: undefined;
-  readonly runtime: Runtime;
+  readonly runtime: ControlledNode & Gateway;
   readonly #cluster: SimulatedCluster;
   readonly #nodeId: string;
   readonly #listener: HostListener;

@@ -1,15 +1,11 @@
 import type { HostedNode } from '../../client/index.ts';
-import type { Runtime } from '../../node/index.ts';
 import type { LockService } from '../../server/index.ts';
-import type { CheckedNode } from '../embedded/index.ts';
+import type { AutoJoinNode } from '../embedded/index.ts';
 
 /** A node in this process, from its start on. */
 export interface LocalNode extends HostedNode {
   readonly service: LockService;
-  readonly runtime: Pick<
-    Runtime,
-    keyof CheckedNode | 'isReady' | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders' | 'retire'
-  >;
+  readonly runtime: AutoJoinNode;
   /** Transfers leadership and closes everything. Calls `done` shortly after `leftMs` at the latest. */
   stop(leftMs: number, done: () => void): void;
 }

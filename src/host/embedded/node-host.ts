@@ -34,10 +34,11 @@ import {
   systemRandom,
   type Timer,
 } from '../../platform/index.ts';
-import { LockService } from '../../server/index.ts';
+import { LockService, type ServingNode } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { GrpcTransport, TransportError } from '../../transport/index.ts';
 import { type Host, type HostListener, measuredNode, type NodeReader } from '../contract/index.ts';
+import type { AutoJoinNode, ControlledNode } from './controlled-node.ts';
 import { type Health, healthOf } from './health.ts';
 import { HostCheckups } from './host-checkup.ts';
 import { lockFor } from './lock-for.ts';
@@ -72,7 +73,10 @@ export class NodeHost implements Host {
   readonly role = 'host';
   readonly node: NodeReader = this;
   readonly server: undefined;
-  readonly runtime: Runtime;
+  /** These three are the same node, as hosts, sessions and servers see it. */
+  readonly runtime: ControlledNode & AutoJoinNode;
+  readonly gateway: Gateway;
+  readonly serving: ServingNode;
   readonly #settings: NodeSettings;
   readonly #owner: NodeOwner;
   readonly #service: LockService;
@@ -108,8 +112,8 @@ export class NodeHost implements Host {
     this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeoutMs, checkMemory });
     const checkups = new HostCheckups({ settings, clock, listen, loopDelays: this.#watch.delays });
     const hasTls = settings.tls !== undefined;
-    this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.runtime });
-    this.runtime = new Runtime({
+    this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.serving });
+    const runtime = new Runtime({
       nodeId,
       isShared: settings.shared,
       store: new LevelDbStore({
@@ -145,6 +149,9 @@ export class NodeHost implements Host {
       onFailed: (failure) => this.#onFailed(failure),
       observer: journal,
     });
+    this.runtime = runtime;
+    this.gateway = runtime;
+    this.serving = runtime;
     this.#health = healthOf(settings, {
       node: () => this.runtime,
       measured: measuredNode(this, nodeId),
@@ -204,10 +211,6 @@ export class NodeHost implements Host {
 
   get outage(): Failure | undefined {
     return leaderlessness(this.runtime, this.#peerOutage) ?? this.runtime.blockage;
-  }
-
-  get gateway(): Gateway {
-    return this.runtime;
   }
 
   get stoppedBy(): Failure | undefined {
@@ -386,7 +389,7 @@ export class NodeHost implements Host {
 /**
  * Returns why a running node cannot serve requests: it knows no leader. The reasons of its peers are added if known.
  */
-export function leaderlessness(runtime: Runtime, peers: Failure | undefined): Failure | undefined {
+export function leaderlessness(runtime: ControlledNode, peers: Failure | undefined): Failure | undefined {
   const { nodeId, role, leader } = runtime.status();
   if (leader !== undefined) return undefined;
   const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers);

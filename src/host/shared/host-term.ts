@@ -29,7 +29,7 @@ export class HostTerm implements HostedNode {
     this.#settings = settings;
     this.host = host;
     this.#socket = socket;
-    this.service = new LockService({ clock, logger: settings.logger, node: () => host.runtime });
+    this.service = new LockService({ clock, logger: settings.logger, node: () => host.serving });
   }
 
   /** Starts the node. `lock` is closed when it has ended or cannot be started. Rejects with the reason. */

@@ -1,0 +1,43 @@
+import type { Answer, RevokedHold, Sequence, SessionEnd, SessionId, SessionRequest } from '../commands/index.ts';
+import type { Failure, Gateway, NodeStatus, SessionListener } from '../gateway/index.ts';
+
+/** What the server needs of its node. */
+export interface ServingNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'beat' | 'fleetTtlMs'> {
+  status(): NodeStatus;
+  /** Calls `watcher` when the status or the readiness may have changed. Returns a function that ends the watch. */
+  watchStatus(watcher: () => void): () => void;
+  /** The node is about to stop, and must not become the leader. */
+  retire(): void;
+}
+
+/** What clients are told about a node, beside its status. */
+export interface AnnouncedNode extends Pick<Gateway, 'level' | 'isSealed'> {
+  readonly isReady: boolean;
+  readonly isDiskLow: boolean;
+}
+
+/** What the stream of one client needs for its sessions and requests. */
+export interface SessionNode
+  extends Pick<Gateway, 'open' | 'forget' | 'end' | 'watchHold' | 'unwatchHold' | 'query' | 'administer'> {
+  /** Whether another request can be accepted. */
+  readonly hasRoom: boolean;
+  /** Why requests wait although a leader is known. */
+  readonly blockage: Failure | undefined;
+  /** Like `Gateway.submit`. Senders take turns. */
+  submit(request: SessionRequest, sender: object): void;
+  /** Whether the node has an answer to the request already, including `queued`. */
+  isKnown(session: SessionId, sequence: Sequence): boolean;
+  finalAnswerTo(request: SessionRequest): Answer | undefined;
+  /** The listener no longer waits for the outcome of `open`. */
+  forgetOpening(nonce: string, listener: SessionListener): void;
+  /** Takes over a session that may have been opened elsewhere. Returns undefined if that succeeds. */
+  attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined;
+  /** The revoked holds that a newly attached session has not acknowledged. */
+  takenFrom(session: SessionId): readonly RevokedHold[];
+  /** `isOwn`: the client runs in the process of the node. */
+  connected(session: SessionId, isOwn: boolean): void;
+  /** The client may have died. Call it before `detach`. */
+  disconnected(session: SessionId, listener: SessionListener): void;
+  /** Has no effect if another listener was attached since. */
+  detach(session: SessionId, listener: SessionListener): void;
+}
