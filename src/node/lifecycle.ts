@@ -3,11 +3,11 @@ import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
 import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { Table } from '../table/index.ts';
-import type { PeerTransport } from '../transport/index.ts';
 import { Admission } from './admission.ts';
 import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { NewerRows } from './levels/newer-rows.ts';
+import type { EndedState, LifecycleState, Links, Membership } from './lifecycle-state.ts';
 import { type RuntimeOptions, storeCloseMs } from './options.ts';
 import { recordStart } from './own-start.ts';
 import { warnOfOtherMembers } from './peers/first-members.ts';
@@ -24,7 +24,11 @@ export type StartOutcome = { readonly ok: true } | { readonly ok: false; readonl
 
 type Done = (outcome: StartOutcome) => void;
 
-type Phase = 'new' | 'opening' | 'blank' | 'forming' | 'member' | 'quarantined' | 'failed' | 'stopped';
+/** How a node has become a member. */
+interface Origin extends Pick<Membership, 'logged'> {
+  /** This process has formed its cluster together with the other first members. */
+  readonly isFounder: boolean;
+}
 
 /** The parts that keep the open requests of this node's sessions. */
 export interface RequestTrackers {
@@ -55,19 +59,9 @@ export class NodeLifecycle {
   readonly #joined: (replica: Replica) => void;
   readonly #boot: string;
   #readyWaiters: Done[] = [];
-  #phase: Phase = 'new';
-  #failure: Failure | undefined;
-  #members: PeerRegistry | undefined;
-  #admission: Admission | undefined;
-  #transport: PeerTransport | undefined;
-  #replica: Replica | undefined;
-  #hasBegun = false;
-  /** This process has formed its cluster together with the other first members. */
-  #isFounder = false;
+  #state: LifecycleState = { kind: 'new' };
   #isStoreClosed = false;
   readonly #closeWaiters: (() => void)[] = [];
-  #logged: LoggedBootstrap | undefined;
-  #lostCluster: LostCluster | undefined;
 
   /** `joined` is called once, when the node becomes a member. */
   constructor(
@@ -84,31 +78,52 @@ export class NodeLifecycle {
     this.#boot = options.random.hex(16);
   }
 
-  get phase(): Phase {
-    return this.#phase;
+  get phase(): LifecycleState['kind'] {
+    return this.#state.kind;
   }
 
   /** Why this node does not serve any more; undefined if it does. */
   get failure(): Failure | undefined {
-    return this.#failure;
+    return 'failure' in this.#state ? this.#state.failure : undefined;
   }
 
   /** Why this node does not serve any more, or what it waits for while it is blank. */
   get reason(): string | undefined {
-    return this.#phase === 'blank' ? this.#admission?.blankReason : this.#failure?.text;
+    return this.#state.kind === 'blank' ? this.#state.links.admission.blankReason : this.failure?.text;
   }
 
   get isRefusedAsRemoved(): boolean {
-    return this.#admission?.isRefusedAsRemoved === true;
+    return this.#links?.admission.isRefusedAsRemoved === true;
   }
 
   get members(): PeerRegistry | undefined {
-    return this.#members;
+    return 'members' in this.#state ? this.#state.members : undefined;
+  }
+
+  /** Undefined before this node is a member, and after its end. */
+  get runningReplica(): Replica | undefined {
+    return this.#state.kind === 'member' ? this.#state.membership.replica : undefined;
+  }
+
+  get #links(): Links | undefined {
+    return 'links' in this.#state ? this.#state.links : undefined;
+  }
+
+  get #membership(): Membership | undefined {
+    return 'membership' in this.#state ? this.#state.membership : undefined;
+  }
+
+  get #replica(): Replica | undefined {
+    return this.#membership?.replica;
+  }
+
+  get #hasBegun(): boolean {
+    return this.#membership?.hasBegun === true;
   }
 
   /** What the stored log adds to the lock table, until the node has caught up. */
   get logged(): LoggedBootstrap | undefined {
-    return this.#hasBegun ? undefined : this.#logged;
+    return this.#hasBegun ? undefined : this.#membership?.logged;
   }
 
   /**
@@ -117,16 +132,16 @@ export class NodeLifecycle {
    * embedded sessions have to wait.
    */
   get isReady(): boolean {
-    return this.#hasBegun && this.#phase === 'member' && this.#replica?.fitness.canServe === true;
+    return this.#hasBegun && this.runningReplica?.fitness.canServe === true;
   }
 
   /** Like `isReady`, but whatever its disk does. */
   get isConnected(): boolean {
-    return this.#hasBegun && this.#phase === 'member' && this.#replica?.fitness.reachesLeader === true;
+    return this.#hasBegun && this.runningReplica?.fitness.reachesLeader === true;
   }
 
   start(done: Done): void {
-    this.#phase = 'opening';
+    this.#state = { kind: 'opening' };
     const table = new TableLoader(this.#options.limits.table);
     const newer = new NewerRows();
     const take: RowConsumer = (rows) => {
@@ -134,7 +149,7 @@ export class NodeLifecycle {
       table.add(rows);
     };
     this.#options.store.open(take, (outcome) => {
-      if (this.#phase !== 'opening') return;
+      if (this.phase !== 'opening') return;
       if (!outcome.ok) return this.#refuse(outcome.error, done);
       // Only the rows of a member have been read completely and verified.
       const found = outcome.value.kind === 'member' ? newer.found : undefined;
@@ -144,7 +159,8 @@ export class NodeLifecycle {
   }
 
   whenReady(done: Done): void {
-    if (this.#failure !== undefined) return done({ ok: false, failure: this.#failure });
+    const { failure } = this;
+    if (failure !== undefined) return done({ ok: false, failure });
     if (this.#hasBegun) return done({ ok: true });
     this.#readyWaiters.push(done);
   }
@@ -152,9 +168,8 @@ export class NodeLifecycle {
   stop(deadlineMs: number, done: () => void): void {
     const { clock, timings } = this.#options;
     const giveUpAt = clock.now() + deadlineMs;
-    const replica = this.#replica;
-    const leads = this.#phase === 'member' && replica?.status.role === 'leader';
-    if (replica === undefined || !leads) return this.#halt(giveUpAt, done);
+    const replica = this.runningReplica;
+    if (replica?.status.role !== 'leader') return this.#halt(giveUpAt, done);
     if (!replica.hasPeers)
       return this.#logTime(replica, Math.max(deadlineMs - storeCloseMs, deadlineMs / 5), () =>
         this.#halt(giveUpAt, done),
@@ -167,7 +182,7 @@ export class NodeLifecycle {
       // Not as soon as this node has stepped down: if a third one is sick, the successor needs the vote of this one.
       const { role, leader } = replica.status;
       const isReplaced = role !== 'leader' && (leader !== undefined || !replica.fitness.reachesMajority);
-      const isOver = isReplaced || clock.now() >= transferUntil || this.#phase !== 'member';
+      const isOver = isReplaced || clock.now() >= transferUntil || this.phase !== 'member';
       if (isOver) this.#halt(giveUpAt, done);
       else clock.after(transferPollMs, check);
     };
@@ -191,7 +206,7 @@ export class NodeLifecycle {
   /** Fails the start, and leaves the data unchanged. */
   #refuse(error: Error, done: Done): void {
     const failure = failureOf(error);
-    this.#phase = 'failed';
+    this.#state = this.#ended('failed', failure);
     this.#endEverything(failure);
     this.#closeStore();
     done({ ok: false, failure });
@@ -207,77 +222,81 @@ export class NodeLifecycle {
       runOf: (id) => this.#replica?.views.runOf(id),
       commitIndex: () => this.#replica?.status.commitIndex ?? 0,
       leader: () => this.#replica?.status.leader,
-      isQuarantined: () => this.#phase === 'quarantined',
+      isQuarantined: () => this.phase === 'quarantined',
       level: () => this.#replica?.applier.table.level ?? firstLevel,
       // The members of a lost cluster give up when they notice that.
       now: founders && (() => clock.now()),
     });
-    this.#members = members;
-    if (opened.kind === 'quarantined') this.#quarantine(opened.reason);
-    const form = (genesis: Genesis): void => this.#form(genesis);
-    this.#lostCluster = founders && this.#watch(founders);
-    const admission = new Admission({
-      members,
-      logger,
-      replica: () => (this.#phase === 'member' ? this.#replica : undefined),
-      form,
-      moved: () => clock.soon(() => this.#clusterChanged()),
-      outlived: (text) => this.#quarantineAndFail(text),
-      lostCluster: this.#lostCluster,
-      removed: (text) => this.#removed(text),
-      now: () => clock.now(),
-      graceMs: 2 * this.#options.timings.electionTimeoutMs,
-      electionTimeoutMs: this.#options.timings.electionTimeoutMs,
-    });
-    this.#admission = admission;
-    this.#transport = this.#options.transport(admission);
-    if (opened.kind === 'member') this.#load(opened.restored, table);
+    if (opened.kind === 'quarantined') this.#quarantine(opened.reason, members);
+    // A quarantined node answers handshakes too.
+    const links = this.#connect(members);
+    this.#state = 'failure' in this.#state ? { ...this.#state, links } : { kind: 'opened', members, links };
+    if (opened.kind === 'member') this.#load(opened.restored, table, members);
     if (opened.kind === 'blank') {
-      this.#phase = 'blank';
+      this.#state = { kind: 'blank', members, links };
       // Only the members know whether it is new, or has lost its disk. Their refusals name the command.
       const waitsFor = joins === true ? 'its cluster to admit it' : 'all first members to meet';
       logger.info({ nodeId, members: self.first }, `this node is blank: it waits for ${waitsFor}`);
       this.#setPeers();
       // If this node was a member of a cluster and has lost its disk, the other members contact it meanwhile.
-      clock.after(this.#options.foundsAfterMs ?? 0, () => this.#phase === 'blank' && admission.considerAlone());
+      clock.after(this.#options.foundsAfterMs ?? 0, () => this.phase === 'blank' && links.admission.considerAlone());
     }
     done({ ok: true });
   }
 
-  #load(restored: Restored, stored: TableLoader): void {
+  #connect(members: PeerRegistry): Links {
+    const { clock, logger, founders } = this.#options;
+    const lostCluster = founders && this.#watch(founders, members);
+    const admission = new Admission({
+      members,
+      logger,
+      replica: () => this.runningReplica,
+      form: (genesis) => this.#form(genesis),
+      moved: () => clock.soon(() => this.#clusterChanged()),
+      outlived: (text) => this.#quarantineAndFail(text),
+      lostCluster,
+      removed: (text) => this.#removed(text),
+      now: () => clock.now(),
+      graceMs: 2 * this.#options.timings.electionTimeoutMs,
+      electionTimeoutMs: this.#options.timings.electionTimeoutMs,
+    });
+    return { admission, transport: this.#options.transport(admission), lostCluster };
+  }
+
+  #load(restored: Restored, stored: TableLoader, members: PeerRegistry): void {
     warnOfOtherMembers(this.#options.members, restored, this.#options.logger);
     const table = stored.finish();
-    if (table.ok && table.value.founders === undefined) this.#logged = findBootstrap(restored);
-    if (table.ok) this.#join(restored, table.value);
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
-    else this.#quarantine(table.error.message);
+    if (!table.ok) return this.#quarantine(table.error.message, members);
+    const logged = table.value.founders === undefined ? findBootstrap(restored) : undefined;
+    this.#join(restored, table.value, { isFounder: false, logged });
   }
 
   #form(genesis: Genesis): void {
-    if (this.#phase !== 'blank') return;
-    this.#phase = 'forming';
+    if (this.#state.kind !== 'blank') return;
+    const { members, links } = this.#state;
+    this.#state = { kind: 'forming', members, links };
     this.#options.store.form(genesis, (outcome) => {
-      if (this.#phase !== 'forming') return;
+      if (this.phase !== 'forming') return;
       if (!outcome.ok) return this.#fail(failureOf(outcome.error));
-      this.#members?.formed(outcome.value.identity);
+      members.formed(outcome.value.identity);
       this.#options.logger.info({ clusterId: genesis.clusterId }, 'this node is a member of a cluster now');
-      this.#isFounder = genesis.configuration.voters.length > 0;
-      this.#join(outcome.value.restored, new Table(this.#options.limits.table));
+      const isFounder = genesis.configuration.voters.length > 0;
+      this.#join(outcome.value.restored, new Table(this.#options.limits.table), { isFounder, logged: undefined });
     });
   }
 
-  #join(restored: Restored, table: Table): void {
-    const members = this.#members;
-    const transport = this.#transport;
-    if (members === undefined || transport === undefined) return;
-    this.#replica = new Replica(
+  #join(restored: Restored, table: Table, { isFounder, logged }: Origin): void {
+    if (this.#state.kind !== 'opened' && this.#state.kind !== 'forming') return;
+    const { members, links } = this.#state;
+    const replica = new Replica(
       {
         options: this.#options,
         store: this.#options.store,
-        transport,
+        transport: links.transport,
         members,
-        isFounder: this.#isFounder,
-        loggedFounders: this.#logged?.founders,
+        isFounder,
+        loggedFounders: logged?.founders,
         pendingRequests: this.#pendingRequests,
         queries: this.#queries,
         watches: this.#watches,
@@ -288,28 +307,25 @@ export class NodeLifecycle {
       restored,
       table,
     );
+    const membership: Membership = { replica, logged, hasBegun: false };
+    this.#state = { kind: 'member', members, links, membership };
     members.logged(findStarts(restored));
-    this.#phase = 'member';
-    this.#joined(this.#replica);
+    this.#joined(replica);
     const { nodeId: node, incarnation, run } = members.identity;
-    this.#options.observer?.began(this.#replica.status, restored, run);
+    this.#options.observer?.began(replica.status, restored, run);
     const started = { kind: 'started', node, incarnation, run, boot: this.#boot } as const;
-    const deps = {
-      replica: this.#replica,
-      pendingRequests: this.#pendingRequests,
-      statusWatchers: this.statusWatchers,
-    };
-    recordStart(started, { ...deps, logger: this.#options.logger }, (isCurrent) => this.#begun(isCurrent));
+    const deps = { replica, pendingRequests: this.#pendingRequests, statusWatchers: this.statusWatchers };
+    recordStart(started, { ...deps, logger: this.#options.logger }, (isCurrent) => this.#begun(membership, isCurrent));
     this.#clusterChanged();
-    this.#replica.start();
+    replica.start();
   }
 
-  #begun(isCurrent: boolean): void {
+  #begun(membership: Membership, isCurrent: boolean): void {
     if (!isCurrent) {
       const what = `the cluster knows a later run of node ${this.#options.nodeId}`;
       return this.#quarantineAndFail(`${what}: this data directory is an old copy, or the node was replaced`);
     }
-    this.#hasBegun = true;
+    membership.hasBegun = true;
     this.#notifyReady({ ok: true });
   }
 
@@ -327,15 +343,17 @@ export class NodeLifecycle {
   }
 
   #setPeers(): void {
-    if (this.#members !== undefined) this.#transport?.setPeers(this.#members.peers());
+    const { members } = this;
+    if (members !== undefined) this.#links?.transport.setPeers(members.peers());
   }
 
-  #quarantine(reason: string): void {
+  #quarantine(reason: string, members: PeerRegistry): void {
     const { nodeId, logger } = this.#options;
-    this.#phase = 'quarantined';
     const text = `node ${nodeId} is quarantined and takes no part: ${reason}. ${recoveryOf(this.#options)}`;
+    const failure: Failure = { code: 'QUARANTINED', text };
+    this.#state = { ...this.#ended('quarantined', failure), members };
     logger.error({ reason }, text);
-    this.#endEverything({ code: 'QUARANTINED', text });
+    this.#endEverything(failure);
   }
 
   /**
@@ -343,7 +361,7 @@ export class NodeLifecycle {
    * raises the run of the copy, which would otherwise pass for the newest one day.
    */
   #quarantineAndFail(reason: string): void {
-    if (this.#failure !== undefined) return;
+    if (this.failure !== undefined) return;
     const { nodeId, store } = this.#options;
     store.quarantine(reason, () => {});
     const text = `${reason}; node ${nodeId} is quarantined from now on. ${recoveryOf(this.#options)}`;
@@ -352,7 +370,7 @@ export class NodeLifecycle {
 
   /** A member says that the cluster goes on without this node. */
   #removed(reason: string): void {
-    if (this.#phase !== 'member') return;
+    if (this.phase !== 'member') return;
     const { nodeId, founders } = this.#options;
     const remedy =
       founders === undefined
@@ -362,13 +380,13 @@ export class NodeLifecycle {
   }
 
   /** Only clusters with founders are founded anew by themselves. All others wait for their disks. */
-  #watch({ ttlMax }: Founders): LostCluster {
+  #watch({ ttlMax }: Founders, members: PeerRegistry): LostCluster {
     return new LostCluster({
       clock: this.#options.clock,
       graceMs: lostClusterTtls * ttlMax,
-      membership: () => (this.#phase === 'member' ? this.#replica?.status : undefined),
-      clusterId: () => this.#members?.identity.clusterId,
-      addressesOf: (nodeId) => this.#members?.addressesOf(nodeId) ?? [],
+      membership: () => this.runningReplica?.status,
+      clusterId: () => members.identity.clusterId,
+      addressesOf: (nodeId) => members.addressesOf(nodeId),
       lost: (failure) => this.#fail(failure),
       leaderless: (text) => this.#options.logger.error({}, text),
     });
@@ -376,13 +394,12 @@ export class NodeLifecycle {
 
   /** The addresses of nodes of other clusters that this node has met lately. */
   get otherClustersAt(): readonly string[] {
-    return [...(this.#members?.claimedFrom ?? []), ...(this.#lostCluster?.othersAt ?? [])];
+    return [...(this.members?.claimedFrom ?? []), ...(this.#links?.lostCluster?.othersAt ?? [])];
   }
 
   #fail(failure: Failure): void {
-    if (this.#phase === 'failed' || this.#phase === 'stopped') return;
-    this.#phase = 'failed';
-    this.#failure = failure;
+    if (this.phase === 'failed' || this.phase === 'stopped') return;
+    this.#state = this.#ended('failed', failure);
     this.#options.logger.error({ code: failure.code }, failure.text);
     // The owner of the handles ends them first and gives the reason. Closing the store may never finish on a failing
     // disk.
@@ -390,6 +407,11 @@ export class NodeLifecycle {
     this.#endEverything(failure);
     this.#replica?.stop();
     this.#closeStore();
+  }
+
+  /** Enter this state before any callback, because that may call the node again. */
+  #ended(kind: EndedState['kind'], failure: Failure): EndedState {
+    return { kind, failure, members: this.members, links: this.#links, membership: this.#membership };
   }
 
   #closeStore(): void {
@@ -401,8 +423,7 @@ export class NodeLifecycle {
 
   /** Ends all sessions and requests of this node, before anything else happens to it. */
   #endEverything(failure: Failure): void {
-    this.#failure = failure;
-    this.#lostCluster?.close();
+    this.#links?.lostCluster?.close();
     this.#pendingRequests.endAll({ ok: false, failure });
     this.#queries.close({ ok: false, failure });
     this.#notifyReady({ ok: false, failure });
@@ -410,10 +431,11 @@ export class NodeLifecycle {
 
   #halt(giveUpAt: number, done: () => void): void {
     const { clock, nodeId } = this.#options;
-    const isClosing = this.#phase === 'failed' || this.#phase === 'stopped';
+    const isClosing = this.phase === 'failed' || this.phase === 'stopped';
     if (!isClosing) {
-      this.#phase = 'stopped';
-      this.#endEverything({ code: 'SHUTTING_DOWN', text: `node ${nodeId} is shutting down` });
+      const failure: Failure = { code: 'SHUTTING_DOWN', text: `node ${nodeId} is shutting down` };
+      this.#state = this.#ended('stopped', failure);
+      this.#endEverything(failure);
       this.#replica?.stop();
     }
     if (this.#isStoreClosed) return clock.soon(done);

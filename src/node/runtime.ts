@@ -127,7 +127,7 @@ export class Runtime implements Gateway {
    */
   canStop(done: (outcome: AdminOutcome) => void): void {
     this.administer({ kind: 'can-stop', nodeId: this.#options.nodeId }, (outcome) => {
-      const replica = this.#lifecycle.phase === 'member' ? this.#replica : undefined;
+      const replica = this.#lifecycle.runningReplica;
       if (outcome.ok || replica === undefined || replica.fitness.reachesLeader) return done(outcome);
       done({ ok: false, failure: { code: 'NOT_READY', text: replica.voters.outage || outcome.failure.text } });
     });
@@ -176,7 +176,7 @@ export class Runtime implements Gateway {
 
   /** Why requests wait although a leader is known. Undefined if no reason is known. */
   get blockage(): Failure | undefined {
-    const replica = this.#lifecycle.phase === 'member' ? this.#replica : undefined;
+    const replica = this.#lifecycle.runningReplica;
     const leader = replica?.status.leader;
     if (replica === undefined || leader === undefined) return undefined;
     const { canServe, sickness } = replica.fitness;
@@ -191,7 +191,7 @@ export class Runtime implements Gateway {
    */
   get isAlone(): boolean {
     const { clock, timings } = this.#options;
-    const replica = this.#lifecycle.phase === 'member' ? this.#replica : undefined;
+    const replica = this.#lifecycle.runningReplica;
     if (replica?.heardAt === undefined || this.status().role === 'learner') return false;
     return clock.now() - replica.heardAt >= aloneElections * timings.electionTimeoutMs;
   }
