@@ -56,11 +56,11 @@ function kindsIn(path: string, type?: string): readonly string[] {
   return [...found];
 }
 
-/** The texts that a method compares what came with. */
+/** The texts that a method or function compares what came with. */
 function casesIn(path: string, method: string): readonly string[] {
   const found: string[] = [];
   visit(treeOf(path), (node) => {
-    if (!ts.isMethodDeclaration(node) || node.name.getText() !== method) return;
+    if (!(ts.isMethodDeclaration(node) || ts.isFunctionDeclaration(node)) || node.name?.getText() !== method) return;
     visit(node, (inner) => {
       if (ts.isStringLiteral(inner) && isCompared(inner.parent)) found.push(inner.text);
     });
@@ -80,7 +80,7 @@ export const knownFormats = {
   'message of Raft': kindsIn('raft/message.ts'),
   // `blocked` is no format of its own: it travels as `failed`.
   'message of a client or node': kindsIn('src/protocol/client-protocol.ts').filter((kind) => kind !== 'blocked'),
-  'forwarded body': casesIn('src/node/forwarding/forwarder.ts', '#receiveTuple'),
+  'forwarded body': casesIn('src/node/forwarding/messages.ts', 'parseForwarded'),
   'snapshot body': casesIn('src/node/snapshots/receiver.ts', 'receive'),
   'snapshot reply': casesIn('src/node/snapshots/sender.ts', 'receive'),
   'request of an administrator': [

@@ -3,31 +3,23 @@ import {
   type Command,
   commandTuple,
   nameBytesMax,
-  parseCommand,
   type UnguardedCommand,
   valueBytesMax,
   withoutGuard,
 } from '../../commands/index.ts';
-import {
-  type AdminOutcome,
-  type AdminRequest,
-  adminCells,
-  decodeFailure,
-  failureCodes,
-  peerRequestOf,
-  type SessionHeartbeat,
-} from '../../gateway/index.ts';
+import { type AdminOutcome, type AdminRequest, adminCells, type SessionHeartbeat } from '../../gateway/index.ts';
 import { BoundedMap, type Clock } from '../../platform/index.ts';
 import type { PeerTransport, Value } from '../../transport/index.ts';
 import type { ProposalBatcher } from '../leader/proposal-batcher.ts';
 import type { SessionDeadlines } from '../leader/session-deadlines.ts';
 import type { ProcessAddress } from '../peers/peer-addresses.ts';
-import { type PresenceMessage, parsePresence } from '../presence/messages.ts';
+import type { PresenceMessage } from '../presence/messages.ts';
 import type { PendingRequest, PendingRequests, Receipt } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import type { WaitingFollowers } from '../requests/waiting-followers.ts';
 import { PendingAdminRequests } from './admin-requests.ts';
-import { DelayedAcknowledgements, type ForwardedHeartbeat } from './delayed-acknowledgements.ts';
+import { DelayedAcknowledgements } from './delayed-acknowledgements.ts';
+import { batchNamesMax, parseForwarded, receiptOf } from './messages.ts';
 import type { RevocationIndexes } from './revocation-indexes.ts';
 
 /** Handles messages between nodes other than Raft: requests from followers, and answers from the leader. */
@@ -54,12 +46,6 @@ export interface ForwardHandlers {
 /** The most batches that wait for a receipt. Older ones are forgotten; their requests are sent again after a time. */
 const openBatchesMax = 1_024;
 
-/**
- * The size limit of a forwarded batch, counted in names of locks. A name has up to 512 bytes, and a request for several
- * locks has several.
- */
-const batchNamesMax = 2_048;
-
 /** The most heartbeats in one message. After a stall, those of all sessions arrive at once. */
 const batchBeatsMax = 10_000;
 
@@ -70,8 +56,6 @@ const optionNames = 3;
 const adminNameCount = 2;
 
 const namesPerValue = valueBytesMax / nameBytesMax;
-
-const receipts: readonly Receipt[] = ['accepted', 'try-there', 'slow-down'];
 
 /** Sends commands and heartbeats to the leader in batches. Forwarded commands are never forwarded again. */
 export class Forwarder {
@@ -177,59 +161,39 @@ export class Forwarder {
   }
 
   receive(from: MemberId, body: Value): void {
-    const reason = Array.isArray(body) ? this.#receiveTuple(from, body) : 'it is not a tuple';
-    if (reason !== undefined) this.#handlers.malformed(from, reason);
-  }
-
-  /** Returns why the message is malformed, or undefined if it is not. */
-  #receiveTuple(from: MemberId, tuple: readonly unknown[]): string | undefined {
-    const [kind, second, third, fourth, fifth] = tuple;
-    switch (kind) {
+    const message = parseForwarded(body);
+    switch (message.kind) {
       case 'commands':
-        return this.#receiveCommands(from, second, third);
+        return this.#receiveCommands(from, message.id, message.commands);
       case 'beats':
-        return this.#receiveBeats(second, (beats) => {
-          this.#handlers.deadlines.beat(beats, (acked) => this.#acknowledge(from, acked));
-          this.#handlers.wake();
-        });
+        this.#handlers.deadlines.beat(message.beats, (acked) => this.#acknowledge(from, acked));
+        return this.#handlers.wake();
       case 'beat-acks':
-        return this.#receiveBeats(second, (beats) => {
-          for (const beat of beats) this.#acknowledgements.receive(beat);
-        });
+        for (const beat of message.beats) this.#acknowledgements.receive(beat);
+        return;
       case 'receipt':
-        return this.#receiveReceipt(second, receiptIn(third, fourth));
-      case 'replace':
-        return this.#receiveAdmin(from, second, typeof third === 'string' ? { kind, nodeId: third } : undefined);
+        return this.#receiveReceipt(message.id, message.receipt);
       case 'admin':
-        return this.#receiveAdmin(from, second, Array.isArray(third) ? peerRequestOf(third) : undefined);
+        return this.#receiveAdmin(from, message.id, message.request);
+      case 'admin-answer':
+        return this.#adminRequests.answered(message.id, message.outcome);
       case 'address':
-        return this.#receiveAddress(second, third, fourth);
+        return this.#handlers.address(message.process);
       case 'overdue':
-        return this.#receiveOverdue(second);
-      case 'replaced':
-        return this.#receiveAnswer(second, third, [fourth, fifth]);
+        return this.#handlers.overdue(message.index);
       case 'disconnects':
       case 'disconnect-acks':
       case 'roll-call':
       case 'roll-call-reply':
-        return this.#receivePresence(from, parsePresence(tuple));
+        return this.#handlers.presence(from, message);
+      case 'malformed':
+        return this.#handlers.malformed(from, message.reason);
       default:
-        return `its kind is ${String(kind).slice(0, 32)}`;
+        message satisfies never;
     }
   }
 
-  #receiveCommands(from: MemberId, id: unknown, tuples: unknown): string | undefined {
-    if (!isCounter(id) || !Array.isArray(tuples) || tuples.length > batchNamesMax)
-      return 'its commands are not a batch';
-    const commands: Command[] = [];
-    for (const tuple of tuples) {
-      const command = parseCommand(tuple);
-      // The whole batch is refused. A malformed command in the log would stop every node, at each restart again.
-      if (command.kind === 'malformed') return command.reason;
-      // The leader raises the level itself, after it has checked all members.
-      if (command.kind === 'raise-level') return 'it raises the level';
-      commands.push(command);
-    }
+  #receiveCommands(from: MemberId, id: number, commands: readonly Command[]): void {
     this.#handlers.waiting.forwarded(from, commands);
     const answer = (receipt: Receipt): void => {
       if (receipt === 'accepted') this.#acceptedFrom(from, id);
@@ -237,7 +201,6 @@ export class Forwarder {
     };
     this.#handlers.proposals.take(commands, answer, from);
     this.#handlers.wake();
-    return undefined;
   }
 
   #acknowledge(to: MemberId, beats: readonly SessionHeartbeat[]): void {
@@ -248,66 +211,22 @@ export class Forwarder {
     this.#send(to, true, ['beat-acks', rows]);
   }
 
-  #receiveBeats(rows: unknown, use: (beats: readonly ForwardedHeartbeat[]) => void): string | undefined {
-    if (!Array.isArray(rows)) return 'its heartbeats are not a list';
-    const beats: ForwardedHeartbeat[] = [];
-    for (const row of rows) {
-      if (!Array.isArray(row)) return 'a heartbeat in it is not a pair';
-      const [session, counter, index]: readonly unknown[] = row;
-      if (!isCounter(session) || !isCounter(counter)) return 'a heartbeat in it has no session or counter';
-      if (index !== undefined && !isCounter(index)) return 'a heartbeat in it has an invalid index';
-      beats.push({ session, counter, revokedUntil: index ?? 0 });
-    }
-    use(beats);
-    return undefined;
-  }
-
-  #receiveReceipt(id: unknown, receipt: Receipt | undefined): string | undefined {
-    if (!isCounter(id) || receipt === undefined) return 'it is not a receipt';
+  #receiveReceipt(id: number, receipt: Receipt): void {
     const pendingRequests = this.#batches.get(id);
     this.#batches.delete(id);
     if (pendingRequests !== undefined) this.#handlers.requests.receipt(pendingRequests, receipt);
     else this.#adminRequests.accepted(id);
-    return undefined;
   }
 
-  #receiveAdmin(from: MemberId, id: unknown, request: AdminRequest | undefined): string | undefined {
-    if (!isCounter(id) || request === undefined) return 'its request is unknown';
+  #receiveAdmin(from: MemberId, id: number, request: AdminRequest): void {
     this.#send(from, true, receiptOf(id, 'accepted'));
     this.#handlers.administer(request, (outcome) => this.#answer(from, id, outcome));
-    return undefined;
   }
 
   /** The answer to every admin request is called `replaced`, after the only one that release 0.1.0 had. */
   #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
     const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
     this.#send(to, true, ['replaced', id, outcome.ok, text, code]);
-  }
-
-  #receivePresence(from: MemberId, message: PresenceMessage | undefined): string | undefined {
-    if (message === undefined) return 'its sessions or members are invalid';
-    this.#handlers.presence(from, message);
-    return undefined;
-  }
-
-  #receiveOverdue(index: unknown): string | undefined {
-    if (!isCounter(index)) return 'its index is invalid';
-    this.#handlers.overdue(index);
-    return undefined;
-  }
-
-  #receiveAddress(member: unknown, run: unknown, address: unknown): string | undefined {
-    if (typeof member !== 'string' || !isCounter(run) || typeof address !== 'string') return 'it is not an address';
-    this.#handlers.address({ member, run, address });
-    return undefined;
-  }
-
-  #receiveAnswer(id: unknown, isDone: unknown, [text, code]: readonly unknown[]): string | undefined {
-    if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is not an answer';
-    // A leader of another version may use an unknown code. Its text is still shown.
-    const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
-    this.#adminRequests.answered(id, isDone ? { ok: true } : { ok: false, failure: decodeFailure(known, text) });
-    return undefined;
   }
 
   #acceptedFrom(peer: MemberId, id: number): void {
@@ -327,21 +246,7 @@ export class Forwarder {
   }
 }
 
-/** `no-space` travels as `slow-down` with a further value, which releases up to 0.3.0 ignore. */
-function receiptOf(id: number, receipt: Receipt): Value {
-  if (receipt === 'no-space') return ['receipt', id, receipts.indexOf('slow-down'), receipt];
-  return ['receipt', id, receipts.indexOf(receipt)];
-}
-
-function receiptIn(code: unknown, detail: unknown): Receipt | undefined {
-  const receipt = typeof code === 'number' ? receipts[code] : undefined;
-  return receipt === 'slow-down' && detail === 'no-space' ? detail : receipt;
-}
-
 const beatTuple = (beat: SessionHeartbeat): readonly [number, number] => [beat.session, beat.counter];
-
-const isCounter = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
 
 /** An upper bound of the size of a command, counted in names. */
 function namesIn(command: Command): number {

@@ -1,6 +1,7 @@
 import type { MemberId } from '../../../raft/index.ts';
 import type { SessionId } from '../../commands/index.ts';
 import type { Packet, Value } from '../../transport/index.ts';
+import { isPositive } from '../integers.ts';
 
 /** A session whose connection has ended. `serial` tells this end from earlier and later ones at the same node. */
 export type Disconnect = readonly [session: SessionId, serial: number];
@@ -41,7 +42,7 @@ export function parsePresence([kind, first, second, third]: readonly unknown[]):
   if (kind === 'disconnects' || kind === 'disconnect-acks') {
     return isListOf(first, isDisconnect) ? { kind, disconnects: first } : undefined;
   }
-  if (!isId(first) || !isListOf(second, isId)) return undefined;
+  if (!isPositive(first) || !isListOf(second, isPositive)) return undefined;
   if (kind === 'roll-call') return { kind, id: first, sessions: second };
   if (kind !== 'roll-call-reply' || !isListOf(third, (member) => typeof member === 'string')) return undefined;
   return { kind, id: first, attached: second, linked: third };
@@ -53,9 +54,7 @@ function bodyOf(message: PresenceMessage): Value {
   return [message.kind, message.disconnects];
 }
 
-const isId = (value: unknown): value is number => typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
-
-const isDisconnect = (value: unknown): value is Disconnect => isListOf(value, isId) && value.length === 2;
+const isDisconnect = (value: unknown): value is Disconnect => isListOf(value, isPositive) && value.length === 2;
 
 const isListOf = <T>(value: unknown, isItem: (item: unknown) => item is T): value is readonly T[] =>
   Array.isArray(value) && value.every(isItem);

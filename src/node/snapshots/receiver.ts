@@ -3,6 +3,7 @@ import { decodeConfiguration, type MemberId, type SnapshotHead } from '../../../
 import type { SnapshotReceiver, Store } from '../../../storage/index.ts';
 import { firstLevel } from '../../commands/index.ts';
 import type { PeerTransport, Value } from '../../transport/index.ts';
+import { isCount } from '../integers.ts';
 
 interface Receiving {
   readonly from: MemberId;
@@ -154,6 +155,3 @@ function headOf(fields: unknown): SnapshotHead | undefined {
     return undefined;
   }
 }
-
-const isCount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;

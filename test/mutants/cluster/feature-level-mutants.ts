@@ -104,7 +104,7 @@ export const featureLevelMutants: readonly Mutant[] = [
   {
     id: 'raise-taken-from-a-peer',
     guard: 'only the leader proposes a raise of the level, because it checks all members',
-    in: 'Forwarder',
+    in: 'parseForwarded',
     find: "if (command.kind === 'raise-level') return",
     plant: "if (command.kind === 'raise-level' && id < 0) return",
     killer: levels,
