@@ -3,6 +3,7 @@ import type { Command, TableEvent } from '../commands/index.ts';
 import { type AdminOutcome, type AdminRequest, type Failure, leaderChanged } from '../gateway/index.ts';
 import type { Clock, Logger } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
+import type { Thresholds } from './health/thresholds.ts';
 import type { RuntimeOptions } from './options.ts';
 
 /**
@@ -37,6 +38,7 @@ export interface DutyDeps {
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
+  readonly thresholds: Thresholds;
   readonly status: () => CoreStatus;
   readonly table: () => Table;
   /** Adds a command to the next log entry. `refused` is called if the command certainly did not enter the log. */

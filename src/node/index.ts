@@ -3,10 +3,10 @@
  */
 
 export { asError, failureOf } from './failure.ts';
+export { workingWriteMsMax } from './health/thresholds.ts';
 export type { StartOutcome } from './lifecycle.ts';
 export type { Observer } from './observer.ts';
 export { defaultNodeLimits, type NodeLimits, storeCloseMs, type Timings } from './options.ts';
 export { Runtime } from './runtime.ts';
 export { ApplyTrace, type TraceSink } from './state/apply-trace.ts';
 export { readStoredBackup, type StoredBackup } from './state/stored-backup.ts';
-export { workingWriteMsMax } from './voters/working-voters.ts';

@@ -1,12 +1,14 @@
 import type { CoreStatus, MemberId, Term } from '../../../raft/index.ts';
 import { type Delay, type DelayCause, delayCauses } from '../../gateway/index.ts';
 import type { Driver } from '../driver/driver.ts';
+import { scaleMsOf, slowAnswerFactor, type Thresholds } from '../health/thresholds.ts';
 import type { Timings } from '../options.ts';
 import { DelayHistory, samplesMax } from './delay-history.ts';
 import { RoundTrips, type RoundTripsDeps } from './round-trips.ts';
 
 export interface OwnDelaysDeps extends RoundTripsDeps {
   readonly timings: Timings;
+  readonly thresholds: Thresholds;
   readonly driver: Pick<Driver, 'writeMs' | 'takeLongestWriteMs' | 'takeLongestLateMs'>;
 }
 
@@ -44,11 +46,10 @@ export class OwnDelays {
 
   constructor(deps: OwnDelaysDeps) {
     const { electionTimeoutMs, diskStallTimeoutMs } = deps.timings;
-    // Machines are no steadier in a cluster with short timeouts, so only longer ones change the scale.
-    const scaleMs = Math.max(1_000, electionTimeoutMs);
+    const scaleMs = scaleMsOf(electionTimeoutMs);
     this.#periodMs = scaleMs / 4;
     const disk = Math.min(diskStallTimeoutMs, Math.max(1_000, diskStallTimeoutMs) / 4);
-    this.#limitsMs = { disk, loop: 0.1 * scaleMs, links: 0.15 * scaleMs };
+    this.#limitsMs = { disk, loop: 0.1 * scaleMs, links: deps.thresholds.slowLinkMs };
     this.#driver = deps.driver;
     this.roundTrips = new RoundTrips(deps);
   }
@@ -82,7 +83,7 @@ export class OwnDelays {
   slowAnswersOf(member: MemberId): number | undefined {
     const ms = this.roundTrips.historyOf(member).estimatedMs;
     const majorityMs = this.#read('links', ({ estimatedMs }) => estimatedMs);
-    return ms > Math.max(this.#limitsMs.links, 2 * majorityMs) ? ms : undefined;
+    return ms > Math.max(this.#limitsMs.links, slowAnswerFactor * majorityMs) ? ms : undefined;
   }
 
   /**

@@ -6,6 +6,7 @@ import { Bootstrap } from '../bootstrap/bootstrap.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { DutyDeps, LeadershipEnd } from '../duty.ts';
 import { Fitness } from '../fitness/fitness.ts';
+import { thresholdsFor } from '../health/thresholds.ts';
 import { AddressPauses } from '../membership/address-writer.ts';
 import type { ProposeChange } from '../membership/member-proposals.ts';
 import { Replacements } from '../membership/replacements.ts';
@@ -73,7 +74,7 @@ export class LeaderServices {
     const hasJustReturned = (now: number): boolean => this.#bootstrap.hasJustReturned(now);
     const fitness = new Fitness({ ...dutyDeps, members, driver, hasJustReturned });
     this.fitness = fitness;
-    this.voters = new WorkingVoters({ ...deps, status: dutyDeps.status, fitness });
+    this.voters = new WorkingVoters({ ...deps, ...dutyDeps, fitness });
     this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });
     this.#transferRequests = new TransferRequests({ ...dutyDeps, fitness, members });
     this.#dutiesDeps = {
@@ -212,6 +213,7 @@ export class LeaderServices {
       clock: options.clock,
       logger: options.logger,
       electionTimeoutMs: options.timings.electionTimeoutMs,
+      thresholds: thresholdsFor(options.timings.electionTimeoutMs),
       status: () => core.status,
       propose: (command, refused) =>
         this.proposals.add([command], (receipt) => {

@@ -155,14 +155,14 @@ export class LeaderTransfers implements Duty {
   /** A new leader needs a moment to learn who is up to date. */
   #isTooEarly(among: readonly MemberId[], now: number): boolean {
     if (this.#caughtUpAt === undefined) return true;
-    if (now - this.#caughtUpAt >= this.#deps.electionTimeoutMs) return false;
+    if (now - this.#caughtUpAt >= this.#deps.thresholds.silentMs) return false;
     return among.every((id) => this.#obstacleOf(id, now) !== undefined);
   }
 
   #obstacleOf(member: MemberId, now: number, plan?: TransferPlan): string | undefined {
-    const { electionTimeoutMs, members, silence, status } = this.#deps;
+    const { thresholds, members, silence, status } = this.#deps;
     // A sick leader hears rarely from healthy voters, too.
-    const silenceMsMax = plan?.kind === 'sick' ? electionTimeoutMs : electionTimeoutMs / 2;
+    const silenceMsMax = plan?.kind === 'sick' ? thresholds.silentMs : thresholds.successorSilentMs;
     const isHeard = silence.sinceContactMs(member, now) < silenceMsMax;
     if (!isHeard || members.introductionOf(member) === undefined) return `${nodeIdOf(member)} does not answer`;
     const isUpToDate = status().progress.some(({ id, mayVote }) => id === member && mayVote);

@@ -7,16 +7,16 @@ import { answersLeadQuestions } from '../levels/level-support.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 
 interface TransferRequestsDeps
-  extends Pick<DutyDeps, 'electionTimeoutMs' | 'askMember' | 'status' | 'clock' | 'logger'> {
+  extends Pick<DutyDeps, 'electionTimeoutMs' | 'thresholds' | 'askMember' | 'status' | 'clock' | 'logger'> {
   readonly fitness: Pick<Fitness, 'reachesLeader' | 'reachesMajority' | 'brokenLinkTo' | 'delays'>;
   readonly members: Pick<PeerRegistry, 'introductionOf'>;
 }
 
 /**
- * In election timeouts. `grace`: a restart or an election takes less. `min` and `max`: the pause between two requests, which
- * doubles with each. `calm`: the pause is short again after so long with a leader.
+ * In election timeouts. `min` and `max`: the pause between two requests, which doubles with each. `calm`: the pause is short
+ * again after so long with a leader.
  */
-const timeouts = { grace: 1, min: 0.5, max: 4, calm: 30 } as const;
+const timeouts = { min: 0.5, max: 4, calm: 30 } as const;
 
 const refusal = (code: Failure['code'], text: string): AdminOutcome => ({ ok: false, failure: { code, text } });
 
@@ -48,7 +48,7 @@ export class TransferRequests {
 
   /** Call it once per heartbeat interval, in every role. */
   sweep(status: CoreStatus, now: number): void {
-    const { fitness, electionTimeoutMs } = this.#deps;
+    const { fitness, thresholds, electionTimeoutMs } = this.#deps;
     if (status.term !== this.#term.number) this.#term = { number: status.term, since: now };
     if (fitness.reachesLeader || !fitness.reachesMajority) {
       this.#cutOffSince = undefined;
@@ -61,7 +61,7 @@ export class TransferRequests {
     this.#cutOffAt = now;
     this.#cutOffSince ??= now;
     const ms = Math.ceil(now - this.#cutOffSince);
-    if (ms < timeouts.grace * electionTimeoutMs || now < this.#pausedUntil) return;
+    if (ms < thresholds.cutOffMs || now < this.#pausedUntil) return;
     if (!fitness.delays.provesFastLinks(now)) return;
     this.#pausedUntil = now + this.#pauses.next();
     this.#askVoters(status, ms);
@@ -69,15 +69,14 @@ export class TransferRequests {
 
   /** Passes the request of a member that is cut off on to the leader, if this node would serve that member better. */
   relay(cutOff: CutOffMember, done: (outcome: AdminOutcome) => void): void {
-    const { fitness, members, askMember, status, clock, electionTimeoutMs } = this.#deps;
+    const { fitness, members, askMember, status, clock, thresholds } = this.#deps;
     const { leader, self, term, configuration } = status();
     const member = membersOf(configuration).find(({ id }) => nodeIdOf(id) === cutOff.nodeId);
     const reachesMember = member !== undefined && members.introductionOf(member.id) !== undefined;
     if (leader === undefined || !this.#understands(leader))
       return done(refusal('CONNECTION', 'it has no leader to ask'));
     // The request may be about the former leader, if another voter has been quicker.
-    const isNewLeader =
-      term !== this.#term.number || clock.now() - this.#term.since < timeouts.grace * electionTimeoutMs;
+    const isNewLeader = term !== this.#term.number || clock.now() - this.#term.since < thresholds.cutOffMs;
     if (isNewLeader) return done(refusal('CONNECTION', 'the leader has just changed'));
     if (!reachesMember) return done(refusal('NOT_READY', `it cannot connect to ${cutOff.nodeId}`));
     // If it was this very member, its request shows that the link has healed.

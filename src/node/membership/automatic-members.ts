@@ -11,6 +11,7 @@ import {
 } from '../../../raft/index.ts';
 import { type Failure, membersMax } from '../../gateway/index.ts';
 import type { Duty } from '../duty.ts';
+import { forgetFactor, presentMs } from '../health/thresholds.ts';
 import type { LevelledChanges } from '../levels/levelled-changes.ts';
 import type { JoinRequest } from '../peers/join-requests.ts';
 import { votersMax } from './founder-rule.ts';
@@ -25,14 +26,8 @@ const votersWanted = 5;
 /** How long a place is kept for a process that starts its node, in milliseconds. */
 const placeMs = 60_000;
 
-/** A blank node tries to connect every few hundred milliseconds. If it has not for so long, it has stopped. */
-const presentMs = 3_000;
-
 /** How often a change is tried, in milliseconds. */
 const pauseMs = 200;
-
-/** A standby that could get a vote is forgotten when it has been silent for this many times `deadAfter`. */
-const forgetFactor = 10;
 
 /** For how long after a call has needed a higher feature level silent standbys make way for it, in milliseconds. */
 const levelNeededMs = 5_000;

@@ -7,9 +7,6 @@ export interface PeerSilenceDeps extends DutyDeps {
   readonly members: Pick<PeerRegistry, 'isDistrusted'>;
 }
 
-/** A restart takes less time, in milliseconds. */
-const silenceMsMax = 5_000;
-
 /** Silence does not tell whether a member has ended, hangs, is cut off or is refused. */
 const ifEnded = 'if it runs, see "holdfast doctor". Otherwise start it again';
 
@@ -47,7 +44,7 @@ export class PeerSilence implements Duty {
 
   /** Whether the leader has not heard of the member for an election timeout. */
   isSilent(member: MemberId, now: number): boolean {
-    return this.sinceContactMs(member, now) >= this.#deps.electionTimeoutMs;
+    return this.sinceContactMs(member, now) >= this.#deps.thresholds.silentMs;
   }
 
   /** Whether `isSilent` can be trusted. A new leader must first hear of all members, or wait for an election timeout. */
@@ -55,7 +52,7 @@ export class PeerSilence implements Duty {
     const caughtUpAt = this.#caughtUpAt;
     if (caughtUpAt === undefined) return false;
     const { self, progress } = this.#deps.status();
-    const hasWaited = now - caughtUpAt >= this.#deps.electionTimeoutMs;
+    const hasWaited = now - caughtUpAt >= this.#deps.thresholds.silentMs;
     return hasWaited || progress.every(({ id, contactAt }) => id === self || contactAt >= caughtUpAt);
   }
 
@@ -72,19 +69,19 @@ export class PeerSilence implements Duty {
   }
 
   sweep(now: number): void {
-    const { status, logger, electionTimeoutMs } = this.#deps;
+    const { status, logger, thresholds } = this.#deps;
     const { progress, configuration } = status();
     const hasStalled = this.#hasStalled(now);
     this.#sweptAt = now;
     this.#since = new Map(progress.map(({ id }) => [id, hasStalled ? now : (this.#since.get(id) ?? now)]));
-    const heard = configuration.voters.filter(({ id }) => this.msOf(id, now) < electionTimeoutMs / 2);
+    const heard = configuration.voters.filter(({ id }) => this.msOf(id, now) < thresholds.majoritySilentMs);
     this.#missesMajority = heard.length <= configuration.voters.length / 2;
     for (const { id, contactAt } of progress) {
       const member = nodeIdOf(id);
-      if (this.msOf(id, now) >= Math.max(silenceMsMax, 2 * electionTimeoutMs) && !this.#silent.has(id)) {
+      if (this.msOf(id, now) >= thresholds.loggedSilentMs && !this.#silent.has(id)) {
         this.#silent.add(id);
         this.#warnOf(id);
-      } else if (contactAt >= now - electionTimeoutMs && this.#silent.delete(id)) {
+      } else if (contactAt >= now - thresholds.silentMs && this.#silent.delete(id)) {
         logger.info({ member }, `${member} answers again`);
       }
     }
@@ -92,7 +89,7 @@ export class PeerSilence implements Duty {
   }
 
   #hasStalled(now: number): boolean {
-    return now - this.#sweptAt > this.#deps.electionTimeoutMs;
+    return now - this.#sweptAt > this.#deps.thresholds.ownStallMs;
   }
 
   #warnOf(id: MemberId): void {

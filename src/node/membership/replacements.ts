@@ -22,7 +22,7 @@ interface Replacement {
   hasJoined: boolean;
 }
 
-interface ReplacementsDeps extends Pick<DutyDeps, 'options' | 'clock' | 'status'> {
+interface ReplacementsDeps extends Pick<DutyDeps, 'thresholds' | 'options' | 'clock' | 'status'> {
   readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'provenProcess'>;
   readonly proposeChange: ProposeChange;
 }
@@ -112,7 +112,7 @@ export class Replacements {
    */
   sweep(now: number): void {
     const { self, role, progress } = this.#deps.status();
-    const { heartbeatIntervalMs, electionTimeoutMs } = this.#deps.options.timings;
+    const { heartbeatIntervalMs } = this.#deps.options.timings;
     const open = this.#repeated;
     this.#repeated = [];
     for (const request of open) {
@@ -123,7 +123,7 @@ export class Replacements {
       if (isHeard || member === self) done({ ok: true });
       else if (role !== 'leader')
         done({ ok: false, failure: { code: 'CONNECTION', text: refusalTexts['not-leader'] } });
-      else if (now - requestedAt < 2 * electionTimeoutMs) this.#repeated.push(request);
+      else if (now - requestedAt < this.#deps.thresholds.replacedSilentMs) this.#repeated.push(request);
       else done(noBlankNode(member));
     }
   }

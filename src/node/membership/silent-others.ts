@@ -3,9 +3,6 @@ import { fleetVotersMin, isFounder } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import type { View } from './member-view.ts';
 
-/** After this many election timeouts of silence, a fleet gives up on a member that is no founder and is in its way. */
-const urgentTimeouts = 3;
-
 /** The next voters of a fleet. */
 export interface NextVoters {
   readonly voters: readonly Member[];
@@ -15,11 +12,11 @@ export interface NextVoters {
 
 /** Those of these members that can lose their places long before they count as dead. There are none outside a fleet. */
 export function silentOthersIn(members: readonly Member[], deps: MembershipDeps, now: number): readonly Member[] {
-  const { settings, silence, electionTimeoutMs } = deps;
+  const { settings, silence, thresholds } = deps;
   const founders = deps.founders();
   if (founders === undefined || !settings().replacesDead) return [];
   return members.filter(
-    (member) => !isFounder(member, founders) && silence.msOf(member.id, now) >= urgentTimeouts * electionTimeoutMs,
+    (member) => !isFounder(member, founders) && silence.msOf(member.id, now) >= thresholds.urgentSilentMs,
   );
 }
 

@@ -18,7 +18,7 @@ export class StoppingVoters {
   /** One of these voters that has lately said that it is about to stop. */
   findIn(voters: readonly Member[], now: number): Member | undefined {
     const last = this.#last;
-    if (last === undefined || now - last.at >= this.#deps.electionTimeoutMs) return undefined;
+    if (last === undefined || now - last.at >= this.#deps.thresholds.stoppingMs) return undefined;
     return voters.find(({ id }) => id === last.id);
   }
 

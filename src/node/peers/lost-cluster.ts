@@ -2,6 +2,7 @@ import { type Configuration, type Member, type MemberId, memberId, nodeIdOf } fr
 import { type Failure, mayBeCutOff } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
+import { leaderlessMs, presentMs } from '../health/thresholds.ts';
 
 export interface LostClusterDeps {
   readonly clock: Clock;
@@ -23,17 +24,8 @@ export interface LostClusterDeps {
   readonly leaderless: (text: string) => void;
 }
 
-/** How long a member waits for a leader before it says what to do, in milliseconds. Elections are much shorter. */
-const leaderlessMs = 60_000;
-
-/** The same for a new member that has no data yet. */
-const emptyMs = 10_000;
-
 /** How often the members are looked at, in milliseconds. */
 const pollMs = 500;
-
-/** Nodes of another cluster that have this one as a member try to connect several times in this time, in milliseconds. */
-const recentContactMs = 3_000;
 
 /** What the node with the name of a member was last: that member, one without data, or a member of another cluster. */
 interface Seen {
@@ -64,7 +56,7 @@ export class LostCluster {
   /** The addresses of nodes of other clusters that this member has met lately. */
   get othersAt(): readonly string[] {
     const now = this.#deps.clock.now();
-    for (const [address, at] of this.#others) if (now - at >= recentContactMs) this.#others.delete(address);
+    for (const [address, at] of this.#others) if (now - at >= presentMs) this.#others.delete(address);
     return this.#deps.membership() === undefined ? [] : [...this.#others.keys()];
   }
 
@@ -97,7 +89,7 @@ export class LostCluster {
       if (failure === undefined) this.#since = undefined;
       else this.#since ??= clock.now();
       const hasNoData = this.#deps.membership()?.configuration.voters.length === 0;
-      const limitMs = hasNoData ? emptyMs : graceMs;
+      const limitMs = hasNoData ? leaderlessMs.empty : graceMs;
       if (failure !== undefined && clock.now() - (this.#since ?? 0) >= limitMs) return lost(failure);
       this.#schedulePoll();
     });
@@ -107,11 +99,11 @@ export class LostCluster {
   #watchLeader(): void {
     const membership = this.#deps.membership();
     const { clock, leaderless } = this.#deps;
-    const isOver = clock.now() - this.#ledAt >= leaderlessMs;
+    const isOver = clock.now() - this.#ledAt >= leaderlessMs.logged;
     if (membership === undefined || membership.leader !== undefined || isOver) this.#ledAt = clock.now();
     if (membership === undefined || !isOver) return;
     const names = membership.configuration.voters.map(({ id }) => nodeIdOf(id)).join(', ');
-    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: start them. ${mayBeCutOff}`);
+    leaderless(`no leader for ${leaderlessMs.logged / 1_000} s. The voters are ${names}: start them. ${mayBeCutOff}`);
   }
 
   #isMember(member: MemberId): boolean {
@@ -152,6 +144,6 @@ export class LostCluster {
     if (nodeId === nodeIdOf(self)) return id !== self;
     const seen = this.#seen.get(nodeId);
     // A node that was stopped may come back with its data.
-    return seen !== undefined && seen.as !== id && this.#deps.clock.now() - seen.at < recentContactMs;
+    return seen !== undefined && seen.as !== id && this.#deps.clock.now() - seen.at < presentMs;
   }
 }

@@ -1,6 +1,7 @@
 import { type Configuration, type Member, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
 import { BoundedMap, type Logger } from '../../platform/index.ts';
 import type { Packet } from '../../transport/index.ts';
+import { thresholdsFor } from '../health/thresholds.ts';
 import type { PeerRegistry } from './peer-registry.ts';
 
 interface OneWayPeersDeps {
@@ -11,9 +12,6 @@ interface OneWayPeersDeps {
   readonly logger: Logger;
   readonly now: () => number;
 }
-
-/** A new connection to a distant or busy peer can take this long, however short the election timeout is. */
-const graceMinMs = 2_000;
 
 const peersMax = 100;
 
@@ -50,7 +48,7 @@ export class OneWayPeers {
       if (claimsLeadership(packet) && !this.#reaches(from)) this.#peers.set(from, { since: now(), isLogged: false });
       return false;
     }
-    if (now() - peer.since < Math.max(electionTimeoutMs, graceMinMs) || !this.#canDoWithout(from)) return false;
+    if (now() - peer.since < thresholdsFor(electionTimeoutMs).oneWayMs || !this.#canDoWithout(from)) return false;
     if (!peer.isLogged) {
       const nodeId = nodeIdOf(from);
       const remedy = 'check its advertised address, its port and the certificates';

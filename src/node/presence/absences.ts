@@ -12,7 +12,9 @@ import type { Duty, DutyDeps } from '../duty.ts';
 import type { Disconnect, RollCallReply } from './messages.ts';
 import { RollCall, type RollCallDeps } from './roll-call.ts';
 
-export interface AbsencesDeps extends RollCallDeps, Pick<DutyDeps, 'table' | 'clock' | 'propose' | 'wake'> {}
+export interface AbsencesDeps
+  extends RollCallDeps,
+    Pick<DutyDeps, 'table' | 'clock' | 'electionTimeoutMs' | 'propose' | 'wake'> {}
 
 /** How long a disconnected session keeps its turn, in milliseconds. */
 const graceMs = 1_000;

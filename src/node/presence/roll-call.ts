@@ -5,7 +5,7 @@ import type { PeerSilence } from '../membership/peer-silence.ts';
 import type { Connections } from './connections.ts';
 import type { RollCallReply, RollCallRequest, SendPresence } from './messages.ts';
 
-export interface RollCallDeps extends Pick<DutyDeps, 'status' | 'electionTimeoutMs'> {
+export interface RollCallDeps extends Pick<DutyDeps, 'status' | 'thresholds'> {
   readonly connections: Pick<Connections, 'isRefusedBy' | 'nextSerial'>;
   readonly silence: Pick<PeerSilence, 'msOf'>;
   readonly sendPresence: SendPresence;
@@ -57,9 +57,9 @@ export class RollCall {
 
   /** A member that has been silent for an election timeout is not awaited, because it serves no client. */
   isComplete(now: number): boolean {
-    const { silence, electionTimeoutMs } = this.#deps;
+    const { silence, thresholds } = this.#deps;
     const isAwaited = (member: MemberId): boolean =>
-      !this.#links.has(member) && !this.isGone(member) && silence.msOf(member, now) < electionTimeoutMs;
+      !this.#links.has(member) && !this.isGone(member) && silence.msOf(member, now) < thresholds.silentMs;
     return this.#missing.size === 0 || !this.#members.some(isAwaited);
   }
 

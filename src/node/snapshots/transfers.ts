@@ -2,6 +2,7 @@ import type { MemberId } from '../../../raft/index.ts';
 import type { Store } from '../../../storage/index.ts';
 import type { FailedSnapshots } from '../../gateway/index.ts';
 import type { Packet, PeerTransport } from '../../transport/index.ts';
+import { thresholdsFor } from '../health/thresholds.ts';
 import type { RuntimeOptions } from '../options.ts';
 import { SnapshotFailures } from './failures.ts';
 import { IncomingSnapshot, type ReceivedSnapshot } from './receiver.ts';
@@ -19,9 +20,6 @@ export interface SnapshotTransfersDeps {
   readonly received: (from: MemberId, term: number, snapshot: ReceivedSnapshot) => void;
 }
 
-/** After this many election timeouts without a reply, a transfer fails. */
-const timeoutElections = 5;
-
 /** Sends and receives the snapshots of a node. */
 export class SnapshotTransfers {
   readonly #sender: SnapshotSender;
@@ -37,7 +35,7 @@ export class SnapshotTransfers {
       clock,
       level,
       chunkBytes: limits.snapshotChunkBytes,
-      timeoutMs: timings.electionTimeoutMs * timeoutElections,
+      timeoutMs: thresholdsFor(timings.electionTimeoutMs).snapshotSilentMs,
       ended: (to, failure) => {
         if (failure === undefined) this.#failures.delivered(to);
         else this.#failures.failed(to, failure);

@@ -1,7 +1,5 @@
 import type { LogIndex } from '../../../raft/index.ts';
-
-/** In limits: the most time that a slow commit adds. */
-const allowanceMax = 3;
+import { lagAllowanceMax } from '../health/thresholds.ts';
 
 /**
  * Which log entries a member must have stored by now. The time counts from the commit, and a slow commit adds as much as it
@@ -27,7 +25,7 @@ export class OverdueEntries {
 
   observe(commitIndex: LogIndex, lastIndex: LogIndex, now: number): void {
     if (commitIndex > this.#commitIndex) {
-      const allowanceMs = Math.min(now - (this.#sample?.since ?? now), allowanceMax * this.#limitMs);
+      const allowanceMs = Math.min(now - (this.#sample?.since ?? now), lagAllowanceMax * this.#limitMs);
       this.#due = [...this.#due, { index: commitIndex, at: now + this.#limitMs + allowanceMs }];
       this.#commitIndex = commitIndex;
     }

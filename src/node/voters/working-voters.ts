@@ -1,32 +1,22 @@
 import type { CoreStatus, LogIndex, MemberId, Term } from '../../../raft/index.ts';
 import { levelOfMessage } from '../../commands/index.ts';
-import { silentMsMax } from '../../gateway/index.ts';
+import type { DutyDeps } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
 import { describeUnfitness } from '../fitness/unfitness.ts';
+import { lagMsMax, workingWriteMsMax } from '../health/thresholds.ts';
 import { type Introductions, levelsOf } from '../levels/level-support.ts';
-import type { RuntimeOptions } from '../options.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { describeFaults, faults, spareAmong, votersIn } from './faults.ts';
 import { OverdueEntries } from './overdue-entries.ts';
 import { VoterLog } from './voter-log.ts';
 
-export interface WorkingVotersDeps {
-  readonly options: RuntimeOptions;
-  readonly status: () => CoreStatus;
+export interface WorkingVotersDeps extends Pick<DutyDeps, 'options' | 'thresholds' | 'status'> {
   readonly members: Introductions;
   readonly fitness: Pick<Fitness, 'writeAbove'>;
   readonly reads: Pick<ReadBarriers, 'ask'>;
   /** Tells a member that it should have the entries up to `index` by now. */
   readonly sendOverdue: (to: MemberId, index: LogIndex) => void;
 }
-
-/**
- * The longest write of a working voter. A leader steps down after that time. If all disks are faster, the cluster commits,
- * even if they exceed `diskStallTimeout`.
- */
-export const workingWriteMsMax = (
-  timings: Pick<RuntimeOptions['timings'], 'diskStallTimeoutMs' | 'electionTimeoutMs'>,
-): number => timings.diskStallTimeoutMs + timings.electionTimeoutMs;
 
 const noticeLevel = levelOfMessage('forwardedMessages', 'overdue');
 
@@ -59,9 +49,8 @@ export class WorkingVoters {
   constructor(deps: WorkingVotersDeps) {
     const { timings, logger, clock } = deps.options;
     this.#deps = deps;
-    // An entry can wait for one write and then needs another, both of which may take almost `diskStallTimeout`.
-    this.#limitMs = 3 * Math.max(1_000, timings.electionTimeoutMs, timings.diskStallTimeoutMs);
-    this.#log = new VoterLog(logger, 3 * Math.max(1_000, timings.electionTimeoutMs));
+    this.#limitMs = lagMsMax(timings);
+    this.#log = new VoterLog(logger, deps.thresholds.loggedFaultMs);
     this.#overdue = new OverdueEntries(this.#limitMs);
     this.#sweptAt = clock.now();
   }
@@ -96,7 +85,7 @@ export class WorkingVoters {
 
   /** Why a member does not work. A node that does not lead knows that only of itself. */
   faultOf(member: MemberId, status: CoreStatus): string | undefined {
-    const { fitness, members, options } = this.#deps;
+    const { fitness, members, options, thresholds } = this.#deps;
     if (member === status.self) {
       const stall = fitness.writeAbove(workingWriteMsMax(options.timings));
       if (stall !== undefined) return describeUnfitness(stall);
@@ -106,7 +95,7 @@ export class WorkingVoters {
     if (peer === undefined) return undefined;
     if (members.introductionOf(member) === undefined) return faults.disconnected;
     if (peer.reverted) return faults.reverted;
-    if (options.clock.now() - peer.contactAt > silentMsMax(options.timings.electionTimeoutMs)) return faults.silent;
+    if (options.clock.now() - peer.contactAt > thresholds.faultySilentMs) return faults.silent;
     return status.term === this.#term && peer.match < this.#dueIndex ? faults.late : undefined;
   }
 
@@ -127,7 +116,7 @@ export class WorkingVoters {
 
   /** Call it once per heartbeat interval. */
   sweep(status: CoreStatus, now: number): void {
-    this.#runMs += Math.min(now - this.#sweptAt, this.#deps.options.timings.electionTimeoutMs / 2);
+    this.#runMs += Math.min(now - this.#sweptAt, this.#deps.thresholds.countedGapMsMax);
     this.#sweptAt = now;
     if (status.term !== this.#term) {
       this.#term = status.term;
