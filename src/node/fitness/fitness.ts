@@ -1,5 +1,6 @@
 import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { AdminOutcome, CutOffMember, Delay, LeadQuestion } from '../../gateway/index.ts';
+import type { Fault, HangingDisk } from '../health/faults.ts';
 import type { RuntimeOptions } from '../options.ts';
 import { isDiskLow } from '../status/disk-watch.ts';
 import { OwnDelays, type OwnDelaysDeps } from './own-delays.ts';
@@ -141,9 +142,9 @@ export class Fitness {
   }
 
   /** What a leader sees of the sickness of another member. */
-  sicknessOf(member: MemberId): string | undefined {
+  sicknessOf(member: MemberId): Fault | undefined {
     const ms = this.#deps.status().role === 'leader' ? this.delays.slowAnswersOf(member) : undefined;
-    return ms === undefined ? undefined : `keeps the leader waiting ${Math.round(ms)} ms for its answers`;
+    return ms === undefined ? undefined : { cause: 'slow-answers', ms };
   }
 
   /** Undefined if this node, as a leader, has no reason of its own to look for a successor. */
@@ -272,7 +273,7 @@ export class Fitness {
   }
 
   /** Undefined unless the current write has taken longer than this. */
-  writeAbove(limitMs: number): Sickness | undefined {
+  writeAbove(limitMs: number): HangingDisk | undefined {
     const { writeMs } = this.#deps.driver;
     return writeMs > limitMs ? { cause: 'hanging-disk', ms: writeMs } : undefined;
   }

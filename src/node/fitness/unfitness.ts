@@ -1,4 +1,5 @@
 import { type Delay, sicknessTexts } from '../../gateway/index.ts';
+import { describeFault, type HangingDisk } from '../health/faults.ts';
 
 /** How fit a node is to lead, from best to worst. */
 export type Rank = 'healthy' | 'avoiding' | 'slow' | 'unable';
@@ -6,7 +7,7 @@ export type Rank = 'healthy' | 'avoiding' | 'slow' | 'unable';
 /** What is wrong with a node that runs. */
 export type Sickness =
   | Delay
-  | { readonly cause: 'hanging-disk'; readonly ms: number }
+  | HangingDisk
   | { readonly cause: 'full-disk'; readonly freeBytes: number }
   | { readonly cause: 'unreachable-leader'; readonly nodeId: string };
 
@@ -28,7 +29,7 @@ export function describeUnfitness(found: Unfitness): string {
     case 'links':
       return `${sicknessTexts.links} (a majority takes ${found.ms} ms or more to answer)`;
     case 'hanging-disk':
-      return `${sicknessTexts['hanging-disk']} (a write began ${Math.round(found.ms)} ms ago)`;
+      return describeFault(found);
     case 'full-disk':
       return `has too little disk space (${Math.floor(found.freeBytes / 2 ** 20)} MiB free)`;
     case 'unreachable-leader':
@@ -36,7 +37,7 @@ export function describeUnfitness(found: Unfitness): string {
     case 'avoiding':
       return 'has the option avoidLeadership (--avoid-leadership)';
     case 'stopping':
-      return 'is stopping';
+      return describeFault({ cause: 'stopping' });
     case 'no-majority':
       return 'is not connected to a majority of the voters';
     case 'just-started':

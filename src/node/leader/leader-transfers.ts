@@ -4,6 +4,7 @@ import type { Timer } from '../../platform/index.ts';
 import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
 import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
 import { describeUnfitness } from '../fitness/unfitness.ts';
+import type { Fault } from '../health/faults.ts';
 import { answersLeadQuestions } from '../levels/level-support.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
 import type { PeerSilence } from '../membership/peer-silence.ts';
@@ -159,14 +160,14 @@ export class LeaderTransfers implements Duty {
     return among.every((id) => this.#obstacleOf(id, now) !== undefined);
   }
 
-  #obstacleOf(member: MemberId, now: number, plan?: TransferPlan): string | undefined {
+  #obstacleOf(member: MemberId, now: number, plan?: TransferPlan): Fault | undefined {
     const { thresholds, members, silence, status } = this.#deps;
     // A sick leader hears rarely from healthy voters, too.
     const silenceMsMax = plan?.kind === 'sick' ? thresholds.silentMs : thresholds.successorSilentMs;
     const isHeard = silence.sinceContactMs(member, now) < silenceMsMax;
-    if (!isHeard || members.introductionOf(member) === undefined) return `${nodeIdOf(member)} does not answer`;
+    if (!isHeard || members.introductionOf(member) === undefined) return { cause: 'silent' };
     const isUpToDate = status().progress.some(({ id, mayVote }) => id === member && mayVote);
-    return isUpToDate ? undefined : `${nodeIdOf(member)} has not caught up with the log`;
+    return isUpToDate ? undefined : { cause: 'catching-up' };
   }
 
   #stopAsking(): void {

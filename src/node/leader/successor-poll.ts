@@ -1,7 +1,8 @@
-import { type MemberId, nodeIdOf } from '../../../raft/index.ts';
+import type { MemberId } from '../../../raft/index.ts';
 import type { AdminOutcome } from '../../gateway/index.ts';
 import type { DutyDeps } from '../duty.ts';
 import type { SuccessorCriteria } from '../fitness/fitness.ts';
+import { describeMember, type FaultOf } from '../health/faults.ts';
 
 interface SuccessorPollDeps extends Pick<DutyDeps, 'askMember'> {
   /** Voters other than this node. */
@@ -9,9 +10,9 @@ interface SuccessorPollDeps extends Pick<DutyDeps, 'askMember'> {
   /** The strictest first. */
   readonly criteria: readonly SuccessorCriteria[];
   /** Why the voter cannot become leader, whatever it would say. */
-  readonly obstacleOf: (voter: MemberId) => string | undefined;
+  readonly obstacleOf: FaultOf;
   /** Says that the voter answers slowly. A follower does not know that of itself, unless it probes its links. */
-  readonly sicknessOf: (voter: MemberId) => string | undefined;
+  readonly sicknessOf: FaultOf;
   /** False for a voter of an earlier release. */
   readonly canBeAsked: (voter: MemberId) => boolean;
   /** Called after `ask`, and after each answer. */
@@ -50,7 +51,7 @@ export class SuccessorPoll {
 
   /** Why each voter cannot become leader, if there is no `best`. */
   get reasons(): readonly string[] {
-    return this.#deps.among.map((voter) => this.#refusals.get(voter) ?? `${nodeIdOf(voter)} does not answer`);
+    return this.#deps.among.map((voter) => this.#refusals.get(voter) ?? describeMember(voter, { cause: 'silent' }));
   }
 
   /** Asks all voters that owe no answer. */
@@ -60,7 +61,7 @@ export class SuccessorPoll {
     for (const voter of among.filter((each) => !owing.has(each))) {
       const obstacle = obstacleOf(voter);
       if (obstacle === undefined) this.#askVoter(voter);
-      else this.#refusals.set(voter, obstacle);
+      else this.#refusals.set(voter, describeMember(voter, obstacle));
     }
     changed();
   }
@@ -70,7 +71,7 @@ export class SuccessorPoll {
     const sickness = sicknessOf(voter);
     for (const [rank, wanted] of criteria.entries()) {
       if (sickness !== undefined && wanted.delayMax !== undefined) {
-        this.#refusals.set(voter, `${nodeIdOf(voter)} ${sickness}`);
+        this.#refusals.set(voter, describeMember(voter, sickness));
       } else if (canBeAsked(voter)) {
         const candidacy = { voter, rank };
         this.#unanswered.add(candidacy);

@@ -1,5 +1,6 @@
 import { type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
+import { describeMember } from '../health/faults.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { hasStarted } from './member-view.ts';
 
@@ -97,9 +98,9 @@ export class PeerSilence implements Duty {
     const address = membersOf(this.#deps.status().configuration).find((each) => each.id === id)?.address;
     const isReverted = this.#deps.status().progress.some((peer) => peer.id === id && peer.reverted);
     const text = isReverted
-      ? 'has lost entries that it had stored, as after a start from an old copy of its disk: see "holdfast doctor"'
-      : `does not answer at ${address}: ${this.#remedyFor(id)}`;
-    this.#deps.logger.warn({ member, address }, `${member} ${text}`);
+      ? `${describeMember(id, { cause: 'reverted' })}, as after a start from an old copy of its disk: see "holdfast doctor"`
+      : `${describeMember(id, { cause: 'silent' })} at ${address}: ${this.#remedyFor(id)}`;
+    this.#deps.logger.warn({ member, address }, text);
   }
 
   #remedyFor(id: MemberId): string {

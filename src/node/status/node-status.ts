@@ -9,6 +9,7 @@ import {
 } from '../../../raft/index.ts';
 import type { LevelRange, MemberSettings } from '../../commands/index.ts';
 import type { NodeStatus } from '../../gateway/index.ts';
+import { describeFault, type Fault, type FaultOf } from '../health/faults.ts';
 
 interface StatusParts {
   readonly nodeId: string;
@@ -21,8 +22,8 @@ interface StatusParts {
   readonly addressOf: (member: MemberId) => string | undefined;
   /** The feature levels that a member has announced on an open connection. */
   readonly levelsOf: (member: MemberId) => LevelRange | undefined;
-  readonly sicknessOf: (member: MemberId) => string | undefined;
-  readonly faultOf: (member: MemberId, core: CoreStatus) => string | undefined;
+  readonly sicknessOf: FaultOf;
+  readonly faultOf: (member: MemberId, core: CoreStatus) => Fault | undefined;
   /** Replaces the role in the Raft core. */
   readonly stoppedAs: 'quarantined' | 'failed' | 'stopped' | undefined;
   readonly reason: string | undefined;
@@ -96,8 +97,7 @@ function membersIn(core: CoreStatus, parts: StatusParts): NodeStatus['members'] 
     ...(observers.includes(nodeIdOf(member.id)) ? { observer: true } : {}),
     matchIndex: matches.get(member.id),
     ...silence(silences.get(member.id)),
-    ...sicknessField(sicknessOf(member.id)),
-    ...faultField(faultOf(member.id, core)),
+    ...faultFields(sicknessOf(member.id), faultOf(member.id, core)),
     levels: levelsOf(member.id),
   }));
 }
@@ -106,7 +106,13 @@ function membersIn(core: CoreStatus, parts: StatusParts): NodeStatus['members'] 
 export const sicknessField = (sickness: string | undefined): Pick<NodeStatus, 'sickness'> =>
   sickness === undefined ? {} : { sickness };
 
-const faultField = (fault: string | undefined): { readonly fault?: string } => (fault === undefined ? {} : { fault });
+const faultFields = (
+  sickness: Fault | undefined,
+  fault: Fault | undefined,
+): { readonly sickness?: string; readonly fault?: string } => ({
+  ...(sickness && { sickness: describeFault(sickness) }),
+  ...(fault && { fault: describeFault(fault) }),
+});
 
 /** Absent if the member was never heard. */
 const silence = (ms: number | undefined): { readonly silentMs?: number } =>

@@ -2,8 +2,9 @@ import { type CoreStatus, type LogIndex, type MemberId, nodeIdOf } from '../../.
 import { type AdminOutcome, cannotBeSpared, type Failure } from '../../gateway/index.ts';
 import { type Duty, type DutyDeps, failureAtEnd, type LeadershipEnd } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
+import { describeFaults, type Fault } from '../health/faults.ts';
 import { answersLeadQuestions, type Introductions } from '../levels/level-support.ts';
-import { describeFaults, faults, spareAmong, votersIn } from './faults.ts';
+import { spareAmong, votersIn } from './majorities.ts';
 import type { WorkingVoters } from './working-voters.ts';
 
 export interface StopChecksDeps extends Pick<DutyDeps, 'status' | 'askMember'> {
@@ -80,7 +81,7 @@ export class StopChecks implements Duty {
     const { nodeId, answers } = check;
     const isOver = now >= check.until;
     const others = votersIn(configuration).filter((id) => nodeIdOf(id) !== nodeId);
-    const faultOf = (id: MemberId): string | undefined =>
+    const faultOf = (id: MemberId): Fault | undefined =>
       this.#faultOf(id, check, status) ?? (isOver ? missingProof(id, check, status) : undefined);
     const possible = others.filter((id) => faultOf(id) === undefined);
     if (spareAmong(configuration, (id) => possible.includes(id)) < 0) {
@@ -96,12 +97,12 @@ export class StopChecks implements Duty {
     this.#end(check, refusal({ code: 'NOT_READY', text }));
   }
 
-  #faultOf(voter: MemberId, { answers }: Check, status: CoreStatus): string | undefined {
+  #faultOf(voter: MemberId, { answers }: Check, status: CoreStatus): Fault | undefined {
     const { fitness, voters } = this.#deps;
     const answer = answers.get(voter);
     const code = answer?.ok === false ? answer.failure.code : undefined;
-    if (voter === status.self ? fitness.isStopping : code === 'SHUTTING_DOWN') return faults.stopping;
-    return voters.faultOf(voter, status) ?? (code === 'CONNECTION' ? faults.silent : undefined);
+    if (voter === status.self ? fitness.isStopping : code === 'SHUTTING_DOWN') return { cause: 'stopping' };
+    return voters.faultOf(voter, status) ?? (code === 'CONNECTION' ? { cause: 'silent' } : undefined);
   }
 
   #end(check: Check, outcome: AdminOutcome): void {
@@ -110,11 +111,11 @@ export class StopChecks implements Duty {
   }
 }
 
-function missingProof(voter: MemberId, { index, answers }: Check, status: CoreStatus): string | undefined {
+function missingProof(voter: MemberId, { index, answers }: Check, status: CoreStatus): Fault | undefined {
   const { self, durableIndex, progress } = status;
-  if (voter !== self && !answers.has(voter)) return faults.silent;
+  if (voter !== self && !answers.has(voter)) return { cause: 'silent' };
   const stored = voter === self ? durableIndex : (progress.find(({ id }) => id === voter)?.match ?? 0);
-  return stored < index ? faults.late : undefined;
+  return stored < index ? { cause: 'late' } : undefined;
 }
 
 const refusal = (failure: Failure): AdminOutcome => ({ ok: false, failure });

@@ -1,6 +1,7 @@
 import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { Logger } from '../../platform/index.ts';
-import { type FaultOf, votersIn } from './faults.ts';
+import { describeFault, type Fault, type FaultOf } from '../health/faults.ts';
+import { votersIn } from './majorities.ts';
 
 /** An outage that goes on is logged again after this many milliseconds, with its present reasons. */
 const repeatMs = 60_000;
@@ -43,7 +44,7 @@ export class VoterLog {
     this.#logger.warn({ commitIndex }, `nothing can be committed: ${reason()}`);
   }
 
-  #checkVoter(id: MemberId, fault: string | undefined, now: number): void {
+  #checkVoter(id: MemberId, fault: Fault | undefined, now: number): void {
     const known = this.#faulty.get(id);
     const voter = nodeIdOf(id);
     if (fault === undefined) {
@@ -53,7 +54,7 @@ export class VoterLog {
       this.#faulty.set(id, { since: now, isLogged: false });
     } else if (!known.isLogged && now - known.since >= this.#graceMs) {
       known.isLogged = true;
-      this.#logger.warn({ voter }, `voter ${voter} does not work: it ${fault}`);
+      this.#logger.warn({ voter }, `voter ${voter} does not work: it ${describeFault(fault)}`);
     }
   }
 }

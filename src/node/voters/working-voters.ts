@@ -2,11 +2,11 @@ import type { CoreStatus, LogIndex, MemberId, Term } from '../../../raft/index.t
 import { levelOfMessage } from '../../commands/index.ts';
 import type { DutyDeps } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
-import { describeUnfitness } from '../fitness/unfitness.ts';
+import { describeFaults, type Fault } from '../health/faults.ts';
 import { lagMsMax, workingWriteMsMax } from '../health/thresholds.ts';
 import { type Introductions, levelsOf } from '../levels/level-support.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
-import { describeFaults, faults, spareAmong, votersIn } from './faults.ts';
+import { spareAmong, votersIn } from './majorities.ts';
 import { OverdueEntries } from './overdue-entries.ts';
 import { VoterLog } from './voter-log.ts';
 
@@ -84,19 +84,19 @@ export class WorkingVoters {
   }
 
   /** Why a member does not work. A node that does not lead knows that only of itself. */
-  faultOf(member: MemberId, status: CoreStatus): string | undefined {
+  faultOf(member: MemberId, status: CoreStatus): Fault | undefined {
     const { fitness, members, options, thresholds } = this.#deps;
     if (member === status.self) {
       const stall = fitness.writeAbove(workingWriteMsMax(options.timings));
-      if (stall !== undefined) return describeUnfitness(stall);
-      return this.#isBehind(status) ? faults.late : undefined;
+      if (stall !== undefined) return stall;
+      return this.#isBehind(status) ? { cause: 'late' } : undefined;
     }
     const peer = status.progress.find(({ id }) => id === member);
     if (peer === undefined) return undefined;
-    if (members.introductionOf(member) === undefined) return faults.disconnected;
-    if (peer.reverted) return faults.reverted;
-    if (options.clock.now() - peer.contactAt > thresholds.faultySilentMs) return faults.silent;
-    return status.term === this.#term && peer.match < this.#dueIndex ? faults.late : undefined;
+    if (members.introductionOf(member) === undefined) return { cause: 'disconnected' };
+    if (peer.reverted) return { cause: 'reverted' };
+    if (options.clock.now() - peer.contactAt > thresholds.faultySilentMs) return { cause: 'silent' };
+    return status.term === this.#term && peer.match < this.#dueIndex ? { cause: 'late' } : undefined;
   }
 
   /** A leader says that this node should have the entries up to `index` by now. */
@@ -158,10 +158,10 @@ export class WorkingVoters {
   }
 
   /** How a voter without a known fault contributes to an outage. */
-  #blockageBy(voter: MemberId, { self, progress, durableIndex, lastIndex }: CoreStatus): string | undefined {
-    if (voter !== self && this.#deps.members.introductionOf(voter) === undefined) return faults.disconnected;
+  #blockageBy(voter: MemberId, { self, progress, durableIndex, lastIndex }: CoreStatus): Fault | undefined {
+    if (voter !== self && this.#deps.members.introductionOf(voter) === undefined) return { cause: 'disconnected' };
     const stored = voter === self ? durableIndex : progress.find(({ id }) => id === voter)?.match;
-    return stored !== undefined && stored < lastIndex ? faults.late : undefined;
+    return stored !== undefined && stored < lastIndex ? { cause: 'late' } : undefined;
   }
 
   /** Undefined if the member is not connected. */
