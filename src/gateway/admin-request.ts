@@ -63,7 +63,7 @@ interface StopQuestion {
   readonly nodeId: string;
 }
 
-/** A leader asks a voter whether it can become leader. */
+/** Whether a voter can become leader. The other questions of `src/node/health/questions.ts` travel in this form too. */
 export interface LeadQuestion {
   readonly kind: 'can-lead';
   /** Also if it has the option `avoidLeadership`. */

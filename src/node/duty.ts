@@ -3,6 +3,7 @@ import type { Command, TableEvent } from '../commands/index.ts';
 import { type AdminOutcome, type AdminRequest, type Failure, leaderChanged } from '../gateway/index.ts';
 import type { Clock, Logger } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
+import type { AskPeer } from './health/questions.ts';
 import type { Thresholds } from './health/thresholds.ts';
 import type { RuntimeOptions } from './options.ts';
 
@@ -45,6 +46,8 @@ export interface DutyDeps {
   readonly propose: (command: Command, refused: () => void) => void;
   /** Sends a request to another member, whatever its role. */
   readonly askMember: (member: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void) => void;
+  /** Like `askMember`, for a question about the health of that member. */
+  readonly askPeer: AskPeer;
   /** Requests a turn. */
   readonly wake: () => void;
 }

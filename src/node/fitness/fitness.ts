@@ -1,6 +1,7 @@
 import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
-import type { AdminOutcome, CutOffMember, Delay, LeadQuestion } from '../../gateway/index.ts';
+import type { AdminOutcome, CutOffMember, Delay } from '../../gateway/index.ts';
 import type { Fault, HangingDisk } from '../health/faults.ts';
+import { probingDelay, type ReceivedQuestion, type SuccessorCriteria } from '../health/questions.ts';
 import type { RuntimeOptions } from '../options.ts';
 import { isDiskLow } from '../status/disk-watch.ts';
 import { OwnDelays, type OwnDelaysDeps } from './own-delays.ts';
@@ -11,9 +12,6 @@ export interface FitnessDeps extends Omit<OwnDelaysDeps, 'timings'> {
   /** As a leader, this node would let sessions wait: see `ReturnWait`. */
   readonly hasJustReturned: (now: number) => boolean;
 }
-
-/** What a voter must be like to become leader. */
-export type SuccessorCriteria = Omit<LeadQuestion, 'kind'>;
 
 /** Why a leader wants a successor, and what it asks of one. */
 export interface TransferPlan {
@@ -194,21 +192,27 @@ export class Fitness {
     return this.#brokenLinkProbation('equallySlow', now) === undefined ? undefined : this.#brokenLink?.nodeId;
   }
 
-  /** Answers a leader that looks for a successor. A refusal says why, and has the code `SHUTTING_DOWN` if this node stops. */
-  answer({ mayAvoid, delayMax, without }: SuccessorCriteria): AdminOutcome {
-    const { nodeId, avoidsLeadership, clock } = this.#deps.options;
-    const now = clock.now();
-    const isUnwilling = avoidsLeadership === true && !mayAvoid;
-    const reason: Unfitness | undefined = isUnwilling
-      ? { cause: 'avoiding' }
-      : (this.#inability(now, without) ?? this.#delayAbove(delayMax, now));
+  /** A refusal says why, and has the code `SHUTTING_DOWN` if this node stops. */
+  answer(question: ReceivedQuestion): AdminOutcome {
+    const { nodeId, clock } = this.#deps.options;
+    const reason = this.#objectionTo(question, clock.now());
+    if (reason === undefined) return { ok: true };
     const code = this.#isStopping ? 'SHUTTING_DOWN' : 'NOT_READY';
-    if (reason !== undefined) return { ok: false, failure: { code, text: `${nodeId} ${describeUnfitness(reason)}` } };
+    return { ok: false, failure: { code, text: `${nodeId} ${describeUnfitness(reason)}` } };
+  }
+
+  #objectionTo(question: ReceivedQuestion, now: number): Unfitness | undefined {
+    if (question.kind === 'start-probing') return this.#inability(now) ?? this.#delayAbove(probingDelay, now);
+    const { mayAvoid } = question;
+    if (this.#deps.options.avoidsLeadership === true && !mayAvoid) return { cause: 'avoiding' };
+    if (question.kind === 'can-do-without') return this.#unavailability(question.nodeId);
+    const { delayMax } = question;
+    const reason = this.#inability(now) ?? this.#delayAbove(delayMax, now);
     // Of the criteria of a slow leader, those with `mayAvoid` tell its delay.
-    if (mayAvoid && typeof delayMax === 'object' && delayMax.cause === 'loop') {
+    if (reason === undefined && mayAvoid && typeof delayMax === 'object' && delayMax.cause === 'loop') {
       this.#relieved = { ms: fasterBy * delayMax.ms, at: now, work: 0 };
     }
-    return { ok: true };
+    return reason;
   }
 
   /**
@@ -224,14 +228,16 @@ export class Fitness {
     return slowness.ms < fasterBy * this.#relieved.ms;
   }
 
-  #inability(now: number, without: string | undefined): Unfitness | undefined {
-    const { options, hasJustReturned } = this.#deps;
+  #unavailability(without?: string): Unfitness | undefined {
     if (this.#isStopping) return { cause: 'stopping' };
-    if (!this.#reachesMajorityWithout(without)) return { cause: 'no-majority' };
-    if (without !== undefined) return undefined;
-    const disk = this.#lackOfSpace ?? this.writeAbove(options.timings.diskStallTimeoutMs / 2);
-    if (disk !== undefined) return disk;
-    return hasJustReturned(now) ? { cause: 'just-started' } : undefined;
+    return this.#reachesMajorityWithout(without) ? undefined : { cause: 'no-majority' };
+  }
+
+  #inability(now: number): Unfitness | undefined {
+    const { options, hasJustReturned } = this.#deps;
+    const found =
+      this.#unavailability() ?? this.#lackOfSpace ?? this.writeAbove(options.timings.diskStallTimeoutMs / 2);
+    return found ?? (hasJustReturned(now) ? { cause: 'just-started' } : undefined);
   }
 
   #delayAbove(delayMax: SuccessorCriteria['delayMax'], now: number): Unfitness | undefined {

@@ -4,7 +4,7 @@ import { answersLeadQuestions } from '../levels/level-support.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { DelayHistory } from './delay-history.ts';
 
-export interface RoundTripsDeps extends Pick<DutyDeps, 'clock' | 'status' | 'askMember'> {
+export interface RoundTripsDeps extends Pick<DutyDeps, 'clock' | 'status' | 'askPeer'> {
   readonly members: Pick<PeerRegistry, 'introductionOf'>;
 }
 
@@ -40,9 +40,9 @@ export class RoundTrips {
     if (link?.awaited !== undefined && round >= link.awaited.round) this.#onAnswer(link);
   }
 
-  /** Sends a probe to each voter that has none under way. The probe is `can-lead`, which members answer in every role. */
+  /** Sends a probe to each voter that has none under way. */
   probe({ self, configuration }: CoreStatus, now: number): void {
-    const { members, askMember } = this.#deps;
+    const { members, askPeer } = this.#deps;
     for (const { id } of configuration.voters) {
       if (id === self) continue;
       const link = this.#linkTo(id);
@@ -55,19 +55,18 @@ export class RoundTrips {
         continue;
       }
       link.isProbeUnderWay = true;
-      askMember(id, { kind: 'can-lead', mayAvoid: true }, (answer) => {
+      askPeer(id, { kind: 'ping' }, (answer) => {
         link.isProbeUnderWay = false;
         if (answer.ok || answer.failure.code !== 'CONNECTION') this.#onAnswer(link);
       });
     }
   }
 
-  /** Any question about its links makes a voter probe for a while. The answers do not matter. */
   askVotersToProbe({ configuration }: CoreStatus): void {
-    const { members, askMember } = this.#deps;
+    const { members, askPeer } = this.#deps;
     for (const { id } of configuration.voters) {
       if (!answersLeadQuestions(members.introductionOf(id) ?? {})) continue;
-      askMember(id, { kind: 'can-lead', mayAvoid: true, delayMax: { cause: 'links', ms: 1 } }, () => undefined);
+      askPeer(id, { kind: 'start-probing' }, () => undefined);
     }
   }
 

@@ -6,6 +6,7 @@ import { Bootstrap } from '../bootstrap/bootstrap.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { DutyDeps, LeadershipEnd } from '../duty.ts';
 import { Fitness } from '../fitness/fitness.ts';
+import { decodeQuestion, encodeQuestion } from '../health/questions.ts';
 import { thresholdsFor } from '../health/thresholds.ts';
 import { AddressPauses } from '../membership/address-writer.ts';
 import type { ProposeChange } from '../membership/member-proposals.ts';
@@ -113,7 +114,7 @@ export class LeaderServices {
 
   /** Answers the questions of other members in every role. Changes the cluster only if this node leads. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
-    if (request.kind === 'can-lead') return done(this.fitness.answer(request));
+    if (request.kind === 'can-lead') return done(this.fitness.answer(decodeQuestion(request)));
     if (request.kind === 'transfer' && request.cutOff !== undefined && this.#deps.core.role !== 'leader') {
       return this.#transferRequests.relay(request.cutOff, done);
     }
@@ -210,6 +211,7 @@ export class LeaderServices {
       options,
       table,
       askMember,
+      askPeer: (member, question, done) => askMember(member, encodeQuestion(question), done),
       clock: options.clock,
       logger: options.logger,
       electionTimeoutMs: options.timings.electionTimeoutMs,

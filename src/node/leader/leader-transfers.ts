@@ -102,12 +102,12 @@ export class LeaderTransfers implements Duty {
 
   /** Call it only while no other attempt is under way. `done` may be called within this call. */
   start(among: readonly MemberId[], plan: TransferPlan, done: (end: TransferEnd) => void): void {
-    const { electionTimeoutMs, askMember, clock, members, fitness } = this.#deps;
+    const { electionTimeoutMs, askPeer, clock, members, fitness } = this.#deps;
     const now = clock.now();
     const poll = new SuccessorPoll({
       among,
       criteria: plan.criteria,
-      askMember,
+      askPeer,
       obstacleOf: (id) => this.#obstacleOf(id, clock.now(), plan),
       sicknessOf: (id) => fitness.sicknessOf(id),
       canBeAsked: (id) => answersLeadQuestions(members.introductionOf(id) ?? {}),

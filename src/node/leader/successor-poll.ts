@@ -1,10 +1,10 @@
 import type { MemberId } from '../../../raft/index.ts';
 import type { AdminOutcome } from '../../gateway/index.ts';
 import type { DutyDeps } from '../duty.ts';
-import type { SuccessorCriteria } from '../fitness/fitness.ts';
 import { describeMember, type FaultOf } from '../health/faults.ts';
+import type { SuccessorCriteria } from '../health/questions.ts';
 
-interface SuccessorPollDeps extends Pick<DutyDeps, 'askMember'> {
+interface SuccessorPollDeps extends Pick<DutyDeps, 'askPeer'> {
   /** Voters other than this node. */
   readonly among: readonly MemberId[];
   /** The strictest first. */
@@ -67,7 +67,7 @@ export class SuccessorPoll {
   }
 
   #askVoter(voter: MemberId): void {
-    const { criteria, sicknessOf, canBeAsked, askMember } = this.#deps;
+    const { criteria, sicknessOf, canBeAsked, askPeer } = this.#deps;
     const sickness = sicknessOf(voter);
     for (const [rank, wanted] of criteria.entries()) {
       if (sickness !== undefined && wanted.delayMax !== undefined) {
@@ -75,7 +75,7 @@ export class SuccessorPoll {
       } else if (canBeAsked(voter)) {
         const candidacy = { voter, rank };
         this.#unanswered.add(candidacy);
-        askMember(voter, { kind: 'can-lead', ...wanted }, (answer) => this.#onAnswer(candidacy, answer));
+        askPeer(voter, { kind: 'can-take-over', ...wanted }, (answer) => this.#onAnswer(candidacy, answer));
       } else {
         this.#accept({ voter, rank: rank + unaskedPenalty });
       }

@@ -3,8 +3,8 @@ import { answersLeadQuestions } from '../levels/level-support.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 
 /**
- * Finds out which other voters are about to stop. The leader asks whether they can lead, which such a voter refuses with
- * `SHUTTING_DOWN`. One of release 0.3.0 does not, so the leader notices its stop only when its connections close.
+ * Finds out which other voters are about to stop. One of release 0.3.0 does not say so, and the leader notices its stop only
+ * when its connections close.
  */
 export class StoppingVoters {
   readonly #deps: MembershipDeps;
@@ -24,13 +24,13 @@ export class StoppingVoters {
 
   /** Asks those of these voters that are connected and owe no answer. */
   ask(voters: readonly Member[]): void {
-    const { members, askMember, clock, status } = this.#deps;
+    const { members, askPeer, clock, status } = this.#deps;
     const { self } = status();
     for (const { id } of voters) {
       const hello = id === self ? undefined : members.introductionOf(id);
       if (hello === undefined || !answersLeadQuestions(hello) || this.#unanswered.has(id)) continue;
       this.#unanswered.add(id);
-      askMember(id, { kind: 'can-lead', mayAvoid: true }, (answer) => {
+      askPeer(id, { kind: 'is-stopping' }, (answer) => {
         this.#unanswered.delete(id);
         if (!answer.ok && answer.failure.code === 'SHUTTING_DOWN') this.#last = { id, at: clock.now() };
       });

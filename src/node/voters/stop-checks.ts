@@ -7,7 +7,7 @@ import { answersLeadQuestions, type Introductions } from '../levels/level-suppor
 import { spareAmong, votersIn } from './majorities.ts';
 import type { WorkingVoters } from './working-voters.ts';
 
-export interface StopChecksDeps extends Pick<DutyDeps, 'status' | 'askMember'> {
+export interface StopChecksDeps extends Pick<DutyDeps, 'status' | 'askPeer'> {
   readonly members: Introductions;
   readonly fitness: Pick<Fitness, 'isStopping'>;
   readonly voters: Pick<WorkingVoters, 'faultOf'>;
@@ -20,7 +20,7 @@ interface Check {
   /** The first entry after the question. */
   readonly index: LogIndex;
   readonly until: number;
-  /** What the other voters have said to `can-lead`. */
+  /** What the other voters have said to `can-do-without`. */
   readonly answers: Map<MemberId, AdminOutcome>;
   readonly done: (outcome: AdminOutcome) => void;
 }
@@ -48,7 +48,7 @@ export class StopChecks implements Duty {
   start(nodeId: string, now: number, done: Check['done']): void {
     if (this.#open.size >= openMax)
       return done(refusal({ code: 'OVERLOADED', text: 'the leader has too many such questions' }));
-    const { status, members, askMember } = this.#deps;
+    const { status, members, askPeer } = this.#deps;
     const { lastIndex, configuration, self } = status();
     const answers = new Map<MemberId, AdminOutcome>();
     this.#open.add({ nodeId, index: lastIndex + 1, until: now + proofMs, answers, done });
@@ -56,7 +56,7 @@ export class StopChecks implements Duty {
       const hello = id === self || nodeIdOf(id) === nodeId ? undefined : members.introductionOf(id);
       if (hello === undefined) continue;
       if (!answersLeadQuestions(hello)) answers.set(id, { ok: true });
-      else askMember(id, { kind: 'can-lead', mayAvoid: true, without: nodeId }, (answer) => answers.set(id, answer));
+      else askPeer(id, { kind: 'can-do-without', nodeId, mayAvoid: true }, (answer) => answers.set(id, answer));
     }
   }
 
