@@ -3,6 +3,7 @@ import type { Command, TableEvent } from '../commands/index.ts';
 import { type AdminOutcome, type AdminRequest, type Failure, leaderChanged } from '../gateway/index.ts';
 import type { Clock, Logger } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
+import type { PeerHealth } from './health/peer-health.ts';
 import type { AskPeer } from './health/questions.ts';
 import type { Thresholds } from './health/thresholds.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -40,6 +41,7 @@ export interface DutyDeps {
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
   readonly thresholds: Thresholds;
+  readonly health: PeerHealth;
   readonly status: () => CoreStatus;
   readonly table: () => Table;
   /** Adds a command to the next log entry. `refused` is called if the command certainly did not enter the log. */

@@ -16,8 +16,8 @@ import { AutomaticMembers } from '../membership/automatic-members.ts';
 import { LeaveRequests } from '../membership/leave-requests.ts';
 import { MemberChanges } from '../membership/member-changes.ts';
 import { MemberProposals, type MembershipDeps, type ProposeChange } from '../membership/member-proposals.ts';
-import { PeerSilence } from '../membership/peer-silence.ts';
 import type { Replacements } from '../membership/replacements.ts';
+import { SilenceLog } from '../membership/silence-log.ts';
 import { VoterKeeper } from '../membership/voter-keeper.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { Absences, type AbsencesDeps } from '../presence/absences.ts';
@@ -67,24 +67,23 @@ export class LeaderDuties {
   #having: Readonly<Record<'flush' | 'onEvent' | 'executed' | 'turnEnded', readonly Duty[]>> | undefined;
 
   constructor(deps: LeaderDutiesDeps) {
-    const { bootstrap, table } = deps;
-    const silence = new PeerSilence(deps);
+    const { bootstrap, table, health } = deps;
+    health.elected();
     const membership: MembershipDeps = {
       ...deps,
-      silence,
       settings: () => table().memberSettings,
       founders: () => table().founders,
       proposals: new MemberProposals(deps, () => bootstrap.fixesVoters || this.#changes.isWritingSettings),
     };
     this.#deps = deps;
     this.term = deps.core.term;
-    this.transfers = new LeaderTransfers({ ...deps, silence });
+    this.transfers = new LeaderTransfers(deps);
     this.#deadlines = new SessionDeadlines({
       sweepIntervalMs: deps.options.timings.heartbeatIntervalMs,
       ...deps,
       serves: (session) => bootstrap.serves(session),
     });
-    this.absences = new Absences({ ...deps, silence });
+    this.absences = new Absences(deps);
     this.limits = new LimitDeadlines(deps);
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
@@ -98,7 +97,8 @@ export class LeaderDuties {
       new ExpiryLog({ ...deps, silentMsOf: (session) => this.#deadlines.silentMsOf(session) }),
       this.limits,
       // Before the duties that ask it.
-      silence,
+      health,
+      new SilenceLog(deps),
       this.absences,
       this.#leaves,
       this.#keeper,

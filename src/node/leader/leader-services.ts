@@ -1,4 +1,4 @@
-import type { Configuration, Core } from '../../../raft/index.ts';
+import type { Configuration, Core, CoreStatus } from '../../../raft/index.ts';
 import type { Command, CommandFilter, Founders, TableEvent } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest, BeatHandler, SessionHeartbeat } from '../../gateway/index.ts';
 import type { Logger } from '../../platform/index.ts';
@@ -6,6 +6,7 @@ import { Bootstrap } from '../bootstrap/bootstrap.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { DutyDeps, LeadershipEnd } from '../duty.ts';
 import { Fitness } from '../fitness/fitness.ts';
+import { PeerHealth } from '../health/peer-health.ts';
 import { decodeQuestion, encodeQuestion } from '../health/questions.ts';
 import { thresholdsFor } from '../health/thresholds.ts';
 import { AddressPauses } from '../membership/address-writer.ts';
@@ -171,6 +172,7 @@ export class LeaderServices {
     this.voters.sweep(status, now);
     this.#search.sweep(status, this.#duties?.transfers, now);
     this.#transferRequests.sweep(status, now);
+    this.#dutiesDeps.health.forgetFormerMembers();
   }
 
   /** See `LeaderTransfers.resign`. */
@@ -206,7 +208,9 @@ export class LeaderServices {
     duties.administer(request, done);
   }
 
-  #dutyDeps({ options, core, driver, table, askMember }: LeaderServicesDeps): DutyDeps {
+  #dutyDeps({ options, core, driver, table, members, askMember }: LeaderServicesDeps): DutyDeps {
+    const thresholds = thresholdsFor(options.timings.electionTimeoutMs);
+    const status = (): CoreStatus => core.status;
     return {
       options,
       table,
@@ -215,8 +219,9 @@ export class LeaderServices {
       clock: options.clock,
       logger: options.logger,
       electionTimeoutMs: options.timings.electionTimeoutMs,
-      thresholds: thresholdsFor(options.timings.electionTimeoutMs),
-      status: () => core.status,
+      thresholds,
+      health: new PeerHealth({ thresholds, status, introductionOf: (member) => members.introductionOf(member) }),
+      status,
       propose: (command, refused) =>
         this.proposals.add([command], (receipt) => {
           if (receipt !== 'accepted') refused();

@@ -7,7 +7,6 @@ import { describeUnfitness } from '../fitness/unfitness.ts';
 import type { Fault } from '../health/faults.ts';
 import { answersLeadQuestions } from '../levels/level-support.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
-import type { PeerSilence } from '../membership/peer-silence.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { SuccessorPoll } from './successor-poll.ts';
 
@@ -15,7 +14,6 @@ type Done = (outcome: AdminOutcome) => void;
 
 export interface LeaderTransfersDeps extends DutyDeps {
   readonly members: Pick<PeerRegistry, 'introductionOf'>;
-  readonly silence: PeerSilence;
   readonly fitness: Pick<Fitness, 'planOnRequest' | 'planFor' | 'transferredFor' | 'sicknessOf' | 'stall'>;
   /** Lets the Raft core hand leadership to this voter, or else to the one with the longest log. */
   readonly transferTo: (member: MemberId | undefined, isFinal: boolean) => void;
@@ -141,12 +139,12 @@ export class LeaderTransfers implements Duty {
 
   /** An attempt has succeeded if this node steps down, no matter which node is elected then. */
   close(end: LeadershipEnd): void {
-    const { fitness, logger, silence } = this.#deps;
+    const { fitness, logger, health } = this.#deps;
     const { stall } = fitness;
     this.#resignation?.cancel();
     if (end === 'stepped-down' && stall !== undefined)
       logger.warn({}, `this node has stopped leading: it ${describeUnfitness(stall)}`);
-    else if (end === 'stepped-down' && silence.missesMajority) {
+    else if (end === 'stepped-down' && health.missesMajority) {
       logger.warn({}, 'this node has stopped leading: no majority of the voters answers it. See "holdfast doctor"');
     }
     if (end === 'stepped-down') return this.#end({ kind: 'transferred' });
@@ -161,10 +159,10 @@ export class LeaderTransfers implements Duty {
   }
 
   #obstacleOf(member: MemberId, now: number, plan?: TransferPlan): Fault | undefined {
-    const { thresholds, members, silence, status } = this.#deps;
+    const { thresholds, members, health, status } = this.#deps;
     // A sick leader hears rarely from healthy voters, too.
     const silenceMsMax = plan?.kind === 'sick' ? thresholds.silentMs : thresholds.successorSilentMs;
-    const isHeard = silence.sinceContactMs(member, now) < silenceMsMax;
+    const isHeard = health.of(member).sinceContactMs(now) < silenceMsMax;
     if (!isHeard || members.introductionOf(member) === undefined) return { cause: 'silent' };
     const isUpToDate = status().progress.some(({ id, mayVote }) => id === member && mayVote);
     return isUpToDate ? undefined : { cause: 'catching-up' };

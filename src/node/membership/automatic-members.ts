@@ -155,7 +155,7 @@ export class AutomaticMembers implements Duty {
   #surplusStandby({ voters, learners }: Configuration, now: number): Member | undefined {
     const { settings, founders } = this.#deps;
     if (!settings().hasAutoVoters) return undefined;
-    const isHeard = ({ id }: Member): boolean => this.#deps.silence.msOf(id, now) < presentMs;
+    const isHeard = ({ id }: Member): boolean => this.#deps.health.of(id).silentMs(now) < presentMs;
     const standbys = learners.filter(
       (each) => isHeard(each) && this.#isConnected(each.id) && !this.#isObserver(each.id),
     );
@@ -216,12 +216,12 @@ export class AutomaticMembers implements Duty {
 
   /** A standby that can never vote is not waited for as long. */
   #isForgotten(member: MemberId, now: number): boolean {
-    const { founders, silence, settings, options } = this.#deps;
+    const { founders, health, settings, options } = this.#deps;
     const couldVote = options.onlyFoundersVote !== true || founders()?.nodeIds.includes(nodeIdOf(member)) === true;
-    return silence.msOf(member, now) >= (couldVote ? forgetFactor : 1) * settings().deadAfterMs;
+    return health.of(member).silentMs(now) >= (couldVote ? forgetFactor : 1) * settings().deadAfterMs;
   }
 
   #isGone(member: MemberId, now: number): boolean {
-    return this.#deps.silence.msOf(member, now) >= this.#deps.settings().deadAfterMs;
+    return this.#deps.health.of(member).silentMs(now) >= this.#deps.settings().deadAfterMs;
   }
 }

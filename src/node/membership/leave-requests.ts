@@ -100,7 +100,7 @@ export class LeaveRequests implements Duty {
 
   /** Proposes the next step for this member, or refuses its request. Returns whether it has proposed one. */
   #remove(member: Member, request: LeaveRequest, now: number): boolean {
-    const { status, settings, founders, silence, thresholds, electionTimeoutMs } = this.#deps;
+    const { status, settings, founders, health, thresholds, electionTimeoutMs } = this.#deps;
     const { voters, learners } = status().configuration;
     if (!voters.includes(member))
       return this.#propose([{ change: { kind: 'remove-learner', member: member.id } }]) === 'proposed';
@@ -114,7 +114,7 @@ export class LeaveRequests implements Duty {
     const stepTo = (next: readonly Member[]): Step => this.#stepTo(next, { request, staying, view });
     const steps = staying.map((standby) => stepTo([...others, standby]));
     const isCatchingUp = (standby: Member): boolean =>
-      stays(standby) && !ready.includes(standby) && silence.msOf(standby.id, now) < thresholds.silentMs;
+      stays(standby) && !ready.includes(standby) && health.of(standby.id).silentMs(now) < thresholds.silentMs;
     const expectsStandby = standbysIn(status(), settings()).some(isCatchingUp);
     // An even number of voters survives no more failures than the odd number below it. But a fleet grows again by itself.
     const areEnough = others.length % 2 === 1 || (founders() !== undefined && others.length >= fleetVotersMin);

@@ -170,7 +170,7 @@ export class MemberChanges implements Duty {
   }
 
   #continue(now: number): void {
-    const { proposals, silence } = this.#deps;
+    const { proposals, health } = this.#deps;
     const open = this.#open;
     if (open === undefined || open.isWriting) return;
     const next = this.#nextOf(open, now);
@@ -178,7 +178,7 @@ export class MemberChanges implements Duty {
     if (now - open.startedAt >= requestMsMax[open.request.kind]) {
       return this.#end({ code: 'NOT_READY', text: 'the change takes too long: see "holdfast members", and try again' });
     }
-    if (next === 'wait' || !proposals.isIdle || !silence.knowsWhoIsSilent(now)) return;
+    if (next === 'wait' || !proposals.isIdle || !health.knowsWhoIsSilent(now)) return;
     if ('code' in next) return this.#end(next);
     if ('settings' in next) return this.#write(open, next.settings);
     const proposed = proposals.propose(next, (answer) => this.#answered(open, next, answer, now));
@@ -238,7 +238,7 @@ export class MemberChanges implements Duty {
       const wanted = settings.hasAutoVoters ? votersFor(present) - configuration.voters.length : learners.length;
       if (wanted > 0 && learners.length > 0) return setVoters([...configuration.voters, ...learners.slice(0, wanted)]);
     }
-    return learners.some(({ id }) => this.#deps.silence.isSilent(id, view.now)) ? 'wait' : 'done';
+    return learners.some(({ id }) => this.#deps.health.of(id).isSilent(view.now)) ? 'wait' : 'done';
   }
 
   /** What is needed until the node is at least a learner; undefined if it is. */
@@ -249,7 +249,7 @@ export class MemberChanges implements Duty {
     const isOther = joining !== undefined && member?.id !== memberId(nodeId, joining.incarnation);
     if (member !== undefined) {
       // Only a new data directory asks to join, so that of the member is lost.
-      if (!isOther || !this.#deps.silence.isSilent(member.id, view.now)) return undefined;
+      if (!isOther || !this.#deps.health.of(member.id).isSilent(view.now)) return undefined;
       if (view.configuration.learners.some(({ id }) => id === member.id)) {
         return { kind: 'remove-learner', member: member.id };
       }
@@ -283,7 +283,7 @@ export class MemberChanges implements Duty {
       this.#deps.members.joinRequestOf(nodeId) !== undefined;
     const unknown = nodeIds.find((nodeId) => !isKnown(nodeId));
     if (unknown !== undefined) return invalid(`no member is called ${unknown}: members are ${namesOf(members)}`);
-    const running = force ? undefined : named.find(({ id }) => !this.#deps.silence.isSilent(id, view.now));
+    const running = force ? undefined : named.find(({ id }) => !this.#deps.health.of(id).isSilent(view.now));
     if (running !== undefined) {
       const name = nodeIdOf(running.id);
       return invalid(`${name} is running: stop it first, or remove it nevertheless with --force (force: true)`);
@@ -300,7 +300,7 @@ export class MemberChanges implements Duty {
     const { voters } = view.configuration;
     if (voters.length === wanted) return 'done';
     const founders = this.#deps.founders();
-    const present = byPreference(voters, view, this.#deps.silence);
+    const present = byPreference(voters, view, this.#deps.health);
     if (voters.length > wanted) return setVoters(chooseVoters(present, wanted, founders));
     const learners = this.#standbys(view);
     const missing = wanted - voters.length;
@@ -327,15 +327,15 @@ export class MemberChanges implements Duty {
 
   /** Running members that replicate and may vote, the most up-to-date first. */
   #standbys(view: View): readonly Member[] {
-    const { settings, silence } = this.#deps;
-    const running = standbysIn(view, settings()).filter(({ id }) => !silence.isSilent(id, view.now));
-    return byPreference(running, view, silence);
+    const { settings, health } = this.#deps;
+    const running = standbysIn(view, settings()).filter(({ id }) => !health.of(id).isSilent(view.now));
+    return byPreference(running, view, health);
   }
 
   /** Names the voters without which the wanted set has no majority. */
   #lostQuorum(change: MemberChange, now: number): Failure {
     const wanted = change.kind === 'set-voters' ? change.voters : [];
-    const silent = wanted.filter((id) => this.#deps.silence.isSilent(id, now)).map(nodeIdOf);
+    const silent = wanted.filter((id) => this.#deps.health.of(id).isSilent(now)).map(nodeIdOf);
     const text = `the new voters would have no majority, because ${silent.join(' and ')} cannot be reached`;
     return { code: 'NOT_READY', text: `${text}: start them first, or remove them as well` };
   }

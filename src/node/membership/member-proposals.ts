@@ -6,14 +6,12 @@ import type { Fitness } from '../fitness/fitness.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { areEnoughFounders, refusalOfOthers, tooFewFounders } from './founder-rule.ts';
 import { isSettled } from './member-view.ts';
-import type { PeerSilence } from './peer-silence.ts';
 
 /** What the duties that change the members can use. */
 export interface MembershipDeps extends DutyDeps {
   readonly settings: () => MemberSettings;
   readonly founders: () => Founders | undefined;
   readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'introductionOf' | 'moved'>;
-  readonly silence: PeerSilence;
   readonly fitness: Pick<Fitness, 'isStopping' | 'sickness'>;
   readonly proposals: MemberProposals;
   /** Checks no rule, so it is only for changes that keep the names of the voters. Others go through `proposals`. */

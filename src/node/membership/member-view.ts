@@ -9,6 +9,7 @@ import {
 } from '../../../raft/index.ts';
 import type { MemberSettings } from '../../commands/index.ts';
 import type { Table } from '../../table/index.ts';
+import type { PeerHealth } from '../health/peer-health.ts';
 
 /** What the leader knows of the members at a moment. */
 export interface View extends CoreStatus {
@@ -31,15 +32,11 @@ export function hasStarted(member: MemberId, { views }: Table): boolean {
 }
 
 /** The leader first, then those that answer, the most up-to-date first. */
-export function byPreference<M extends Member>(
-  members: readonly M[],
-  view: View,
-  silence: { isSilent(member: MemberId, now: number): boolean },
-): readonly M[] {
+export function byPreference<M extends Member>(members: readonly M[], view: View, health: PeerHealth): readonly M[] {
   const rankOf = ({ id }: Member): number => {
     if (id === view.self) return Number.POSITIVE_INFINITY;
     const match = view.progress.find((peer) => peer.id === id)?.match ?? 0;
-    return silence.isSilent(id, view.now) ? match - Number.MAX_SAFE_INTEGER : match;
+    return health.of(id).isSilent(view.now) ? match - Number.MAX_SAFE_INTEGER : match;
   };
   return members.toSorted((one, other) => rankOf(other) - rankOf(one));
 }

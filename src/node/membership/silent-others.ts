@@ -12,11 +12,11 @@ export interface NextVoters {
 
 /** Those of these members that can lose their places long before they count as dead. There are none outside a fleet. */
 export function silentOthersIn(members: readonly Member[], deps: MembershipDeps, now: number): readonly Member[] {
-  const { settings, silence, thresholds } = deps;
+  const { settings, health, thresholds } = deps;
   const founders = deps.founders();
   if (founders === undefined || !settings().replacesDead) return [];
   return members.filter(
-    (member) => !isFounder(member, founders) && silence.msOf(member.id, now) >= thresholds.urgentSilentMs,
+    (member) => !isFounder(member, founders) && health.of(member.id).silentMs(now) >= thresholds.urgentSilentMs,
   );
 }
 

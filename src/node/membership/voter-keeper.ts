@@ -96,12 +96,12 @@ export class VoterKeeper implements Duty {
 
   /** No other change can begin during a replacement, so one is given up if its new node has ended or cannot write. */
   #watchReplacement({ id }: Member, { progress, now }: View): void {
-    const { settings, silence, proposals, logger } = this.#deps;
+    const { settings, health, proposals, logger } = this.#deps;
     const { match = 0, mode } = progress.find((peer) => peer.id === id) ?? {};
     if (this.#newcomer?.id !== id || this.#newcomer.match !== match || mode === 'snapshot') {
       this.#newcomer = { id, match, at: now };
     }
-    const stuckMs = Math.max(silence.msOf(id, now), now - this.#newcomer.at);
+    const stuckMs = Math.max(health.of(id).silentMs(now), now - this.#newcomer.at);
     if (stuckMs < settings().deadAfterMs) return;
     proposals.propose({ kind: 'remove-learner', member: id }, (answer) => {
       const text = `the replacement of ${nodeIdOf(id)} is given up: its new node has made no progress for ${seconds(stuckMs)}`;
@@ -142,9 +142,9 @@ export class VoterKeeper implements Duty {
 
   /** Whether a majority is left if one more voter stops. One that is stopping closes its connections before it is silent. */
   #canSpareVoter({ configuration: { voters }, self, now }: View): boolean {
-    const { silence, members } = this.#deps;
+    const { health, members } = this.#deps;
     const running = voters.filter(
-      ({ id }) => id === self || (!silence.isSilent(id, now) && members.introductionOf(id) !== undefined),
+      ({ id }) => id === self || (!health.of(id).isSilent(now) && members.introductionOf(id) !== undefined),
     );
     return running.length - 1 > voters.length / 2;
   }
@@ -165,7 +165,7 @@ export class VoterKeeper implements Duty {
     const founders = this.#deps.founders();
     const { voters } = view.configuration;
     if (areEnoughFounders(voters, founders)) return;
-    const candidates = [...byPreference(voters, view, this.#deps.silence), ...standbys];
+    const candidates = [...byPreference(voters, view, this.#deps.health), ...standbys];
     for (let count = voters.length; count > 0; count -= 1) {
       const chosen = chooseVoters(candidates, count, founders);
       yield { change: setVoters(chosen), reason: `the voters are ${namesOf(chosen)} now: too few were founders` };
@@ -180,7 +180,7 @@ export class VoterKeeper implements Duty {
     const { hasAutoVoters, replacesDead, deadAfterMs } = this.#deps.settings();
     const founders = this.#deps.founders();
     for (const dead of replacesDead ? voters : []) {
-      const silentMs = this.#deps.silence.msOf(dead.id, now);
+      const silentMs = this.#deps.health.of(dead.id).silentMs(now);
       if (silentMs < deadAfterMs) continue;
       const others = voters.filter((voter) => voter !== dead);
       const which = `${nodeIdOf(dead.id)}, which has been silent for ${seconds(silentMs)}`;

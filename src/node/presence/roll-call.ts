@@ -1,13 +1,11 @@
 import { type MemberId, membersOf } from '../../../raft/index.ts';
 import type { SessionId } from '../../commands/index.ts';
 import type { DutyDeps } from '../duty.ts';
-import type { PeerSilence } from '../membership/peer-silence.ts';
 import type { Connections } from './connections.ts';
 import type { RollCallReply, RollCallRequest, SendPresence } from './messages.ts';
 
-export interface RollCallDeps extends Pick<DutyDeps, 'status' | 'thresholds'> {
+export interface RollCallDeps extends Pick<DutyDeps, 'status' | 'health' | 'thresholds'> {
   readonly connections: Pick<Connections, 'isRefusedBy' | 'nextSerial'>;
-  readonly silence: Pick<PeerSilence, 'msOf'>;
   readonly sendPresence: SendPresence;
 }
 
@@ -57,9 +55,9 @@ export class RollCall {
 
   /** A member that has been silent for an election timeout is not awaited, because it serves no client. */
   isComplete(now: number): boolean {
-    const { silence, thresholds } = this.#deps;
+    const { health, thresholds } = this.#deps;
     const isAwaited = (member: MemberId): boolean =>
-      !this.#links.has(member) && !this.isGone(member) && silence.msOf(member, now) < thresholds.silentMs;
+      !this.#links.has(member) && !this.isGone(member) && health.of(member).silentMs(now) < thresholds.silentMs;
     return this.#missing.size === 0 || !this.#members.some(isAwaited);
   }
 

@@ -143,9 +143,9 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'silent-before-admission',
     guard: 'the silence of a member counts from its admission',
-    in: 'PeerSilence',
-    find: '(this.#since.get(id) ?? now)',
-    plant: '(this.#since.get(id) ?? Math.min(now, ...this.#since.values()))',
+    in: 'PeerHealth',
+    find: '(peer.watchedSince ?? now)',
+    plant: '(peer.watchedSince ?? Math.min(now, ...[...this.all].map((other) => other.watchedSince ?? now)))',
     killer: unfinished,
   },
   {

@@ -82,7 +82,7 @@ export const memberMutants: readonly Mutant[] = [
   {
     id: 'dead-after-own-stall',
     guard: 'a leader that was itself paused considers no member dead',
-    in: 'PeerSilence',
+    in: 'PeerHealth',
     find: 'hasStalled ? now',
     plant: 'hasStalled && now < 0 ? now',
     killer: node,
