@@ -285,6 +285,6 @@ export class Fitness {
   }
 
   #reaches(member: MemberId): boolean {
-    return this.#deps.members.introductionOf(member) !== undefined || member === this.#deps.status().self;
+    return this.#deps.health.of(member).isReachable;
   }
 }

@@ -1,10 +1,10 @@
 import type { CoreStatus, MemberId, Term } from '../../../raft/index.ts';
 import { type Delay, type DelayCause, delayCauses } from '../../gateway/index.ts';
 import type { Driver } from '../driver/driver.ts';
+import { DelayHistory, samplesMax } from '../health/delay-history.ts';
+import { RoundTrips, type RoundTripsDeps } from '../health/round-trips.ts';
 import { scaleMsOf, slowAnswerFactor, type Thresholds } from '../health/thresholds.ts';
 import type { Timings } from '../options.ts';
-import { DelayHistory, samplesMax } from './delay-history.ts';
-import { RoundTrips, type RoundTripsDeps } from './round-trips.ts';
 
 export interface OwnDelaysDeps extends RoundTripsDeps {
   readonly timings: Timings;

@@ -1,6 +1,7 @@
 import type { CoreStatus, LogIndex, MemberId } from '../../../raft/index.ts';
 import { firstLevel, levelOfMessage } from '../../commands/index.ts';
 import type { Hello } from '../../transport/index.ts';
+import type { DelayHistory } from './delay-history.ts';
 import type { Thresholds } from './thresholds.ts';
 
 export interface PeerSources {
@@ -9,6 +10,18 @@ export interface PeerSources {
   readonly introductionOf: (member: MemberId) => Hello | undefined;
   /** Whether this leader has not run for a while since its last sweep. */
   readonly hasStalled: (now: number) => boolean;
+}
+
+/** The round trips to one member. */
+export interface Link {
+  readonly history: DelayHistory;
+  /** The process of the peer that the history is about. */
+  boot: string | undefined;
+  /** The first message since the last answer. `round` is 0 for a probe. */
+  awaited: { readonly sentAt: number; readonly round: number } | undefined;
+  /** The longest round trip that has ended in this period. */
+  longestMs: number | undefined;
+  isProbeUnderWay: boolean;
 }
 
 const questionLevel = levelOfMessage('adminRequests', 'can-lead');
@@ -23,6 +36,8 @@ export class Peer {
   readonly id: MemberId;
   /** Since when it has been a member while this node has led and run without a break. `PeerHealth` writes it. */
   watchedSince: number | undefined;
+  /** Undefined while it is not measured. `RoundTrips` writes it. */
+  link: Link | undefined;
   readonly #sources: PeerSources;
 
   constructor(id: MemberId, sources: PeerSources) {

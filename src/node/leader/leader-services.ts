@@ -74,7 +74,7 @@ export class LeaderServices {
     });
     this.#replacements = new Replacements({ ...dutyDeps, members, proposeChange });
     const hasJustReturned = (now: number): boolean => this.#bootstrap.hasJustReturned(now);
-    const fitness = new Fitness({ ...dutyDeps, members, driver, hasJustReturned });
+    const fitness = new Fitness({ ...dutyDeps, driver, hasJustReturned });
     this.fitness = fitness;
     this.voters = new WorkingVoters({ ...deps, ...dutyDeps, fitness });
     this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });

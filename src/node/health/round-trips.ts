@@ -1,22 +1,15 @@
 import type { CoreStatus, MemberId } from '../../../raft/index.ts';
-import type { DutyDeps } from '../duty.ts';
-import { answersLeadQuestions } from '../levels/level-support.ts';
-import type { PeerRegistry } from '../peers/peer-registry.ts';
+import type { Clock } from '../../platform/index.ts';
 import { DelayHistory } from './delay-history.ts';
+import type { Link } from './peer.ts';
+import type { PeerHealth } from './peer-health.ts';
+import type { AskPeer } from './questions.ts';
 
-export interface RoundTripsDeps extends Pick<DutyDeps, 'clock' | 'status' | 'askPeer'> {
-  readonly members: Pick<PeerRegistry, 'introductionOf'>;
-}
-
-interface Link {
-  readonly history: DelayHistory;
-  /** The process of the peer that the history is about. */
-  boot: string | undefined;
-  /** The first message since the last answer. `round` is 0 for a probe. */
-  awaited: { readonly sentAt: number; readonly round: number } | undefined;
-  /** The longest round trip that has ended in this period. */
-  longestMs: number | undefined;
-  isProbeUnderWay: boolean;
+export interface RoundTripsDeps {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly status: () => CoreStatus;
+  readonly health: PeerHealth;
+  readonly askPeer: AskPeer;
 }
 
 /**
@@ -25,7 +18,6 @@ interface Link {
  */
 export class RoundTrips {
   readonly #deps: RoundTripsDeps;
-  readonly #links = new Map<MemberId, Link>();
 
   constructor(deps: RoundTripsDeps) {
     this.#deps = deps;
@@ -36,20 +28,20 @@ export class RoundTrips {
   }
 
   heartbeatAnswered(from: MemberId, round: number): void {
-    const link = this.#links.get(from);
+    const { link } = this.#deps.health.of(from);
     if (link?.awaited !== undefined && round >= link.awaited.round) this.#onAnswer(link);
   }
 
   /** Sends a probe to each voter that has none under way. */
   probe({ self, configuration }: CoreStatus, now: number): void {
-    const { members, askPeer } = this.#deps;
+    const { health, askPeer } = this.#deps;
     for (const { id } of configuration.voters) {
       if (id === self) continue;
       const link = this.#linkTo(id);
       link.awaited ??= { sentAt: now, round: 0 };
-      const hello = members.introductionOf(id);
-      if (hello === undefined || link.isProbeUnderWay) continue;
-      if (!answersLeadQuestions(hello)) {
+      const peer = health.of(id);
+      if (!peer.isConnected || link.isProbeUnderWay) continue;
+      if (!peer.canBeAsked) {
         // An open connection is all that can be known of an earlier release.
         this.#onAnswer(link);
         continue;
@@ -63,28 +55,29 @@ export class RoundTrips {
   }
 
   askVotersToProbe({ configuration }: CoreStatus): void {
-    const { members, askPeer } = this.#deps;
+    const { health, askPeer } = this.#deps;
     for (const { id } of configuration.voters) {
-      if (!answersLeadQuestions(members.introductionOf(id) ?? {})) continue;
-      askPeer(id, { kind: 'start-probing' }, () => undefined);
+      if (health.of(id).canBeAsked) askPeer(id, { kind: 'start-probing' }, () => undefined);
     }
   }
 
   /** Rounds are counted anew in each term, and those of an earlier one are not answered any more. */
   forgetAwaited(): void {
-    for (const link of this.#links.values()) link.awaited = undefined;
+    for (const { link } of this.#deps.health.all) if (link !== undefined) link.awaited = undefined;
   }
 
   /** Forgets the members that are not measured any more. */
   keepOnly(members: readonly { readonly id: MemberId }[]): void {
-    for (const id of this.#links.keys()) if (!members.some((member) => member.id === id)) this.#links.delete(id);
+    for (const peer of this.#deps.health.all) if (!members.some(({ id }) => id === peer.id)) peer.link = undefined;
   }
 
   /** Adds a sample for each link. An answer that is still missing counts with its age. */
   endPeriod(now: number): void {
-    for (const [id, link] of this.#links) {
+    for (const peer of this.#deps.health.all) {
+      const { link } = peer;
+      if (link === undefined) continue;
       const { history, awaited, longestMs } = link;
-      const boot = this.#deps.members.introductionOf(id)?.boot ?? link.boot;
+      const boot = peer.hello?.boot ?? link.boot;
       link.longestMs = undefined;
       if (boot !== link.boot) {
         // The time for which a peer was down says nothing about its link.
@@ -98,7 +91,7 @@ export class RoundTrips {
   }
 
   historyOf(member: MemberId): DelayHistory {
-    return this.#links.get(member)?.history ?? unmeasured;
+    return this.#deps.health.of(member).link?.history ?? unmeasured;
   }
 
   /** The time in which a majority of the voters answers, this node included. `read` gives the time of one link. */
@@ -115,17 +108,15 @@ export class RoundTrips {
   }
 
   #linkTo(member: MemberId): Link {
-    const known = this.#links.get(member);
-    if (known !== undefined) return known;
-    const link: Link = {
+    const peer = this.#deps.health.of(member);
+    peer.link ??= {
       history: new DelayHistory(),
-      boot: this.#deps.members.introductionOf(member)?.boot,
+      boot: peer.hello?.boot,
       awaited: undefined,
       longestMs: undefined,
       isProbeUnderWay: false,
     };
-    this.#links.set(member, link);
-    return link;
+    return peer.link;
   }
 }
 
