@@ -78,7 +78,7 @@ export class LeaderServices {
     this.fitness = fitness;
     this.voters = new WorkingVoters({ ...deps, ...dutyDeps, fitness });
     this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });
-    this.#transferRequests = new TransferRequests({ ...dutyDeps, fitness, members });
+    this.#transferRequests = new TransferRequests({ ...dutyDeps, fitness });
     this.#dutiesDeps = {
       ...dutyDeps,
       fitness,

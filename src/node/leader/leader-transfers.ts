@@ -5,15 +5,12 @@ import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
 import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
 import { describeUnfitness } from '../fitness/unfitness.ts';
 import type { Fault } from '../health/faults.ts';
-import { answersLeadQuestions } from '../levels/level-support.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
-import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { SuccessorPoll } from './successor-poll.ts';
 
 type Done = (outcome: AdminOutcome) => void;
 
 export interface LeaderTransfersDeps extends DutyDeps {
-  readonly members: Pick<PeerRegistry, 'introductionOf'>;
   readonly fitness: Pick<Fitness, 'planOnRequest' | 'planFor' | 'transferredFor' | 'sicknessOf' | 'stall'>;
   /** Lets the Raft core hand leadership to this voter, or else to the one with the longest log. */
   readonly transferTo: (member: MemberId | undefined, isFinal: boolean) => void;
@@ -49,15 +46,10 @@ const tryAgain = (text: string): AdminOutcome => ({ ok: false, failure: { code: 
 export class LeaderTransfers implements Duty {
   readonly #deps: LeaderTransfersDeps;
   #open: Attempt | undefined;
-  #caughtUpAt: number | undefined;
   #resignation: Timer | undefined;
 
   constructor(deps: LeaderTransfersDeps) {
     this.#deps = deps;
-  }
-
-  caughtUp(now: number): void {
-    this.#caughtUpAt = now;
   }
 
   get isUnderWay(): boolean {
@@ -100,7 +92,7 @@ export class LeaderTransfers implements Duty {
 
   /** Call it only while no other attempt is under way. `done` may be called within this call. */
   start(among: readonly MemberId[], plan: TransferPlan, done: (end: TransferEnd) => void): void {
-    const { electionTimeoutMs, askPeer, clock, members, fitness } = this.#deps;
+    const { electionTimeoutMs, askPeer, clock, health, fitness } = this.#deps;
     const now = clock.now();
     const poll = new SuccessorPoll({
       among,
@@ -108,7 +100,7 @@ export class LeaderTransfers implements Duty {
       askPeer,
       obstacleOf: (id) => this.#obstacleOf(id, clock.now(), plan),
       sicknessOf: (id) => fitness.sicknessOf(id),
-      canBeAsked: (id) => answersLeadQuestions(members.introductionOf(id) ?? {}),
+      canBeAsked: (id) => health.of(id).canBeAsked,
       changed: () => this.#onAnswer(attempt),
     });
     const attempt: Attempt = {
@@ -153,19 +145,19 @@ export class LeaderTransfers implements Duty {
 
   /** A new leader needs a moment to learn who is up to date. */
   #isTooEarly(among: readonly MemberId[], now: number): boolean {
-    if (this.#caughtUpAt === undefined) return true;
-    if (now - this.#caughtUpAt >= this.#deps.thresholds.silentMs) return false;
+    const { caughtUpAt } = this.#deps.health;
+    if (caughtUpAt === undefined) return true;
+    if (now - caughtUpAt >= this.#deps.thresholds.silentMs) return false;
     return among.every((id) => this.#obstacleOf(id, now) !== undefined);
   }
 
   #obstacleOf(member: MemberId, now: number, plan?: TransferPlan): Fault | undefined {
-    const { thresholds, members, health, status } = this.#deps;
+    const { thresholds, health } = this.#deps;
+    const peer = health.of(member);
     // A sick leader hears rarely from healthy voters, too.
     const silenceMsMax = plan?.kind === 'sick' ? thresholds.silentMs : thresholds.successorSilentMs;
-    const isHeard = health.of(member).sinceContactMs(now) < silenceMsMax;
-    if (!isHeard || members.introductionOf(member) === undefined) return { cause: 'silent' };
-    const isUpToDate = status().progress.some(({ id, mayVote }) => id === member && mayVote);
-    return isUpToDate ? undefined : { cause: 'catching-up' };
+    if (peer.sinceContactMs(now) >= silenceMsMax || !peer.isConnected) return { cause: 'silent' };
+    return peer.progress?.mayVote === true ? undefined : { cause: 'catching-up' };
   }
 
   #stopAsking(): void {

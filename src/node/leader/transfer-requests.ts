@@ -3,13 +3,10 @@ import type { AdminOutcome, CutOffMember, Failure } from '../../gateway/index.ts
 import { Backoff } from '../../platform/index.ts';
 import type { DutyDeps } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
-import { answersLeadQuestions } from '../levels/level-support.ts';
-import type { PeerRegistry } from '../peers/peer-registry.ts';
 
 interface TransferRequestsDeps
-  extends Pick<DutyDeps, 'electionTimeoutMs' | 'thresholds' | 'askMember' | 'status' | 'clock' | 'logger'> {
+  extends Pick<DutyDeps, 'electionTimeoutMs' | 'health' | 'thresholds' | 'askMember' | 'status' | 'clock' | 'logger'> {
   readonly fitness: Pick<Fitness, 'reachesLeader' | 'reachesMajority' | 'brokenLinkTo' | 'delays'>;
-  readonly members: Pick<PeerRegistry, 'introductionOf'>;
 }
 
 /**
@@ -69,11 +66,11 @@ export class TransferRequests {
 
   /** Passes the request of a member that is cut off on to the leader, if this node would serve that member better. */
   relay(cutOff: CutOffMember, done: (outcome: AdminOutcome) => void): void {
-    const { fitness, members, askMember, status, clock, thresholds } = this.#deps;
+    const { fitness, health, askMember, status, clock, thresholds } = this.#deps;
     const { leader, self, term, configuration } = status();
     const member = membersOf(configuration).find(({ id }) => nodeIdOf(id) === cutOff.nodeId);
-    const reachesMember = member !== undefined && members.introductionOf(member.id) !== undefined;
-    if (leader === undefined || !this.#understands(leader))
+    const reachesMember = member !== undefined && health.of(member.id).isConnected;
+    if (leader === undefined || !health.of(leader).canBeAsked)
       return done(refusal('CONNECTION', 'it has no leader to ask'));
     // The request may be about the former leader, if another voter has been quicker.
     const isNewLeader = term !== this.#term.number || clock.now() - this.#term.since < thresholds.cutOffMs;
@@ -88,7 +85,7 @@ export class TransferRequests {
 
   #askVoters({ self, term, configuration }: CoreStatus, ms: number): void {
     const cutOff = { nodeId: nodeIdOf(self), ms };
-    for (const { id } of configuration.voters.filter((voter) => this.#understands(voter.id))) {
+    for (const { id } of configuration.voters.filter((voter) => this.#deps.health.of(voter.id).canBeAsked)) {
       this.#deps.askMember(id, { kind: 'transfer', term, to: nodeIdOf(id), cutOff }, (answer) => {
         if (!answer.ok && answer.failure.code === 'NOT_READY') this.#explain(id, ms, answer.failure.text);
       });
@@ -103,10 +100,5 @@ export class TransferRequests {
       { peer },
       `this node has had no leader for ${ms} ms, and ${peer} does not take over: ${reason}`,
     );
-  }
-
-  /** Whether the member is connected, and knows the request. */
-  #understands(member: MemberId): boolean {
-    return answersLeadQuestions(this.#deps.members.introductionOf(member) ?? {});
   }
 }
