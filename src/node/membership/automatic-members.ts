@@ -211,7 +211,7 @@ export class AutomaticMembers implements Duty {
   }
 
   #isConnected(member: MemberId): boolean {
-    return this.#deps.members.introductionOf(member) !== undefined;
+    return this.#deps.health.of(member).isConnected;
   }
 
   /** A standby that can never vote is not waited for as long. */

@@ -11,7 +11,7 @@ import { isSettled } from './member-view.ts';
 export interface MembershipDeps extends DutyDeps {
   readonly settings: () => MemberSettings;
   readonly founders: () => Founders | undefined;
-  readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'introductionOf' | 'moved'>;
+  readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'moved'>;
   readonly fitness: Pick<Fitness, 'isStopping' | 'sickness'>;
   readonly proposals: MemberProposals;
   /** Checks no rule, so it is only for changes that keep the names of the voters. Others go through `proposals`. */

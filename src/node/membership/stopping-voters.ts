@@ -1,5 +1,4 @@
 import type { Member, MemberId } from '../../../raft/index.ts';
-import { answersLeadQuestions } from '../levels/level-support.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 
 /**
@@ -24,11 +23,9 @@ export class StoppingVoters {
 
   /** Asks those of these voters that are connected and owe no answer. */
   ask(voters: readonly Member[]): void {
-    const { members, askPeer, clock, status } = this.#deps;
-    const { self } = status();
+    const { health, askPeer, clock } = this.#deps;
     for (const { id } of voters) {
-      const hello = id === self ? undefined : members.introductionOf(id);
-      if (hello === undefined || !answersLeadQuestions(hello) || this.#unanswered.has(id)) continue;
+      if (!health.of(id).canBeAsked || this.#unanswered.has(id)) continue;
       this.#unanswered.add(id);
       askPeer(id, { kind: 'is-stopping' }, (answer) => {
         this.#unanswered.delete(id);

@@ -141,11 +141,9 @@ export class VoterKeeper implements Duty {
   }
 
   /** Whether a majority is left if one more voter stops. One that is stopping closes its connections before it is silent. */
-  #canSpareVoter({ configuration: { voters }, self, now }: View): boolean {
-    const { health, members } = this.#deps;
-    const running = voters.filter(
-      ({ id }) => id === self || (!health.of(id).isSilent(now) && members.introductionOf(id) !== undefined),
-    );
+  #canSpareVoter({ configuration: { voters }, now }: View): boolean {
+    const peers = voters.map(({ id }) => this.#deps.health.of(id));
+    const running = peers.filter((peer) => !peer.isSilent(now) && peer.isReachable);
     return running.length - 1 > voters.length / 2;
   }
 
