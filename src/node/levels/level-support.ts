@@ -1,5 +1,5 @@
 import { type Configuration, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
-import { firstLevel, type LevelRange, levelOfMessage } from '../../commands/index.ts';
+import { firstLevel, type LevelRange } from '../../commands/index.ts';
 import type { Failure } from '../../gateway/index.ts';
 import type { Hello, Refused } from '../../transport/index.ts';
 
@@ -57,7 +57,3 @@ export function refusalOfLevels(hello: Hello, level: number): Refused | undefine
   const text = `the cluster is at feature level ${level}, and node ${hello.nodeId} knows ${knows} release of holdfast on it`;
   return { code: 'PROTOCOL', text };
 }
-
-/** Whether a node knows the question `can-lead`. */
-export const answersLeadQuestions = (hello: Pick<Hello, 'levels'>): boolean =>
-  levelsOf(hello).max >= levelOfMessage('adminRequests', 'can-lead');

@@ -3,12 +3,10 @@ import { type AdminOutcome, cannotBeSpared, type Failure } from '../../gateway/i
 import { type Duty, type DutyDeps, failureAtEnd, type LeadershipEnd } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
 import { describeFaults, type Fault } from '../health/faults.ts';
-import { answersLeadQuestions, type Introductions } from '../levels/level-support.ts';
 import { spareAmong, votersIn } from './majorities.ts';
 import type { WorkingVoters } from './working-voters.ts';
 
-export interface StopChecksDeps extends Pick<DutyDeps, 'status' | 'askPeer'> {
-  readonly members: Introductions;
+export interface StopChecksDeps extends Pick<DutyDeps, 'status' | 'health' | 'askPeer'> {
   readonly fitness: Pick<Fitness, 'isStopping'>;
   readonly voters: Pick<WorkingVoters, 'faultOf'>;
   /** Adds an entry without commands to the log, unless the core refuses it. */
@@ -48,14 +46,14 @@ export class StopChecks implements Duty {
   start(nodeId: string, now: number, done: Check['done']): void {
     if (this.#open.size >= openMax)
       return done(refusal({ code: 'OVERLOADED', text: 'the leader has too many such questions' }));
-    const { status, members, askPeer } = this.#deps;
-    const { lastIndex, configuration, self } = status();
+    const { status, health, askPeer } = this.#deps;
+    const { lastIndex, configuration } = status();
     const answers = new Map<MemberId, AdminOutcome>();
     this.#open.add({ nodeId, index: lastIndex + 1, until: now + proofMs, answers, done });
     for (const id of votersIn(configuration)) {
-      const hello = id === self || nodeIdOf(id) === nodeId ? undefined : members.introductionOf(id);
-      if (hello === undefined) continue;
-      if (!answersLeadQuestions(hello)) answers.set(id, { ok: true });
+      const peer = health.of(id);
+      if (nodeIdOf(id) === nodeId || !peer.isConnected) continue;
+      if (!peer.canBeAsked) answers.set(id, { ok: true });
       else askPeer(id, { kind: 'can-do-without', nodeId, mayAvoid: true }, (answer) => answers.set(id, answer));
     }
   }

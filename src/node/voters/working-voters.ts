@@ -4,14 +4,13 @@ import type { DutyDeps } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
 import { describeFaults, type Fault } from '../health/faults.ts';
 import { lagMsMax, workingWriteMsMax } from '../health/thresholds.ts';
-import { type Introductions, levelsOf } from '../levels/level-support.ts';
+import { levelsOf } from '../levels/level-support.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { spareAmong, votersIn } from './majorities.ts';
 import { OverdueEntries } from './overdue-entries.ts';
 import { VoterLog } from './voter-log.ts';
 
-export interface WorkingVotersDeps extends Pick<DutyDeps, 'options' | 'thresholds' | 'status'> {
-  readonly members: Introductions;
+export interface WorkingVotersDeps extends Pick<DutyDeps, 'options' | 'health' | 'thresholds' | 'status'> {
   readonly fitness: Pick<Fitness, 'writeAbove'>;
   readonly reads: Pick<ReadBarriers, 'ask'>;
   /** Tells a member that it should have the entries up to `index` by now. */
@@ -85,18 +84,19 @@ export class WorkingVoters {
 
   /** Why a member does not work. A node that does not lead knows that only of itself. */
   faultOf(member: MemberId, status: CoreStatus): Fault | undefined {
-    const { fitness, members, options, thresholds } = this.#deps;
+    const { fitness, health, options, thresholds } = this.#deps;
     if (member === status.self) {
       const stall = fitness.writeAbove(workingWriteMsMax(options.timings));
       if (stall !== undefined) return stall;
       return this.#isBehind(status) ? { cause: 'late' } : undefined;
     }
-    const peer = status.progress.find(({ id }) => id === member);
-    if (peer === undefined) return undefined;
-    if (members.introductionOf(member) === undefined) return { cause: 'disconnected' };
-    if (peer.reverted) return { cause: 'reverted' };
-    if (options.clock.now() - peer.contactAt > thresholds.faultySilentMs) return { cause: 'silent' };
-    return status.term === this.#term && peer.match < this.#dueIndex ? { cause: 'late' } : undefined;
+    const peer = health.of(member);
+    const { progress } = peer;
+    if (progress === undefined) return undefined;
+    if (!peer.isConnected) return { cause: 'disconnected' };
+    if (progress.reverted) return { cause: 'reverted' };
+    if (peer.sinceContactMs(options.clock.now()) > thresholds.faultySilentMs) return { cause: 'silent' };
+    return status.term === this.#term && progress.match < this.#dueIndex ? { cause: 'late' } : undefined;
   }
 
   /** A leader says that this node should have the entries up to `index` by now. */
@@ -158,15 +158,15 @@ export class WorkingVoters {
   }
 
   /** How a voter without a known fault contributes to an outage. */
-  #blockageBy(voter: MemberId, { self, progress, durableIndex, lastIndex }: CoreStatus): Fault | undefined {
-    if (voter !== self && this.#deps.members.introductionOf(voter) === undefined) return { cause: 'disconnected' };
-    const stored = voter === self ? durableIndex : progress.find(({ id }) => id === voter)?.match;
-    return stored !== undefined && stored < lastIndex ? { cause: 'late' } : undefined;
+  #blockageBy(voter: MemberId, { lastIndex }: CoreStatus): Fault | undefined {
+    const { isReachable, storedIndex } = this.#deps.health.of(voter);
+    if (!isReachable) return { cause: 'disconnected' };
+    return storedIndex !== undefined && storedIndex < lastIndex ? { cause: 'late' } : undefined;
   }
 
   /** Undefined if the member is not connected. */
   #knowsNotices(member: MemberId): boolean | undefined {
-    const hello = this.#deps.members.introductionOf(member);
+    const { hello } = this.#deps.health.of(member);
     return hello && Math.min(levelsOf(hello).max, this.#deps.options.levels?.max ?? noticeLevel) >= noticeLevel;
   }
 }
