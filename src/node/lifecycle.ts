@@ -1,4 +1,5 @@
 import type { Restored } from '../../raft/index.ts';
+import { invariant } from '../platform/index.ts';
 import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
 import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
@@ -6,6 +7,7 @@ import { Table } from '../table/index.ts';
 import { Admission } from './admission.ts';
 import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
+import { lostClusterTtls, thresholdsFor } from './health/thresholds.ts';
 import { NewerRows } from './levels/newer-rows.ts';
 import type { EndedState, LifecycleState, Links, Membership } from './lifecycle-state.ts';
 import { type RuntimeOptions, storeCloseMs } from './options.ts';
@@ -36,9 +38,6 @@ export interface RequestTrackers {
   readonly queries: Queries;
   readonly watches: ContentionWatches;
 }
-
-/** Members of a cluster that has lost its majority give up their data after this many times the longest session. */
-const lostClusterTtls = 12;
 
 /** How often a leader that stops checks whether another member has become leader, in milliseconds. */
 const transferPollMs = 10;
@@ -141,6 +140,7 @@ export class NodeLifecycle {
   }
 
   start(done: Done): void {
+    invariant(this.#state.kind === 'new', 'a node starts once');
     this.#state = { kind: 'opening' };
     const table = new TableLoader(this.#options.limits.table);
     const newer = new NewerRows();
@@ -232,7 +232,7 @@ export class NodeLifecycle {
     const links = this.#connect(members);
     this.#state = 'failure' in this.#state ? { ...this.#state, links } : { kind: 'opened', members, links };
     if (opened.kind === 'member') this.#load(opened.restored, table, members);
-    if (opened.kind === 'blank') {
+    if (opened.kind === 'blank' && this.phase === 'opened') {
       this.#state = { kind: 'blank', members, links };
       // Only the members know whether it is new, or has lost its disk. Their refusals name the command.
       const waitsFor = joins === true ? 'its cluster to admit it' : 'all first members to meet';
@@ -257,7 +257,7 @@ export class NodeLifecycle {
       lostCluster,
       removed: (text) => this.#removed(text),
       now: () => clock.now(),
-      graceMs: 2 * this.#options.timings.electionTimeoutMs,
+      graceMs: thresholdsFor(this.#options.timings.electionTimeoutMs).removedMs,
       electionTimeoutMs: this.#options.timings.electionTimeoutMs,
     });
     return { admission, transport: this.#options.transport(admission), lostCluster };
@@ -307,6 +307,7 @@ export class NodeLifecycle {
       restored,
       table,
     );
+    invariant(this.failure === undefined, 'a node that has ended does not become a member');
     const membership: Membership = { replica, logged, hasBegun: false };
     this.#state = { kind: 'member', members, links, membership };
     members.logged(findStarts(restored));

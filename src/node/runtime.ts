@@ -32,6 +32,7 @@ import type { NodeFigures } from '../metrics/index.ts';
 import { refusalOfFounders } from './bootstrap/founder-record.ts';
 import { figuresOf } from './figures.ts';
 import { describeUnfitness } from './fitness/unfitness.ts';
+import { thresholdsFor } from './health/thresholds.ts';
 import { levelsOf } from './levels/level-support.ts';
 import { NodeLifecycle, type StartOutcome } from './lifecycle.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -50,9 +51,6 @@ const queryElections = 5;
 
 /** For how many milliseconds the route is taken to stay as it is, unless the status changes. */
 const routeEveryMs = 10;
-
-/** See `isAlone`. The quarter is for the round trip. */
-const aloneElections = 2.25;
 
 /**
  * One node: opens its store, becomes a member, and handles the requests of its sessions. It stops for good at the first
@@ -193,7 +191,7 @@ export class Runtime implements Gateway {
     const { clock, timings } = this.#options;
     const replica = this.#lifecycle.runningReplica;
     if (replica?.heardAt === undefined || this.status().role === 'learner') return false;
-    return clock.now() - replica.heardAt >= aloneElections * timings.electionTimeoutMs;
+    return clock.now() - replica.heardAt >= thresholdsFor(timings.electionTimeoutMs).aloneMs;
   }
 
   get level(): number {

@@ -31,7 +31,7 @@ import type { ClientPermissions } from './client-permissions.ts';
 import { ClientQueries } from './client-queries.ts';
 import { DeniedRequests, limitExceeded } from './denied-requests.ts';
 import type { HeartbeatBatcher } from './heartbeat-batcher.ts';
-import type { SessionNode } from './serving-node.ts';
+import type { SessionNode } from './server-node.ts';
 import { VisibleQueries } from './visible-queries.ts';
 
 export interface ClientStreamDeps {

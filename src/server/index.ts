@@ -2,4 +2,4 @@
 
 export type { LoadLimits } from './client-load.ts';
 export { LockService, type StopLimits } from './lock-service.ts';
-export type { ServingNode } from './serving-node.ts';
+export type { ServerNode } from './server-node.ts';

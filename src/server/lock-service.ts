@@ -17,7 +17,7 @@ import { ClientPermissions } from './client-permissions.ts';
 import { ClientStream } from './client-stream.ts';
 import { HeartbeatBatcher } from './heartbeat-batcher.ts';
 import { Pacer } from './pacer.ts';
-import type { ServingNode } from './serving-node.ts';
+import type { ServerNode } from './server-node.ts';
 import { TurnEnd } from './turn-end.ts';
 import { ViewFeed } from './view-feed.ts';
 
@@ -27,7 +27,7 @@ export interface LockServiceOptions {
   /** Default: everybody may do everything. */
   readonly access?: AccessControl | undefined;
   /** Returns the node. It is called at each use, because the node is created after the service. */
-  readonly node: () => ServingNode | undefined;
+  readonly node: () => ServerNode | undefined;
   readonly loadLimits?: LoadLimits | undefined;
   /** Whether clients connect with TLS. Default: false. */
   readonly hasTls?: boolean | undefined;
@@ -251,7 +251,7 @@ export class LockService implements ClientAcceptor {
   }
 
   #serve(
-    node: ServingNode,
+    node: ServerNode,
     channel: ClientChannel,
     { proof, levels }: ClientHello,
     status: NodeStatus,
@@ -344,7 +344,7 @@ export class LockService implements ClientAcceptor {
   }
 
   /** Tells all clients if the leader or the members have changed. */
-  #checkStatus(node: ServingNode): void {
+  #checkStatus(node: ServerNode): void {
     const status = node.status();
     if (this.#early.size > 0 && status.clusterId !== undefined) this.#endEarly();
     if (this.#hasClientsOfPlainCluster && node.fleetTtlMs !== undefined) this.#announceFounders();

@@ -4,7 +4,7 @@ import { type ClusterView, isCrowded } from '../protocol/index.ts';
 import type { ClientLoad } from './client-load.ts';
 import type { ClientStream } from './client-stream.ts';
 import { Pacer } from './pacer.ts';
-import type { AnnouncedNode } from './serving-node.ts';
+import type { AnnouncedNode } from './server-node.ts';
 
 type Reader = Pick<ClientStream, 'sendView' | 'awaitsReadiness'>;
 

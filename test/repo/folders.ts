@@ -87,7 +87,7 @@ export const folders: readonly Folder[] = [
     packages: ['msgpackr'],
   }),
   folder('client', { values: 'commands platform gateway protocol transport session', types: 'metrics' }),
-  folder('server', { values: 'commands platform gateway protocol access', types: 'transport node' }),
+  folder('server', { values: 'commands platform gateway protocol access', types: 'transport' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform access transport node options.ts',
     types: 'metrics',

@@ -34,7 +34,7 @@ import {
   systemRandom,
   type Timer,
 } from '../../platform/index.ts';
-import { LockService, type ServingNode } from '../../server/index.ts';
+import { LockService, type ServerNode } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { GrpcTransport, TransportError } from '../../transport/index.ts';
 import { type Host, type HostListener, measuredNode, type NodeReader } from '../contract/index.ts';
@@ -76,7 +76,7 @@ export class NodeHost implements Host {
   /** These three are the same node, as hosts, sessions and servers see it. */
   readonly runtime: ControlledNode & AutoJoinNode;
   readonly gateway: Gateway;
-  readonly serving: ServingNode;
+  readonly serving: ServerNode;
   readonly #settings: NodeSettings;
   readonly #owner: NodeOwner;
   readonly #service: LockService;

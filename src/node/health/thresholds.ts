@@ -1,4 +1,4 @@
-// The numbers by which a node judges its peers, outside Raft.
+// The numbers by which a node judges its peers, outside Raft. How long a request waits for its answer stands with that request.
 // `docs/internals/timings.md` lists them with the other failure detectors.
 
 import { silentMsMax } from '../../gateway/index.ts';
@@ -95,6 +95,21 @@ export const slowAnswerFactor = 2;
 
 /** A process of a fleet is present if it was met within this time. Smaller misses it between dials, larger counts stopped ones. */
 export const presentMs = 3_000;
+
+/** How long a handshake shows that a peer has lost its data, or has another cluster. Smaller misses that, larger acts on old news. */
+export const recentContactMs = 3_000;
+
+/** Members dial a blank node several times within this time. Smaller lets it found a second cluster, larger delays a founding. */
+export const claimMs = 3_000;
+
+/** A blank node names a peer's refusal for this time, and then calls it silent. Smaller does so between dials, larger too late. */
+export const refusalMs = 5_000;
+
+/** A new or restarted member is connected within this time. Smaller refuses to raise the level, larger delays that refusal. */
+export const connectMsMax = 2_000;
+
+/** Snapshots keep failing if so many in a row do, over such a time. Smaller reports a restart of the receiver, larger tells late. */
+export const snapshotFailures = { count: 3, electionTimeouts: 2 } as const;
 
 /** A standby that could vote is removed after this many times `deadAfter`. Smaller costs snapshots, larger keeps dead members. */
 export const forgetFactor = 10;

@@ -14,6 +14,7 @@ import {
 import type { AdminOutcome, Failure, RaiseRequest, SealRequest } from '../../gateway/index.ts';
 import type { Table } from '../../table/index.ts';
 import { type Duty, type DutyDeps, failureAtEnd, type LeadershipEnd } from '../duty.ts';
+import { connectMsMax } from '../health/thresholds.ts';
 import { type Introductions, type MemberBelow, membersBelow, upgradePending } from './level-support.ts';
 
 interface LevelledChangesDeps extends DutyDeps {
@@ -42,9 +43,6 @@ interface OpenChange {
   /** Waits for the next sweep. */
   isPaused: boolean;
 }
-
-/** How long a new or restarted member may take to be connected, in milliseconds. */
-const connectMsMax = 2_000;
 
 /** The level of a new fleet whose members all know it. It is the highest that release 0.3.0 knows. */
 const newFleetLevel = 5;

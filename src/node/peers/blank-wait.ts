@@ -1,6 +1,7 @@
 import { decodePeerRefusal, type PeerRefusalKind, waitsForAdmission } from '../../gateway/index.ts';
 import type { Logger } from '../../platform/index.ts';
 import type { RefusalCode, Rejection } from '../../transport/index.ts';
+import { refusalMs } from '../health/thresholds.ts';
 import type { PeerRegistry } from './peer-registry.ts';
 
 interface BlankWaitDeps {
@@ -19,9 +20,6 @@ interface Answer {
   readonly address: string;
   readonly refusal: Refusal | undefined;
 }
-
-/** A peer that has not refused this node for so long does not answer, in milliseconds. */
-const answerMs = 5_000;
 
 /** When the reason is logged first, and how often after that, in milliseconds. An ordinary start is over earlier. */
 const logMs = { first: 10_000, again: 60_000 };
@@ -73,7 +71,7 @@ export class BlankWait {
 
   #answers(): readonly Answer[] {
     const now = this.#deps.now();
-    for (const [nodeId, { at }] of this.#refusals) if (now - at >= answerMs) this.#refusals.delete(nodeId);
+    for (const [nodeId, { at }] of this.#refusals) if (now - at >= refusalMs) this.#refusals.delete(nodeId);
     return this.#deps.members
       .peers()
       .map(({ nodeId, address }) => ({ nodeId, address, refusal: this.#refusals.get(nodeId)?.refusal }));

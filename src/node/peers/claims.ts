@@ -1,5 +1,4 @@
-/** Members of an existing cluster try to connect several times within this period, in milliseconds. */
-const claimMs = 3_000;
+import { claimMs } from '../health/thresholds.ts';
 
 /**
  * Tracks the members of an existing cluster that have connected to this blank node. Such a claim shows that this node

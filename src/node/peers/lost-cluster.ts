@@ -2,7 +2,7 @@ import { type Configuration, type Member, type MemberId, memberId, nodeIdOf } fr
 import { type Failure, mayBeCutOff } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
-import { leaderlessMs, presentMs } from '../health/thresholds.ts';
+import { leaderlessMs, recentContactMs } from '../health/thresholds.ts';
 
 export interface LostClusterDeps {
   readonly clock: Clock;
@@ -56,7 +56,7 @@ export class LostCluster {
   /** The addresses of nodes of other clusters that this member has met lately. */
   get othersAt(): readonly string[] {
     const now = this.#deps.clock.now();
-    for (const [address, at] of this.#others) if (now - at >= presentMs) this.#others.delete(address);
+    for (const [address, at] of this.#others) if (now - at >= recentContactMs) this.#others.delete(address);
     return this.#deps.membership() === undefined ? [] : [...this.#others.keys()];
   }
 
@@ -144,6 +144,6 @@ export class LostCluster {
     if (nodeId === nodeIdOf(self)) return id !== self;
     const seen = this.#seen.get(nodeId);
     // A node that was stopped may come back with its data.
-    return seen !== undefined && seen.as !== id && this.#deps.clock.now() - seen.at < presentMs;
+    return seen !== undefined && seen.as !== id && this.#deps.clock.now() - seen.at < recentContactMs;
   }
 }

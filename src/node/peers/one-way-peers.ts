@@ -28,11 +28,13 @@ const peersMax = 100;
  */
 export class OneWayPeers {
   readonly #deps: OneWayPeersDeps;
+  readonly #oneWayMs: number;
   /** When a peer to which this node has no connection first acted as a leader or candidate. */
   readonly #peers = new BoundedMap<MemberId, { readonly since: number; isLogged: boolean }>(peersMax);
 
   constructor(deps: OneWayPeersDeps) {
     this.#deps = deps;
+    this.#oneWayMs = thresholdsFor(deps.electionTimeoutMs).oneWayMs;
   }
 
   /** The connection that this node has opened to the member is ready. */
@@ -42,13 +44,13 @@ export class OneWayPeers {
 
   /** Whether a packet that has arrived must be dropped. */
   ignores(from: MemberId, packet: Packet): boolean {
-    const { electionTimeoutMs, logger, now } = this.#deps;
+    const { logger, now } = this.#deps;
     const peer = this.#peers.get(from);
     if (peer === undefined) {
       if (claimsLeadership(packet) && !this.#reaches(from)) this.#peers.set(from, { since: now(), isLogged: false });
       return false;
     }
-    if (now() - peer.since < thresholdsFor(electionTimeoutMs).oneWayMs || !this.#canDoWithout(from)) return false;
+    if (now() - peer.since < this.#oneWayMs || !this.#canDoWithout(from)) return false;
     if (!peer.isLogged) {
       const nodeId = nodeIdOf(from);
       const remedy = 'check its advertised address, its port and the certificates';

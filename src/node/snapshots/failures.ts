@@ -1,6 +1,7 @@
 import { type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { FailedSnapshots } from '../../gateway/index.ts';
 import { type Clock, type Logger, LogLimit } from '../../platform/index.ts';
+import { snapshotFailures } from '../health/thresholds.ts';
 import type { RuntimeOptions } from '../options.ts';
 
 interface Series {
@@ -10,12 +11,6 @@ interface Series {
   readonly lastAt: number;
   readonly warnings: LogLimit;
 }
-
-/** A restart of the receiver explains fewer failures in a row. */
-const repeatedFrom = 3;
-
-/** For one election timeout, a leader keeps trying a member that has just ended. So a series must outlast these. */
-const lastingTimeouts = 2;
 
 /** How often one series is logged, in milliseconds. */
 const warningMs = 60_000;
@@ -34,7 +29,7 @@ export class SnapshotFailures {
   readonly #series = new Map<MemberId, Series>();
 
   constructor({ clock, logger, timings }: RuntimeOptions) {
-    this.#lastingMs = lastingTimeouts * timings.electionTimeoutMs;
+    this.#lastingMs = snapshotFailures.electionTimeouts * timings.electionTimeoutMs;
     this.#clock = clock;
     this.#logger = logger;
   }
@@ -71,7 +66,7 @@ export class SnapshotFailures {
   }
 
   #isRepeated({ count, firstAt, lastAt }: Series): boolean {
-    return count >= repeatedFrom && lastAt - firstAt >= this.#lastingMs;
+    return count >= snapshotFailures.count && lastAt - firstAt >= this.#lastingMs;
   }
 
   #forgetOld(): void {

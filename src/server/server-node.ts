@@ -2,7 +2,7 @@ import type { Answer, RevokedHold, Sequence, SessionEnd, SessionId, SessionReque
 import type { Failure, Gateway, NodeStatus, SessionListener } from '../gateway/index.ts';
 
 /** What the server needs of its node. */
-export interface ServingNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'beat' | 'fleetTtlMs'> {
+export interface ServerNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'beat' | 'fleetTtlMs'> {
   status(): NodeStatus;
   /** Calls `watcher` when the status or the readiness may have changed. Returns a function that ends the watch. */
   watchStatus(watcher: () => void): () => void;
