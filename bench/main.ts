@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { drawChart } from './chart/draw.ts';
+import { clientsSuite } from './clients/suite.ts';
 import { Figures } from './figures.ts';
-import { fleetSuite } from './fleet/suite.ts';
 import { Journal, load1m, runEnvironment } from './journal.ts';
 import { locksSuite } from './locks/suite.ts';
 import { withDelay } from './network/delayed-loopback.ts';
@@ -21,7 +21,9 @@ import { threadSuite } from './thread/suite.ts';
 
 // The benchmark: reads the command line, runs one suite, and prints its results.
 
-const suites: readonly Suite<object>[] = [locksSuite, threadSuite, fleetSuite, overloadSuite, sickSuite, soakSuite];
+const suites: readonly Suite<object>[] = [locksSuite, threadSuite, clientsSuite, overloadSuite, sickSuite, soakSuite];
+
+const formerNames: ReadonlyMap<string, string> = new Map([['fleet', 'clients']]);
 
 /** From `.programs/bench`. */
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -117,7 +119,7 @@ async function runCommand(args: readonly string[]): Promise<void> {
   const [name, ...rest] = args;
   if (name === undefined || name.startsWith('-')) return await runSuite(locksSuite, args);
   if (name === 'chart') return console.log(drawChart(rest));
-  const suite = suites.find((each) => each.name === name);
+  const suite = suites.find((each) => each.name === (formerNames.get(name) ?? name));
   if (suite === undefined) throw new UsageError(`there is no suite "${name}"`);
   await runSuite(suite, rest);
 }

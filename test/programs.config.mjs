@@ -20,7 +20,7 @@ const programs = [
   'bench/load-generator/main',
   'bench/guard/main',
   'bench/scaling/main',
-  'bench/fleet/generator/main',
+  'bench/clients/generator/main',
   'bench/sick/case/main',
   'bench/sick/host/main',
   'bench/soak/process/main',

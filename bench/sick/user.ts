@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { BenchClient, BenchLock, Connect } from '../clients/generator/client.ts';
+import { retryMs } from '../clients/generator/waiting.ts';
 import { nowMs } from '../clock.ts';
-import type { Connect, FleetClient, FleetLock } from '../fleet/generator/client.ts';
-import { retryMs } from '../fleet/generator/waiting.ts';
 
 export interface UserEvent {
   readonly user: string;
@@ -17,8 +17,8 @@ export class User {
   readonly heldName: string;
   readonly #pauseMs: number;
   readonly #report: (event: UserEvent) => void;
-  #client: FleetClient | undefined;
-  #held: FleetLock | undefined;
+  #client: BenchClient | undefined;
+  #held: BenchLock | undefined;
 
   constructor(name: string, pauseMs: number, report: (event: UserEvent) => void) {
     this.name = name;
@@ -28,7 +28,7 @@ export class User {
   }
 
   /** The lock, while its client believes that it holds it. */
-  get held(): FleetLock | undefined {
+  get held(): BenchLock | undefined {
     return this.#held?.isLost() === false ? this.#held : undefined;
   }
 
@@ -56,7 +56,7 @@ export class User {
     }
   }
 
-  async #makePairs(client: FleetClient): Promise<void> {
+  async #makePairs(client: BenchClient): Promise<void> {
     while (this.#client === client) {
       this.tell('began');
       try {

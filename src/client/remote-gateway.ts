@@ -509,7 +509,7 @@ class RemoteSession {
   readonly listener: SessionListener;
   /** When the latest unacknowledged heartbeats were made, by their counters. */
   readonly beatTimes: BoundedMap<number, number> = new BoundedMap(16);
-  /** When the newest acknowledged one was made. It only paces the dials: `SessionLease` has the exact deadline. */
+  /** When the newest acknowledged one was made. It only paces the dials: `SessionLiveness` has the exact deadline. */
   confirmedAt: number;
   /** Requests without a final answer, in the order in which they were made. */
   readonly open: ChurnMap<Sequence, SessionRequest> = new ChurnMap();

@@ -339,7 +339,7 @@ export interface ResultExpired {
 }
 
 /**
- * A checkpoint of all time limits: the leader has measured `ms` after the checkpoint that brought the logged time
+ * A time record for all time limits: the leader has measured `ms` after the time record that brought the logged time
  * to `fromMs`. Ignored unless the logged time is still that. Needs level 6.
  */
 export interface TimePassed {

@@ -165,7 +165,7 @@ export function abandons(command: Command): boolean {
 export const resultsLevel = 5;
 
 /**
- * From this level on, the leader logs checkpoints of time limits, and the `maxHold` of a sticky hold begins at the latest
+ * From this level on, the leader logs time records, and the `maxHold` of a sticky hold begins at the latest
  * when its session ends.
  */
 export const timeLimitsLevel = 6;

@@ -114,7 +114,7 @@ export const settingTable = {
     kind: 'switch',
     default: false,
     to: 'options',
-    help: 'hand leadership on whenever another voter can take it',
+    help: 'transfer leadership whenever another voter can take it',
   },
 
   insecure: {

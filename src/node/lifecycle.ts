@@ -1,8 +1,8 @@
 import type { Restored } from '../../raft/index.ts';
-import { invariant } from '../platform/index.ts';
 import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
 import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
+import { invariant } from '../platform/index.ts';
 import { Table } from '../table/index.ts';
 import { Admission } from './admission.ts';
 import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';

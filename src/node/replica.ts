@@ -20,7 +20,7 @@ import type { Fitness } from './fitness/fitness.ts';
 import { AdminRoutes } from './forwarding/admin-routes.ts';
 import { Forwarder, type ForwardHandlers } from './forwarding/forwarder.ts';
 import { RevocationIndexes } from './forwarding/revocation-indexes.ts';
-import { LeaderServices } from './leader/leader-services.ts';
+import { LeadershipServices } from './leader/leadership-services.ts';
 import { LevelRecord } from './levels/level-record.ts';
 import { demotedIn } from './membership/voter-keeper.ts';
 import type { NodeLimits, RuntimeOptions } from './options.ts';
@@ -84,7 +84,7 @@ export class Replica {
   readonly #reads: ReadBarriers;
   readonly #revocations: RevocationIndexes;
   readonly #waiting: WaitingFollowers;
-  readonly #leaderServices: LeaderServices;
+  readonly #leaderServices: LeadershipServices;
   readonly #checkpoints: Checkpoints;
   readonly #forwarder: Forwarder;
   readonly #snapshots: SnapshotTransfers;
@@ -145,7 +145,7 @@ export class Replica {
       observer,
     });
     this.connections = this.#newConnections();
-    this.#leaderServices = this.#newLeaderServices(deps);
+    this.#leaderServices = this.#newLeadershipServices(deps);
     this.#checkpoints = new Checkpoints(store, limits, {
       written: (head) => this.#compactTo(head.position.index),
       failed: (error) => this.#fail(error),
@@ -329,9 +329,9 @@ export class Replica {
     this.#levelRecord.require(this.#applier.table.level, () => this.driver.wake());
   }
 
-  #newLeaderServices(deps: ReplicaDeps): LeaderServices {
+  #newLeadershipServices(deps: ReplicaDeps): LeadershipServices {
     const { options, members, pendingRequests } = deps;
-    return new LeaderServices({
+    return new LeadershipServices({
       options,
       members,
       requests: pendingRequests,

@@ -80,7 +80,7 @@ export class ClientLoad {
 
   /**
    * Call it for each new connection. A client without a spare connection cannot tell whether its node is sick, and in a crowd
-   * it waits long for one. Only the node knows whether a whole fleet is arriving, so it lets a few go ahead.
+   * it waits long for one. Only the node knows whether a crowd is arriving, so it lets a few go ahead.
    */
   exempt(): Exemption | undefined {
     if (!isCrowded(this) || this.retryAfterMs !== undefined) return undefined;

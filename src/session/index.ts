@@ -22,5 +22,5 @@ export type {
   WaitReport,
 } from './requests/reply-handler.ts';
 export { escapeControls } from './requests/termination-cause.ts';
-export { heartbeatIntervalOf, marginOf, maxHoldMargin } from './session-lease.ts';
+export { heartbeatIntervalOf, marginOf, maxHoldMargin } from './session-liveness.ts';
 export { SessionPool, type SessionPoolOptions } from './session-pool.ts';

@@ -33,7 +33,7 @@ import type { PendingCall, TerminationCause } from './requests/reply-handler.ts'
 import type { RequestSession, SessionDeps } from './requests/request-session.ts';
 import { SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
-import { marginOf } from './session-lease.ts';
+import { marginOf } from './session-liveness.ts';
 import { StateChanges } from './state-changes.ts';
 import { UnreportedLosses } from './unreported-losses.ts';
 

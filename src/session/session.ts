@@ -28,7 +28,7 @@ import {
 import type { SessionDeps } from './requests/request-session.ts';
 import { SequenceTracker } from './requests/sequence-tracker.ts';
 import { replacedCluster, sessionEndCause, sessionExpiredError } from './requests/termination-cause.ts';
-import { SessionLease, uptimeEveryMsAtGrant } from './session-lease.ts';
+import { SessionLiveness, uptimeEveryMsAtGrant } from './session-liveness.ts';
 
 /** Each method is called at most once, in this order. */
 export interface SessionLifecycleListener {
@@ -54,7 +54,7 @@ export class Session implements AcquiringSession {
   readonly deps: SessionDeps;
   readonly grants: Grants;
   readonly #lifecycle: SessionLifecycleListener;
-  readonly #lease: SessionLease;
+  readonly #liveness: SessionLiveness;
   readonly #evidence: EvidenceRecord;
   readonly #sequences = new SequenceTracker();
   readonly #handlers = new ChurnMap<Sequence, ReplyHandler>();
@@ -77,8 +77,8 @@ export class Session implements AcquiringSession {
   constructor(deps: SessionDeps, lifecycle: SessionLifecycleListener) {
     this.deps = deps;
     this.#lifecycle = lifecycle;
-    this.#lease = new SessionLease(deps.clock, deps.ttlMs, deps.clock.now());
-    this.#evidence = new EvidenceRecord(deps, this.#lease);
+    this.#liveness = new SessionLiveness(deps.clock, deps.ttlMs, deps.clock.now());
+    this.#evidence = new EvidenceRecord(deps, this.#liveness);
     this.grants = new Grants(this, this.#sequences);
   }
 
@@ -87,8 +87,8 @@ export class Session implements AcquiringSession {
     const { changes } = this.deps;
     return {
       answered: (sequence, answer) => changes.make(() => this.#answered(sequence, answer)),
-      beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(() => this.#lease.acknowledge(counter))),
-      keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#lease.keptAlive(sentAt))),
+      beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(() => this.#liveness.acknowledge(counter))),
+      keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#liveness.keptAlive(sentAt))),
       threadTicked: () => this.#evidence.onThreadTick(),
       holdRevoked: (revoked) =>
         changes.make(() => {
@@ -115,7 +115,7 @@ export class Session implements AcquiringSession {
   }
 
   get isSure(): boolean {
-    return this.isOpen && this.#lease.isSure;
+    return this.isOpen && this.#liveness.isSure;
   }
 
   get isInJeopardy(): boolean {
@@ -123,19 +123,19 @@ export class Session implements AcquiringSession {
   }
 
   get checkedAt(): number {
-    return this.#lease.observedAt;
+    return this.#liveness.observedAt;
   }
 
   get remainingMs(): number {
-    return this.#lease.remainingMs;
+    return this.#liveness.remainingMs;
   }
 
   get wasSuspendedTooLong(): boolean {
-    return this.#lease.wasSuspendedTooLong;
+    return this.#liveness.wasSuspendedTooLong;
   }
 
   get heartbeatAgeMs(): number {
-    return this.#lease.heartbeatAgeMs;
+    return this.#liveness.heartbeatAgeMs;
   }
 
   /** How many requests have no final outcome yet, and how many answers the cluster has to keep. */
@@ -154,7 +154,7 @@ export class Session implements AcquiringSession {
     this.#id = id;
     this.#clusterId = this.deps.gateway.clusterId;
     this.#evidence.onOpened();
-    this.#scheduleBeat(Math.max(0, this.#lease.intervalMs - this.heartbeatAgeMs));
+    this.#scheduleBeat(Math.max(0, this.#liveness.intervalMs - this.heartbeatAgeMs));
     this.#armDeadline();
   }
 
@@ -226,7 +226,7 @@ export class Session implements AcquiringSession {
     const { inbox } = this.deps.gateway;
     inbox?.deliver();
     if (!this.isOpen) return;
-    if (this.#lease.observe(uptimeAgeMsMax)) {
+    if (this.#liveness.observe(uptimeAgeMsMax)) {
       this.#beat();
       this.#setJeopardy(true);
       // The elapsed time is unknown after a clock jump, so holds with a maximum hold time end.
@@ -236,8 +236,8 @@ export class Session implements AcquiringSession {
     // A message that has waited is judged by the time of its arrival. So a chain of heartbeats carries the session through
     // a block of the event loop, and a gap in the chain ends it.
     const at = inbox?.arrivedAt ?? this.checkedAt;
-    const hasLapsed = this.#lease.hasLapsed(this.deps.gateway.fleetTtlMs, at);
-    if (!hasLapsed && !(areHeld && this.#lease.deadline <= at)) return;
+    const hasLapsed = this.#liveness.hasLapsed(this.deps.gateway.fleetTtlMs, at);
+    if (!hasLapsed && !(areHeld && this.#liveness.deadline <= at)) return;
     const cause = this.explainSilence();
     const refuse = sessionExpiredError(cause);
     this.#close({
@@ -328,7 +328,7 @@ export class Session implements AcquiringSession {
   #acknowledged(extend: () => void): void {
     // Notice a clock jump first: a heartbeat sent before the jump must not count after it. Outside jeopardy, an
     // acknowledgement reports nothing, and the next check finds a suspend. So the uptime of the heartbeat is recent enough.
-    this.check(this.#isInJeopardy ? undefined : this.#lease.intervalMs);
+    this.check(this.#isInJeopardy ? undefined : this.#liveness.intervalMs);
     if (!this.isOpen) return;
     extend();
     this.#evidence.onAcknowledged();
@@ -376,7 +376,7 @@ export class Session implements AcquiringSession {
     const hasHostStopped = stop !== undefined && stop.code !== 'WRONG_CLUSTER';
     if (this.#isEnding && (end === 'closed' || hasHostStopped)) return true;
     const at = this.deps.gateway.inbox?.arrivedAt ?? this.deps.clock.now();
-    return this.#lease.deadline <= at + this.#lease.measureSuspendMs();
+    return this.#liveness.deadline <= at + this.#liveness.measureSuspendMs();
   }
 
   /** A session that the cluster does not know may have expired while this process was away. */
@@ -421,7 +421,7 @@ export class Session implements AcquiringSession {
   }
 
   #beat(): void {
-    this.deps.gateway.beat(this.#id, this.#lease.beat());
+    this.deps.gateway.beat(this.#id, this.#liveness.beat());
   }
 
   #scheduleBeat(ms: number): void {
@@ -432,12 +432,12 @@ export class Session implements AcquiringSession {
       this.deps.countdowns.compareClocks();
       this.deps.metrics.heartbeatDelays.observe(this.checkedAt - dueAt);
       if (!this.isOpen) return;
-      if (!this.#lease.isAnswered) this.#setJeopardy(true);
+      if (!this.#liveness.isAnswered) this.#setJeopardy(true);
       this.#beat();
       // Heartbeats are sent twice as often while they are not acknowledged, as little time is left. A crowded node would
       // only answer later still.
       const isUrgent = this.#isInJeopardy && this.deps.gateway.isCrowded !== true;
-      this.#scheduleBeat(isUrgent ? this.#lease.intervalMs / 2 : this.#lease.intervalMs);
+      this.#scheduleBeat(isUrgent ? this.#liveness.intervalMs / 2 : this.#liveness.intervalMs);
     });
   }
 
@@ -453,7 +453,7 @@ export class Session implements AcquiringSession {
     this.#deadlineTimer ??= this.deps.changes.after(Math.max(0, this.remainingMs), () => {
       this.#deadlineTimer = undefined;
       this.check();
-      if (this.isOpen && !this.#lease.isPast) this.#armDeadline();
+      if (this.isOpen && !this.#liveness.isPast) this.#armDeadline();
     });
   }
 }

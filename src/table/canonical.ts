@@ -17,7 +17,7 @@ import {
 import { sealRow } from './seal.ts';
 import type { TableState } from './state.ts';
 
-/** It has the logged time only after the first checkpoint, and so never below level 6. */
+/** It has the logged time only after the first time record, and so never below level 6. */
 export function countersRow({ counters, timeLimits: { loggedMs } }: TableState): RowTuple {
   const { index, time, tokens, arrivals, sessions } = counters;
   const cells = [rowsVersion, index, time, tokens, arrivals, sessions];

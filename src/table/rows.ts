@@ -69,7 +69,7 @@ export const limitForm: RowForm<Lock> = {
 /**
  * The number of cells in the row of a lock record, which identifies its format. `plain` is a plain exclusive acquire.
  * The owner may be null only in a row with options. `begun` is a bounded hold whose time has started, and `logged`
- * one that has also had a checkpoint or an extension.
+ * one that has also had a time record or an extension.
  */
 export const claimWidths = {
   plain: 5,

@@ -7,11 +7,11 @@ export interface TimeLimit {
   readonly name: string;
   token: number;
   readonly ms: number;
-  /** The logged time at the first checkpoint after its start; undefined before that. An extension can move it. */
+  /** The logged time at the first time record after its start; undefined before that. An extension can move it. */
   loggedFromMs: number | undefined;
   /** How often its hold was extended. The command that ends it must have this number. */
   extensions: number;
-  /** The longest extension since the latest checkpoint, which is less than `ms`; 0 if there was none. */
+  /** The longest extension since the latest time record, which is less than `ms`; 0 if there was none. */
   extensionMs: number;
 }
 
@@ -35,7 +35,7 @@ export interface TimeLimitWatcher {
   extended(limit: Readonly<TimeLimit>, ms: number): void;
   /** The limit does not run any more, whether its time had passed or not. */
   ended(limit: Readonly<TimeLimit>): void;
-  /** A checkpoint was accepted. */
+  /** A time record was accepted. */
   timeLogged(): void;
 }
 
@@ -45,18 +45,18 @@ export type RunningLimits = Pick<TimeLimits, 'running' | 'loggedMs' | 'remaining
 /**
  * The time limits that are running, and how much of each has certainly passed.
  *
- * The table has no clock. It has the *logged time*, a counter that the leader advances with checkpoints (`TimePassed`).
+ * The table has no clock. It has the *logged time*, a counter that the leader advances with time records (`TimePassed`).
  * One counter serves all limits. For example:
  *
  *   1. The logged time is 50 s, and a limit of 60 s starts.
- *   2. A checkpoint adds 10 s. Some of them were before the start, so none counts: the limit runs from 60 s to 120 s.
- *   3. Further checkpoints add 45 s. A node that loads the table now knows that at most 15 s remain.
+ *   2. A time record adds 10 s. Some of them were before the start, so none counts: the limit runs from 60 s to 120 s.
+ *   3. Further time records add 45 s. A node that loads the table now knows that at most 15 s remain.
  *   4. The hold is extended to 12 s. The table cannot tell which ends later, so it keeps both. A node with a clock can.
- *   5. A checkpoint adds 10 s. At most 5 s remain of the limit and 12 s of the extension, so the limit now runs to 127 s.
+ *   5. A time record adds 10 s. At most 5 s remain of the limit and 12 s of the extension, so the limit now runs to 127 s.
  */
 export class TimeLimits {
   readonly #running = new ChurnSet<TimeLimit>();
-  /** The limits that were started or extended since the latest checkpoint, each with a function that marks its row as changed. */
+  /** The limits that were started or extended since the latest time record, each with a function that marks its row as changed. */
   readonly #unlogged = new Map<TimeLimit, () => void>();
   #loggedMs = 0;
   #watcher: TimeLimitWatcher | undefined;
@@ -65,12 +65,12 @@ export class TimeLimits {
     return this.#running;
   }
 
-  /** The sum of all checkpoints. */
+  /** The sum of all time records. */
   get loggedMs(): number {
     return this.#loggedMs;
   }
 
-  /** At most this much of the limit remained at the latest checkpoint. Undefined if it has started since. */
+  /** At most this much of the limit remained at the latest time record. Undefined if it has started since. */
   remainingMsOf({ ms, loggedFromMs }: Readonly<TimeLimit>): number | undefined {
     return loggedFromMs === undefined ? undefined : ms - (this.#loggedMs - loggedFromMs);
   }
@@ -112,7 +112,7 @@ export class TimeLimits {
     this.#watcher?.ended(limit);
   }
 
-  /** Of two checkpoints that were measured from the same one, only the first counts: they cover the same time. */
+  /** Of two time records that were measured from the same one, only the first counts: they cover the same time. */
   log({ fromMs, ms }: TimePassed): void {
     if (fromMs !== this.#loggedMs) return;
     this.#loggedMs += ms;
@@ -161,6 +161,6 @@ export const countCells = ({ ms, loggedFromMs, extensions, extensionMs }: LimitC
   extensionMs,
 ];
 
-/** What any other limit adds at the end of its row: nothing before its first checkpoint, and so nothing below level 6. */
+/** What any other limit adds at the end of its row: nothing before its first time record, and so nothing below level 6. */
 export const loggedFromCells = (limit: TimeLimit | undefined): readonly number[] =>
   limit?.loggedFromMs === undefined ? [] : [limit.loggedFromMs];

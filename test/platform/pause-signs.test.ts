@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../src/platform/index.ts';
-import { SessionLease } from '../../src/session/session-lease.ts';
+import { SessionLiveness } from '../../src/session/session-liveness.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { ttlMs } from '../session/process.ts';
 
@@ -16,7 +16,7 @@ const rounded = (clock: VirtualClock, digits: () => number): Clock => ({
 describe('an uptime in whole seconds, as macOS reports it', () => {
   it('does not count as a clock jump when it advances by one second', () => {
     const clock = new VirtualClock();
-    const liveness = new SessionLease(
+    const liveness = new SessionLiveness(
       rounded(clock, () => 0),
       ttlMs,
       clock.now(),
@@ -32,7 +32,7 @@ describe('an uptime in whole seconds, as macOS reports it', () => {
 
   it('reveals a suspend that is longer than the margin plus one step', () => {
     const clock = new VirtualClock();
-    const liveness = new SessionLease(
+    const liveness = new SessionLiveness(
       rounded(clock, () => 0),
       ttlMs,
       clock.now(),
@@ -47,7 +47,7 @@ describe('an uptime in whole seconds, as macOS reports it', () => {
   it('is distinguished from a fractional uptime that happens to be whole', () => {
     const clock = new VirtualClock();
     let digits = 2;
-    const liveness = new SessionLease(
+    const liveness = new SessionLiveness(
       rounded(clock, () => digits),
       1_000,
       clock.now(),

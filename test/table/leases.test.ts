@@ -12,7 +12,7 @@ it('a lease does not get a free lock for which a request waits', () => {
   expect(harness.ask({ ...lease, kind: 'take-lease', sequence: 1, ttlMs: 1_000 })).toEqual({ kind: 'busy' });
 });
 
-it('a checkpoint leaves a lease the whole time of an extension that may have come just before it', () => {
+it('a time record leaves a lease the whole time of an extension that may have come just before it', () => {
   const harness = harnessWith(3);
   harness.ask({ ...lease, kind: 'take-lease', sequence: 1, ttlMs: 60_000 });
   harness.apply({ kind: 'time-passed', fromMs: 0, ms: 1_000 });

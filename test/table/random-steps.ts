@@ -163,7 +163,7 @@ export const flightSteps = stepsOf(flights);
 /** Steps with waiters that are passed over. */
 export const absenceSteps = stepsOf(absences);
 
-/** Steps with all time limits, and checkpoints of their time. */
+/** Steps with all time limits, and time records. */
 export const limitSteps = stepsOf({
   ...transfers,
   close: 6,

@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { libraryAt } from '../../adapters/holdfast.ts';
-import type { Connect, FleetClient } from '../../fleet/generator/client.ts';
-import { etcdClients } from '../../fleet/generator/etcd.ts';
-import { fleetClientOf } from '../../fleet/generator/holdfast.ts';
-import { retried, retryMs } from '../../fleet/generator/waiting.ts';
-import { zookeeperClients } from '../../fleet/generator/zookeeper.ts';
+import type { BenchClient, Connect } from '../../clients/generator/client.ts';
+import { etcdClients } from '../../clients/generator/etcd.ts';
+import { benchClientOf } from '../../clients/generator/holdfast.ts';
+import { retried, retryMs } from '../../clients/generator/waiting.ts';
+import { zookeeperClients } from '../../clients/generator/zookeeper.ts';
 import { peerPackagesOf } from '../../subjects/peers.ts';
 import { lineLogger } from '../line-logger.ts';
 import { type CaseSettings, isHoldfast } from '../settings.ts';
@@ -66,7 +66,7 @@ export class Clients {
     const logger = user && lineLogger('debug', (line) => this.#onLine(user, line));
     return async () => {
       const { Holdfast } = await libraryAt(root);
-      return fleetClientOf(await Holdfast.connect({ endpoints, insecure: true, logger }));
+      return benchClientOf(await Holdfast.connect({ endpoints, insecure: true, logger }));
     };
   }
 
@@ -79,7 +79,7 @@ export class Clients {
   }
 }
 
-async function contend(rival: FleetClient, user: User): Promise<never> {
+async function contend(rival: BenchClient, user: User): Promise<never> {
   for (;;) {
     await pause(retryMs);
     if (user.held === undefined) continue;

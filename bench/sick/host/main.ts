@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { open, stat } from 'node:fs/promises';
 import { libraryAt } from '../../adapters/holdfast.ts';
-import { fleetClientOf } from '../../fleet/generator/holdfast.ts';
+import { benchClientOf } from '../../clients/generator/holdfast.ts';
 import { lineLogger } from '../line-logger.ts';
 import { User } from '../user.ts';
 
@@ -29,5 +29,5 @@ process.once('SIGUSR2', () => {
 const { Holdfast } = await libraryAt(root);
 const node = await Holdfast.open({ ...options, insecure: true, thread: true, logger: lineLogger('info', console.log) });
 await new User(options.nodeId, pauseMs, (event) => console.log(JSON.stringify(event))).run(async () =>
-  fleetClientOf(node),
+  benchClientOf(node),
 );

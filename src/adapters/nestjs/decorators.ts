@@ -125,7 +125,7 @@ export interface OnLeaderOptions {
 }
 
 /**
- * Runs a method in one process of the fleet at a time, from the start of the application on. It gets the
+ * Runs a method in one process at a time, from the start of the application on. It gets the
  * {@link Leadership} and a signal, and leads until it returns. See `lead` of {@link RunOptions}.
  *
  * @example

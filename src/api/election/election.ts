@@ -20,8 +20,8 @@ import {
 } from '../locks/index.ts';
 import { CampaignLoop } from './campaign-loop.ts';
 import { LeaderIterator, type Leaders, type ObserveOptions } from './leader-iterator.ts';
-import { LeaderTerm } from './leader-term.ts';
 import { type ElectionView, LeaderWatch, type QueryCluster } from './leader-watch.ts';
+import { LeaderWork } from './leader-work.ts';
 import { checkValue, Leadership } from './leadership.ts';
 
 /**
@@ -157,13 +157,13 @@ export class Election {
       options: { metadata: value },
     };
     return new Promise<void>((resolve, reject) => {
-      let term: LeaderTerm | undefined;
+      let work: LeaderWork | undefined;
       const loop = new CampaignLoop({ request, again, retryDelayMs }, this.#context, {
         leads: (hold, ended) => {
-          term = new LeaderTerm(new Leadership(hold, this.#handles, value), lead);
-          term.run(ended);
+          work = new LeaderWork(new Leadership(hold, this.#handles, value), lead);
+          work.run(ended);
         },
-        stops: () => term?.stop(signal?.reason),
+        stops: () => work?.stop(signal?.reason),
         failed: (error) => {
           if (onError === undefined) {
             const text = 'a term or a campaign failed; it campaigns again';
@@ -175,7 +175,7 @@ export class Election {
         over: (failure) => {
           forget?.();
           if (failure === undefined) resolve();
-          else reject(failure.error === term?.loss ? afterEffect(failure.error) : failure.error);
+          else reject(failure.error === work?.loss ? afterEffect(failure.error) : failure.error);
         },
       });
       const forget = signal && whenAborted(signal, () => loop.stop());

@@ -92,7 +92,7 @@ export class DistributedLease {
   }
 
   /**
-   * Takes the lease for at least `ttl`, or until `expireAfter` has passed. Resolves to `null` if the lock is held, even by
+   * Acquires the lease for at least `ttl`, or until `expireAfter` has passed. Resolves to `null` if the lock is held, even by
    * this id, or if others wait for it.
    *
    * @example

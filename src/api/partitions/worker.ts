@@ -7,7 +7,7 @@ import { Assignment } from './assignment.ts';
 import { calling, claimsText, leaving, noClaims } from './claims.ts';
 import { type Member, membersIn } from './members.ts';
 import type { OwnershipContext } from './ownership.ts';
-import { RollCall } from './roll-call.ts';
+import { Probation } from './probation.ts';
 import { Share } from './share.ts';
 import type { WorkerTask } from './slot.ts';
 
@@ -22,12 +22,12 @@ type Failure = { readonly error: unknown } | undefined;
 /** How long to rest after a read has failed, in milliseconds. */
 const restMs = 250;
 
-/** A roll call lasts this many TTLs at most. The session of a dead worker ends sooner, even across a change of the leader. */
-const rollCallTtls = 2;
+/** A probation lasts this many TTLs at most. The session of a dead worker ends sooner, even across a change of the leader. */
+const probationTtls = 2;
 
 /**
  * One membership of a run. It reads the semaphore at each change, lets its `Share` follow the plan, and publishes the claims. It
- * begins as a newcomer, which has no share and publishes no claims until its `RollCall` is over.
+ * begins as a newcomer, which has no share and publishes no claims until its `Probation` is over.
  */
 export class Worker {
   readonly #membership: Hold;
@@ -37,7 +37,7 @@ export class Worker {
   readonly #share: Share;
   readonly #leave = new AbortController();
   /** `joined` until the first view. */
-  #standing: 'joined' | RollCall | 'admitted' = 'joined';
+  #standing: 'joined' | Probation | 'admitted' = 'joined';
   /** As of the latest view. */
   #members: readonly Member[] = [];
   #assignment: Assignment | undefined;
@@ -89,8 +89,8 @@ export class Worker {
     this.#share.giveUp(reason);
   }
 
-  get #rollCall(): RollCall | undefined {
-    return this.#standing instanceof RollCall ? this.#standing : undefined;
+  get #probation(): Probation | undefined {
+    return this.#standing instanceof Probation ? this.#standing : undefined;
   }
 
   async #follow(): Promise<void> {
@@ -102,20 +102,20 @@ export class Worker {
         this.#onView(view);
         await this.#changeAfter(view.appliedIndex);
       } catch (error) {
-        if (error instanceof EventsLostError) this.#rollCall?.onEventsLost();
+        if (error instanceof EventsLostError) this.#probation?.onEventsLost();
         else if (!mayPass(error)) return this.leave(error, { error });
         if (!signal.aborted) await sleep(this.#context.clock, restMs, signal).catch(() => undefined);
       }
     }
   }
 
-  /** The answers to a roll call change no view, so a newcomer also reads the events before its latest view. */
+  /** The answers to a newcomer change no view, so a newcomer also reads the events before its latest view. */
   async #changeAfter(appliedIndex: number): Promise<void> {
     const { name } = this.#membership;
-    const after = this.#rollCall?.position ?? appliedIndex;
+    const after = this.#probation?.position ?? appliedIndex;
     for await (const event of this.#context.events({ prefix: name, after, signal: this.#leave.signal })) {
-      this.#rollCall?.onEvent(event);
-      if (this.#rollCall?.isComplete === true) this.#stepSoon();
+      this.#probation?.onEvent(event);
+      if (this.#probation?.isComplete === true) this.#stepSoon();
       if ('token' in event && event.name === name && event.index > appliedIndex) return;
     }
   }
@@ -128,8 +128,8 @@ export class Worker {
     const answered = new Set(this.#members.filter(isCalling).map((member) => member.token));
     if (others.some((member) => isCalling(member) && !answered.has(member.token))) this.#isAnswerDue = true;
     if (this.#standing === 'joined')
-      this.#standing = new RollCall(others, view.appliedIndex, clock.now() + rollCallTtls * pool.ttlMs);
-    this.#rollCall?.onMembers(members);
+      this.#standing = new Probation(others, view.appliedIndex, clock.now() + probationTtls * pool.ttlMs);
+    this.#probation?.onMembers(members);
     this.#members = members;
     this.#assignment = undefined;
     this.#step();
@@ -157,7 +157,7 @@ export class Worker {
     const { clock } = this.#context;
     this.#nextStep?.cancel();
     this.#admitIfDue();
-    const dueAt = Math.min(this.#followPlan(), this.#rollCall?.endsAt ?? Number.POSITIVE_INFINITY);
+    const dueAt = Math.min(this.#followPlan(), this.#probation?.endsAt ?? Number.POSITIVE_INFINITY);
     // A listener of `stop` can end the run.
     if (this.#leave.signal.aborted) return;
     if (Number.isFinite(dueAt)) this.#nextStep = clock.after(Math.max(1, dueAt - clock.now()), () => this.#step());
@@ -166,10 +166,10 @@ export class Worker {
   }
 
   #admitIfDue(): void {
-    const rollCall = this.#rollCall;
-    if (rollCall === undefined) return;
-    const isOver = rollCall.isComplete || this.#context.clock.now() >= rollCall.endsAt;
-    const isNeedless = rollCall.isNeedless || this.#members.some(({ isLegacy }) => isLegacy);
+    const probation = this.#probation;
+    if (probation === undefined) return;
+    const isOver = probation.isComplete || this.#context.clock.now() >= probation.endsAt;
+    const isNeedless = probation.isNeedless || this.#members.some(({ isLegacy }) => isLegacy);
     if (!isOver && !isNeedless) return;
     this.#standing = 'admitted';
     this.#assignment = undefined;

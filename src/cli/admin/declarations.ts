@@ -102,7 +102,7 @@ function addMembersPolicy(members: Command): void {
 function addMembersTransferLeader(members: Command): void {
   const transfer = members
     .command('transfer-leader')
-    .description('hand leadership to another voter; locks and sessions stay')
+    .description('transfer leadership to another voter; locks and sessions stay')
     .argument('[node]', 'its node id; default: any other voter that can lead')
     .addHelpText(
       'after',

@@ -10,7 +10,7 @@ import { TerminalJob } from './terminal-job.ts';
 import type { WatchdogProcess } from './watchdog-process.ts';
 
 /** The state of the lock that a command runs under. A `LockHandle` has these members. */
-export interface Lease {
+export interface HeldLock {
   /** False while the lock is lost or in doubt. The deadline is not extended then. */
   readonly isHeld: boolean;
   /** Aborts when the lock is lost. */
@@ -57,7 +57,7 @@ const startCommandFor = (run: SupervisedRun, deadline: Deadline): WatchdogComman
 export class SupervisedCommand {
   /** Resolves when the whole process group has ended. Never rejects. */
   readonly ended: Promise<SupervisedEnd>;
-  readonly #lease: Lease;
+  readonly #lock: HeldLock;
   readonly #watchdog: WatchdogProcess;
   readonly #interval: NodeJS.Timeout;
   readonly #job: TerminalJob | undefined;
@@ -72,16 +72,16 @@ export class SupervisedCommand {
   #pid: number | undefined;
   #end: SupervisedEnd | undefined;
 
-  constructor(lease: Lease, run: SupervisedRun, watchdog: WatchdogProcess) {
-    this.#lease = lease;
+  constructor(lock: HeldLock, run: SupervisedRun, watchdog: WatchdogProcess) {
+    this.#lock = lock;
     this.#watchdog = watchdog;
     watchdog.onReport = (report) => this.#take(report);
     this.#send({ kind: 'clock' });
     this.#job = run.terminal === undefined ? undefined : this.#onTerminal(run, run.terminal);
     if (this.#job === undefined) this.#begin((deadline) => startCommandFor(run, deadline));
     this.#interval = setInterval(this.#extend, run.pollIntervalMs);
-    lease.signal.addEventListener('abort', this.#lose, { once: true });
-    if (lease.signal.aborted) this.#lose();
+    lock.signal.addEventListener('abort', this.#lose, { once: true });
+    if (lock.signal.aborted) this.#lose();
     this.ended = watchdog.closed.then(() => this.#concluded());
   }
 
@@ -127,7 +127,7 @@ export class SupervisedCommand {
   /** While the lock is in doubt, the command waits. If it is lost, the watchdog gets a deadline that has passed. */
   #beginIfReady(): void {
     if (this.#deadline !== undefined || this.#firstMessage === undefined || this.#clockReports < 2) return;
-    const isOver = this.#lease.signal.aborted || this.#lease.remaining() <= 0;
+    const isOver = this.#lock.signal.aborted || this.#lock.remaining() <= 0;
     this.#deadline = isOver ? this.#clock.deadlineIn(() => 0) : this.#certainDeadline();
     if (this.#deadline === undefined) return;
     for (const each of [this.#firstMessage(this.#deadline), ...this.#early]) this.#send(each);
@@ -135,8 +135,8 @@ export class SupervisedCommand {
 
   /** The lock is checked last, so that a suspend just before the reading of the clocks is noticed. */
   #certainDeadline(): Deadline | undefined {
-    const deadline = this.#clock.deadlineIn(() => this.#lease.remaining());
-    return this.#lease.isHeld ? deadline : undefined;
+    const deadline = this.#clock.deadlineIn(() => this.#lock.remaining());
+    return this.#lock.isHeld ? deadline : undefined;
   }
 
   #toWatchdog(message: WatchdogCommand): void {
@@ -163,7 +163,7 @@ export class SupervisedCommand {
     if (report.kind === 'clock') this.#onClock(report.monotonicMs);
     else if (report.kind === 'started') {
       this.#pid = report.pid;
-      if (!this.#lease.signal.aborted) this.#job?.startCommand();
+      if (!this.#lock.signal.aborted) this.#job?.startCommand();
     } else if (this.#end === undefined || report.kind !== 'exited') this.#end = report;
   }
 
@@ -177,7 +177,7 @@ export class SupervisedCommand {
 
   #conclude(): SupervisedEnd {
     clearInterval(this.#interval);
-    this.#lease.signal.removeEventListener('abort', this.#lose);
+    this.#lock.signal.removeEventListener('abort', this.#lose);
     if (this.#end !== undefined) return this.#end;
     // Windows has killed the watchdog's own child with it. The descendants of that child run on, and cannot be found.
     if (this.#pid !== undefined && hasProcessGroups())

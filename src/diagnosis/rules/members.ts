@@ -18,7 +18,7 @@ const sicknessRemedies: Readonly<Record<SicknessCause, string>> = {
   disk: 'check its disk, and what else writes to it',
   'hanging-disk': 'check its disk',
   'full-disk': 'free space on its disk, outside of the data directory',
-  loop: 'check the load and the processor limit of its machine, and what blocks its process',
+  loop: 'check the load and the CPU limit of its machine, and what blocks its process',
   links: 'check the network and the other voters, because the delay can arise in either',
   'unreachable-leader': 'check the address of the leader, the firewall and the certificates',
 };

@@ -2,7 +2,7 @@ import type { Core, MemberId } from '../../../raft/index.ts';
 import { firstLevel, levelOfMessage } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
 import type { Driver, RequestSource } from '../driver/driver.ts';
-import type { LeaderServices } from '../leader/leader-services.ts';
+import type { LeadershipServices } from '../leader/leadership-services.ts';
 import { levelsOf, membersBelow, upgradePending } from '../levels/level-support.ts';
 import type { RuntimeOptions } from '../options.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
@@ -17,7 +17,7 @@ export interface AdminRoutesDeps {
   readonly driver: Driver;
   readonly reads: ReadBarriers;
   readonly members: PeerRegistry;
-  readonly leader: LeaderServices;
+  readonly leader: LeadershipServices;
   readonly forwarder: Forwarder;
 }
 

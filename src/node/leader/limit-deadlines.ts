@@ -1,9 +1,9 @@
 import { type Command, timeLimitsLevel } from '../../commands/index.ts';
 import type { TimeLimit, TimeLimitWatcher } from '../../table/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
-import { CheckpointSchedule } from '../time-limits/checkpoint-schedule.ts';
 import { DeadlineQueue } from '../time-limits/deadline-queue.ts';
 import type { LimitClock } from '../time-limits/limit-clock.ts';
+import { TimeRecordSchedule } from '../time-limits/time-record-schedule.ts';
 
 export interface LimitDeadlinesDeps extends Pick<DutyDeps, 'table' | 'propose'> {
   /** That of the present table. */
@@ -18,15 +18,15 @@ const endOf = ({ endedBy: kind, name, token, extensions }: Readonly<TimeLimit>):
 
 /**
  * Ends holds with `maxHold`, leases, lock delays and kept results when `LimitClock` says that their time has passed, and logs
- * checkpoints while they run.
+ * time records while they run.
  */
 export class LimitDeadlines implements Duty, TimeLimitWatcher {
   readonly #deps: LimitDeadlinesDeps;
   /** The running limits, except those whose end is proposed. */
   readonly #deadlines = new DeadlineQueue<Readonly<TimeLimit>>();
-  readonly #schedule = new CheckpointSchedule();
+  readonly #schedule = new TimeRecordSchedule();
   readonly #whenLogged: (() => void)[] = [];
-  #proposedCheckpoints = 0;
+  #proposedTimeRecords = 0;
   #isCaughtUp = false;
 
   constructor(deps: LimitDeadlinesDeps) {
@@ -63,7 +63,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   }
 
   timeLogged(): void {
-    this.#checkpointSettled();
+    this.#recordSettled();
   }
 
   sweep(now: number): void {
@@ -71,28 +71,28 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     // The holds of a restore get their full time when the cluster is unsealed.
     if (table().isSealed) return;
     this.#endDue(now);
-    const mayLog = table().level >= timeLimitsLevel && this.#proposedCheckpoints === 0;
-    if (mayLog && this.#schedule.isDue(limitClock(), now)) this.#log([Math.floor(now - limitClock().checkpointAt)]);
+    const mayLog = table().level >= timeLimitsLevel && this.#proposedTimeRecords === 0;
+    if (mayLog && this.#schedule.isDue(limitClock(), now)) this.#log([Math.floor(now - limitClock().recordedAt)]);
   }
 
   /**
    * Logs the time up to now and ends what is due, because no other node goes on counting. Returns whether there is something to
    * wait for. `done` is then called within a turn.
    *
-   * The first checkpoint after a start counts nothing for that limit. So one reaches up to the latest start, and a second one has
+   * The first time record after a start counts nothing for that limit. So one reaches up to the latest start, and a second one has
    * the rest. That needs `isAllApplied`: a limit that starts ahead of them in the log would get time from before its start.
    */
   logBeforeStop(now: number, isAllApplied: boolean, done: () => void): boolean {
     const [table, clock] = [this.#deps.table(), this.#deps.limitClock()];
     const changedAt = clock.latestChangeAt();
     if (!this.#isCaughtUp || changedAt === undefined || table.isSealed || table.level < timeLimitsLevel) return false;
-    const ms = Math.floor(now - clock.checkpointAt);
-    const firstMs = Math.max(1, Math.ceil(changedAt - clock.checkpointAt));
-    if (this.#proposedCheckpoints === 0) {
+    const ms = Math.floor(now - clock.recordedAt);
+    const firstMs = Math.max(1, Math.ceil(changedAt - clock.recordedAt));
+    if (this.#proposedTimeRecords === 0) {
       if (ms < 1) return false;
       this.#log(isAllApplied && firstMs < ms ? [firstMs, ms - firstMs] : [ms]);
     }
-    // After the checkpoints, because the end of a hold can start a lock delay.
+    // After the time records, because the end of a hold can start a lock delay.
     this.#endDue(now);
     this.#whenLogged.push(done);
     return true;
@@ -110,18 +110,18 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     if (clock.isRunning(limit)) this.#deadlines.set(limit, clock.deadlineOf(limit));
   }
 
-  /** Proposes a checkpoint for each of these consecutive periods. */
+  /** Proposes a time record for each of these consecutive periods. */
   #log(periodsMs: readonly number[]): void {
     let fromMs = this.#deps.table().timeLimits.loggedMs;
-    this.#proposedCheckpoints = periodsMs.length;
+    this.#proposedTimeRecords = periodsMs.length;
     for (const ms of periodsMs) {
-      this.#deps.propose({ kind: 'time-passed', fromMs, ms }, () => this.#checkpointSettled());
+      this.#deps.propose({ kind: 'time-passed', fromMs, ms }, () => this.#recordSettled());
       fromMs += ms;
     }
   }
 
-  #checkpointSettled(): void {
-    this.#proposedCheckpoints = Math.max(0, this.#proposedCheckpoints - 1);
-    if (this.#proposedCheckpoints === 0) for (const done of this.#whenLogged.splice(0)) done();
+  #recordSettled(): void {
+    this.#proposedTimeRecords = Math.max(0, this.#proposedTimeRecords - 1);
+    if (this.#proposedTimeRecords === 0) for (const done of this.#whenLogged.splice(0)) done();
   }
 }

@@ -8,14 +8,14 @@ import type { RunningLimits, TimeLimit, TimeLimitWatcher } from '../../table/ind
  * A node can tell in two ways that a limit has passed, and takes the earlier one:
  *
  *   - The whole limit has passed since this node applied its start.
- *   - What remained at the latest checkpoint has passed since this node applied that checkpoint. This is the earlier one
+ *   - What remained at the latest time record has passed since this node applied that time record. This is the earlier one
  *     after a restart or a snapshot.
  *
- * In both ways, the extensions that the limit or the checkpoint does not include must have passed too.
+ * In both ways, the extensions that the limit or the time record does not include must have passed too.
  *
  * Neither is early. An entry is applied only after it was proposed, so each way adds up periods that lie after the start
  * and do not overlap. Each period is measured by one clock, and the clocks of two nodes are never compared.
- * `LimitDeadlines.logBeforeStop` says why that also holds for the two checkpoints of a stop.
+ * `LimitDeadlines.logBeforeStop` says why that also holds for the two time records of a stop.
  */
 export class LimitClock implements TimeLimitWatcher {
   /** When this node loaded the table. Whatever the table had then counts as applied at this time. */
@@ -25,21 +25,21 @@ export class LimitClock implements TimeLimitWatcher {
   readonly #startedAt = new ChurnMap<Readonly<TimeLimit>, number>();
   /** When this node applied the latest extension of a limit, and when all that it has applied will have passed. */
   readonly #extensions = new Map<Readonly<TimeLimit>, { readonly latestAt: number; readonly endAt: number }>();
-  #checkpointAt: number;
+  #recordedAt: number;
   #leader: TimeLimitWatcher | undefined;
 
   constructor(limits: RunningLimits, clock: Pick<Clock, 'now'>) {
     this.#limits = limits;
     this.#clock = clock;
     this.loadedAt = clock.now();
-    this.#checkpointAt = this.loadedAt;
+    this.#recordedAt = this.loadedAt;
     for (const limit of limits.running) this.#startedAt.set(limit, this.loadedAt);
     limits.watch(this);
   }
 
-  /** When this node applied the latest checkpoint. */
-  get checkpointAt(): number {
-    return this.#checkpointAt;
+  /** When this node applied the latest time record. */
+  get recordedAt(): number {
+    return this.#recordedAt;
   }
 
   isRunning(limit: Readonly<TimeLimit>): boolean {
@@ -59,8 +59,8 @@ export class LimitClock implements TimeLimitWatcher {
     const startedAt = this.startOf(limit);
     const { latestAt = startedAt, endAt = startedAt } = this.#extensions.get(limit) ?? {};
     const byStart = Math.max(startedAt + limit.ms, endAt);
-    const byCheckpoint = Math.max(this.#checkpointAt + remainingMs, latestAt + limit.extensionMs);
-    return Math.min(byStart, byCheckpoint);
+    const byTimeRecord = Math.max(this.#recordedAt + remainingMs, latestAt + limit.extensionMs);
+    return Math.min(byStart, byTimeRecord);
   }
 
   /** Whole milliseconds until `deadlineOf`; 0 after it. */
@@ -114,7 +114,7 @@ export class LimitClock implements TimeLimitWatcher {
   }
 
   timeLogged(): void {
-    this.#checkpointAt = this.#clock.now();
+    this.#recordedAt = this.#clock.now();
     this.#leader?.timeLogged();
   }
 }

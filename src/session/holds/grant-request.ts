@@ -14,7 +14,7 @@ import type {
 } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
 import type { Ticketed } from '../sending/send-queue.ts';
-import { uptimeEveryMsAtGrant } from '../session-lease.ts';
+import { uptimeEveryMsAtGrant } from '../session-liveness.ts';
 import type { StateChanges } from '../state-changes.ts';
 
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */

@@ -11,7 +11,7 @@ import type { Timer } from '../../platform/index.ts';
 import { type ReplyHandler, type TerminationCause, whenAnswered } from '../requests/reply-handler.ts';
 import type { RequestSession } from '../requests/request-session.ts';
 import { overdueAfter, unknownHold } from '../requests/termination-cause.ts';
-import { maxHoldMargin } from '../session-lease.ts';
+import { maxHoldMargin } from '../session-liveness.ts';
 import type { Conversions, ConvertedGrant } from './conversion.ts';
 
 /** Who has ended a grant. After `holder`, the cluster still has the hold and must be told. */

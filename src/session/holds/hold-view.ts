@@ -12,7 +12,7 @@ import type {
 } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
 import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
-import { uptimeEveryMsAtGrant } from '../session-lease.ts';
+import { uptimeEveryMsAtGrant } from '../session-liveness.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
 import { type ExtendCallback, Extension, extensionRefusal } from './extension.ts';
 import type { EndedBy, Grant, GrantView } from './grant.ts';

@@ -1,6 +1,6 @@
 import type { Failure } from '../../gateway/index.ts';
 import { optionAdvice } from '../../platform/index.ts';
-import { heartbeatIntervalOf } from '../session-lease.ts';
+import { heartbeatIntervalOf } from '../session-liveness.ts';
 
 /** A period on the monotonic clock, in milliseconds. */
 export interface Span {

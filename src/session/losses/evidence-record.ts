@@ -1,5 +1,5 @@
 import type { SessionDeps } from '../requests/request-session.ts';
-import type { SessionLease } from '../session-lease.ts';
+import type { SessionLiveness } from '../session-liveness.ts';
 import type { Evidence, OutageSample, Span } from './diagnosis.ts';
 
 /** Of each list, only this many of the latest entries are kept. */
@@ -17,7 +17,7 @@ const overdueIntervals = 1.5;
  */
 export class EvidenceRecord {
   readonly #deps: SessionDeps;
-  readonly #lease: SessionLease;
+  readonly #liveness: SessionLiveness;
   readonly #loopStalls: Span[] = [];
   readonly #threadStalls: Span[] = [];
   readonly #samples: OutageSample[] = [];
@@ -26,10 +26,10 @@ export class EvidenceRecord {
   /** The newest acknowledged heartbeat: when it was sent, and when the answer arrived. */
   #roundTrip: Span;
 
-  constructor(deps: SessionDeps, lease: SessionLease) {
+  constructor(deps: SessionDeps, liveness: SessionLiveness) {
     this.#deps = deps;
-    this.#lease = lease;
-    this.#roundTrip = { from: lease.confirmedAt, to: lease.confirmedAt };
+    this.#liveness = liveness;
+    this.#roundTrip = { from: liveness.confirmedAt, to: liveness.confirmedAt };
   }
 
   /** The session is open, so a thread begins to tick for it. */
@@ -53,16 +53,16 @@ export class EvidenceRecord {
     this.#sampleOutage(at);
   }
 
-  /** Call it after the lease has learned of the acknowledgement. */
+  /** Call it after `SessionLiveness` has learned of the acknowledgement. */
   onAcknowledged(): void {
-    const from = this.#lease.confirmedAt;
+    const from = this.#liveness.confirmedAt;
     if (from > this.#roundTrip.from) this.#roundTrip = { from, to: this.#messageTime };
   }
 
   /** Includes the stalls that last until now: after a block, the loss is usually noticed before the late timer fires. */
   read(): Evidence {
     const { clock, ttlMs, gateway, outage } = this.#deps;
-    const { confirmedAt, deadline, intervalMs } = this.#lease;
+    const { confirmedAt, deadline, intervalMs } = this.#liveness;
     const at = this.#messageTime;
     const untilNow = (stalls: readonly Span[], last: Span): readonly Span[] =>
       this.#isStall(last) ? [...stalls, last] : stalls;
@@ -77,7 +77,7 @@ export class EvidenceRecord {
       acknowledgedAt: this.#roundTrip.to,
       loopStalls: untilNow(this.#loopStalls, { from: this.#beatDueAt, to: clock.now() }),
       thread: gateway.thread && { stalls: threadStalls, blockMsMax: gateway.thread.blockMsMax },
-      suspendedMs: this.#lease.measureSuspendMs(),
+      suspendedMs: this.#liveness.measureSuspendMs(),
       samples,
     };
   }
@@ -92,7 +92,7 @@ export class EvidenceRecord {
   }
 
   #isStall({ from, to }: Span): boolean {
-    return to - from >= stallShareMin * this.#lease.intervalMs;
+    return to - from >= stallShareMin * this.#liveness.intervalMs;
   }
 
   #noteStall(stalls: Span[], span: Span): void {
@@ -101,7 +101,7 @@ export class EvidenceRecord {
 
   /** A sample that follows another one closely would add nothing, and yet count as its confirmation. */
   #sampleOutage(at: number): void {
-    const { confirmedAt, deadline, intervalMs } = this.#lease;
+    const { confirmedAt, deadline, intervalMs } = this.#liveness;
     const isOverdue = at - confirmedAt >= overdueIntervals * intervalMs;
     const isSoon = at - (this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < intervalMs / 4;
     if (isOverdue && !isSoon && at < deadline - intervalMs / 4) {

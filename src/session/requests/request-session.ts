@@ -48,7 +48,7 @@ export interface RequestSession {
   readonly remainingMs: number;
   /**
    * Reads the messages that wait in a thread, compares the clocks, and ends the session if its deadline has passed. So it
-   * is called only at the start of a change of state. `uptimeAgeMsMax`: see `SessionLease.observe`.
+   * is called only at the start of a change of state. `uptimeAgeMsMax`: see `SessionLiveness.observe`.
    */
   check(uptimeAgeMsMax?: number): void;
   /** Why no heartbeat is acknowledged, as far as that is known by now. */

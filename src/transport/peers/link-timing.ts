@@ -12,7 +12,7 @@ const setUpRoundTrips = 4;
 
 /**
  * The time limits of the link to one peer. They begin with values for a local network, grow while the peer needs longer,
- * and return to the first values once it answers quickly. Elections and leases do not depend on them.
+ * and return to the first values once it answers quickly. Elections and sessions do not depend on them.
  */
 export class LinkTiming {
   readonly #first: TransportTiming;

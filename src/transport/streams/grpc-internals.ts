@@ -70,7 +70,7 @@ export const avoidTransport = (): void => warnOnce('transport', slowClients);
 /** For tests that share a process. */
 export const forgetMissingParts = (): void => missingParts.clear();
 
-const slowClients = 'clients connect twice, and use more processor time';
+const slowClients = 'clients connect twice, and use more CPU time';
 
 /** Reports each HTTP/2 session of `client` before it reads. */
 export function watchSessions(client: Client, loss: string, created: (session: object) => void): void {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Lead, LeaderTerm } from '../../../src/api/election/leader-term.ts';
+import { type Lead, LeaderWork } from '../../../src/api/election/leader-work.ts';
 import { Leadership } from '../../../src/api/election/leadership.ts';
 import { simulatedProcesses, ttlMs } from '../../session/process.ts';
 import { allLevels } from '../all-levels.ts';
@@ -14,7 +14,7 @@ const setUp = (lead: Lead) => {
   const one = process();
   const asked = one.acquire('x');
   clock.pass(10);
-  const term = new LeaderTerm(
+  const term = new LeaderWork(
     new Leadership(
       asked.hold,
       { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined }, levels: allLevels },

@@ -16,7 +16,7 @@ export const clockMutants: readonly Mutant[] = [
   {
     id: 'whole-uptime-by-chance',
     guard: 'an uptime that is whole by chance does not hide a suspend',
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: 'this.#isUptimeWhole &&= Number.isInteger(uptime);',
     plant: 'this.#isUptimeWhole = Number.isInteger(uptime);',
     killer: signs,

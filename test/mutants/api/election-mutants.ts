@@ -117,7 +117,7 @@ const campaigning: readonly Mutant[] = [
   {
     id: 'begins-what-is-lost',
     guard: 'the work does not start if the leadership is already lost',
-    in: 'LeaderTerm',
+    in: 'LeaderWork',
     find: 'isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
     plant: 'this.#lead(this.#leadership, this.#stop.signal);',
     killer: { tests: ['test/api/election/leader-term.test.ts'] },
@@ -125,7 +125,7 @@ const campaigning: readonly Mutant[] = [
   {
     id: 'leads-on-when-lost',
     guard: 'the work is told to stop when the leadership is lost',
-    in: 'LeaderTerm',
+    in: 'LeaderWork',
     find: "    else signal.addEventListener('abort', lost, { once: true });\n",
     plant: '',
     killer: { tests: ['test/api/election/leader-term.test.ts'] },

@@ -74,8 +74,8 @@ export const threadMutants: readonly Mutant[] = [
     id: 'thread-gap-overlooked',
     guard: 'a gap in the chain of heartbeats ends the holds',
     in: 'Session',
-    find: 'areHeld && this.#lease.deadline <= at',
-    plant: 'areHeld && this.#lease.deadline <= at && inbox?.arrivedAt === undefined',
+    find: 'areHeld && this.#liveness.deadline <= at',
+    plant: 'areHeld && this.#liveness.deadline <= at && inbox?.arrivedAt === undefined',
     killer: replies,
   },
   {
@@ -137,7 +137,7 @@ export const threadMutants: readonly Mutant[] = [
   {
     id: 'thread-ends-doubt',
     guard: 'a heartbeat of the thread from before a suspend does not end the doubt',
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: 'if (at < sentAt) this.acknowledge(counter);',
     plant: 'if (at > 0) this.acknowledge(counter);',
     killer: replies,

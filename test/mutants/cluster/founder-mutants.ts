@@ -213,7 +213,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'session-never-lapses',
     guard: 'a session of a fleet ends without heartbeats, even if it holds nothing',
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: 'return silentMs >= limitMs - marginOf(limitMs);',
     plant: 'return silentMs < -limitMs;',
     killer: returning,
@@ -221,7 +221,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'session-lapses-awake-only',
     guard: 'the time of a suspend counts until a session of a fleet lapses',
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: 'this.marginMs) + this.#suspendedMs',
     plant: 'this.marginMs)',
     killer: returning,

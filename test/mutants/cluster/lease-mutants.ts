@@ -64,7 +64,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: 'stop-counts-time-before-a-start',
-    guard: 'the checkpoints of a stop count nothing for a limit that is still in the log',
+    guard: 'the time records of a stop count nothing for a limit that is still in the log',
     in: 'LimitDeadlines',
     find: 'isAllApplied && ',
     plant: '',
@@ -72,7 +72,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: 'stop-counts-time-before-an-extension',
-    guard: 'the checkpoints of a stop count only the time after the latest extension',
+    guard: 'the time records of a stop count only the time after the latest extension',
     in: 'LimitClock',
     find: 'this.#extensions.get(limit)?.latestAt ?? startedAt',
     plant: 'startedAt',
@@ -96,7 +96,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: 'extension-lost-at-a-checkpoint',
-    guard: 'a checkpoint includes the extensions before it',
+    guard: 'a time record includes the extensions before it',
     in: 'TimeLimits',
     find: 'limit.ms - limit.extensionMs',
     plant: 'limit.ms',

@@ -191,7 +191,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'deadline-from-answer',
     guard: "a holder's deadline counts from when the heartbeat was sent",
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: 'const sentAt = this.#sentAt.get(counter);',
     plant: 'const sentAt = this.#sentAt.has(counter) ? this.#clock.now() : undefined;',
     killer: sessions,
@@ -207,7 +207,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'doubt-ends-early',
     guard: 'only a heartbeat that was sent after a clock jump ends jeopardy',
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: 'if (counter > this.#doubtedUpTo) this.#inDoubt = false;',
     plant: 'this.#inDoubt = false;',
     killer: sessions,
@@ -223,7 +223,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'jump-unnoticed',
     guard: 'a clock jump puts holds in jeopardy (S112)',
-    in: 'SessionLease',
+    in: 'SessionLiveness',
     find: '    this.#inDoubt = true;\n',
     plant: '    this.#inDoubt = false;\n',
     killer: sessions,

@@ -22,15 +22,15 @@ export const timeLimitMutants: readonly Mutant[] = [
   },
   {
     id: 'time-limit-measured-from-an-old-checkpoint',
-    guard: 'the periods of checkpoints do not overlap',
+    guard: 'the periods of time records do not overlap',
     in: 'LimitClock',
-    find: 'this.#checkpointAt = this.#clock.now();',
+    find: 'this.#recordedAt = this.#clock.now();',
     plant: '',
     killer,
   },
   {
     id: 'time-limit-counted-twice',
-    guard: 'of two checkpoints of one period, one counts',
+    guard: 'of two time records of one period, one counts',
     in: 'TimeLimits',
     find: 'if (fromMs !== this.#loggedMs) return;',
     plant: '',
@@ -38,7 +38,7 @@ export const timeLimitMutants: readonly Mutant[] = [
   },
   {
     id: 'time-limit-counted-before-its-start',
-    guard: 'the first checkpoint of a limit counts nothing for it',
+    guard: 'the first time record of a limit counts nothing for it',
     in: 'TimeLimits',
     find: 'limit.loggedFromMs ?? this.#loggedMs',
     plant: 'limit.loggedFromMs ?? Math.max(1, fromMs)',
@@ -46,7 +46,7 @@ export const timeLimitMutants: readonly Mutant[] = [
   },
   {
     id: 'time-limit-not-stored',
-    guard: 'the row of a limit is written after its first checkpoint',
+    guard: 'the row of a limit is written after its first time record',
     in: 'TimeLimits',
     find: '      rowChanged();\n',
     plant: '',

@@ -22,7 +22,7 @@ const hour = 3_600_000;
 class Leader {
   readonly harness = new TableHarness();
   readonly proposed: { readonly command: Command; readonly refused: () => void }[] = [];
-  readonly checkpointsAt: number[] = [];
+  readonly recordsAt: number[] = [];
   now = 0;
   #clock = new LimitClock(this.harness.table.timeLimits, { now: () => this.now });
   #duty: LimitDeadlines | undefined;
@@ -71,7 +71,7 @@ class Leader {
 
   commit(): void {
     for (const { command } of this.proposed.splice(0)) {
-      if (command.kind === 'time-passed') this.checkpointsAt.push(this.now);
+      if (command.kind === 'time-passed') this.recordsAt.push(this.now);
       this.harness.apply(command);
     }
   }
@@ -99,7 +99,7 @@ describe.each(limitKinds)('%s', (kind) => {
     expect(leader.run()).toBe(6_101);
   });
 
-  it('is counted by a follower, which goes on as a leader, also below the level of checkpoints', () => {
+  it('is counted by a follower, which goes on as a leader, also below the level of time records', () => {
     const leader = new Leader(5);
     leader.stepDown();
     leader.start(kind, 5_000);
@@ -107,21 +107,21 @@ describe.each(limitKinds)('%s', (kind) => {
     leader.elect();
 
     expect(leader.run()).toBe(5_000);
-    expect(leader.checkpointsAt).toEqual([]);
+    expect(leader.recordsAt).toEqual([]);
   });
 
-  it('keeps the time between its first and last checkpoint through a restart, and none from before its start', () => {
+  it('keeps the time between its first and last time record through a restart, and none from before its start', () => {
     const leader = new Leader();
     leader.now = hour;
     leader.start(kind, 100_000);
     leader.run(51_000);
     leader.restart();
 
-    // The checkpoints were at 2 to 50 s.
+    // The time records were at 2 to 50 s.
     expect(leader.run() - hour).toBe(103_000);
   });
 
-  it('ends although its node restarts more often than its interval of checkpoints', () => {
+  it('ends although its node restarts more often than its interval of time records', () => {
     const leader = new Leader();
     leader.start(kind, 600_000);
 
@@ -130,7 +130,7 @@ describe.each(limitKinds)('%s', (kind) => {
     expect(leader.now).toBeLessThan(2 * 600_000);
   });
 
-  it('is never early, however late checkpoints are applied and whenever the node restarts', () => {
+  it('is never early, however late time records are applied and whenever the node restarts', () => {
     const step = fc.oneof(fc.nat(3_000), fc.constantFrom('commit', 'restart', 'elect'));
     fc.assert(
       fc.property(fc.array(step, { minLength: 80 }), fc.nat(20), (steps, first) => {
@@ -273,7 +273,7 @@ describe('maxHold', () => {
     expect(leader.run()).toBe(5_100);
   });
 
-  it('causes no entry if its hold is released within the interval of checkpoints', () => {
+  it('causes no entry if its hold is released within the interval of time records', () => {
     const leader = new Leader();
     leader.now = hour;
     leader.start('maxHold', 600_000);
@@ -333,7 +333,7 @@ it('a lock delay starts again when another hold of its lock is lost', () => {
   expect(leader.run()).toBe(8_000);
 });
 
-describe('checkpoints', () => {
+describe('time records', () => {
   it('come once a second for hundreds of short limits', () => {
     const leader = new Leader();
 
@@ -342,7 +342,7 @@ describe('checkpoints', () => {
       leader.run(100);
     }
 
-    expect(leader.checkpointsAt).toEqual(Array.from({ length: 20 }, (_, second) => 1_000 * (second + 1)));
+    expect(leader.recordsAt).toEqual(Array.from({ length: 20 }, (_, second) => 1_000 * (second + 1)));
   });
 
   it('come every three minutes for a limit of a day', () => {
@@ -352,7 +352,7 @@ describe('checkpoints', () => {
 
     leader.run(hour);
 
-    expect(leader.checkpointsAt).toHaveLength(20);
+    expect(leader.recordsAt).toHaveLength(20);
   });
 
   it('do not pile up while nothing is committed, and go on after a refusal', () => {

@@ -11,7 +11,7 @@ import { RemoteClient } from './remote-clients.ts';
 const serveMs = 60_000;
 
 /**
- * Checks F6 of README.md. Repairs only as many voters as a majority needs. All other processes keep their faults, and a voter
+ * Checks J6 of README.md. Repairs only as many voters as a majority needs. All other processes keep their faults, and a voter
  * without one gets one. Does nothing unless the fleet has exactly one cluster, which has granted locks and can have a majority.
  */
 export async function serveWithBareMajority(fleet: FleetSimulation): Promise<void> {
@@ -69,6 +69,6 @@ async function requireGrants(fleet: FleetSimulation, majority: readonly string[]
   const habits = { lock: () => lock, thinkMs: () => 1_000, holdMs: () => 0, limitMs: undefined };
   const worker = fleet.employ(client, habits);
   const isServed = await fleet.pass(serveMs, () => worker.grants >= 5, 500);
-  assertRule(isServed, 'F6', () => `the majority ${majority.join(' ')} gives a client ${worker.grants} of 5 locks`);
+  assertRule(isServed, 'J6', () => `the majority ${majority.join(' ')} gives a client ${worker.grants} of 5 locks`);
   client.kill();
 }

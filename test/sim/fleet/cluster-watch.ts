@@ -5,7 +5,7 @@ import type { FleetSimulation } from './fleet-simulation.ts';
 /** How long after a loss the leader may still count on the lost member, in virtual milliseconds. */
 const unnoticedMs = 5_000;
 
-/** Checks the rules F5 and F10 of README.md. */
+/** Checks the rules J5 and J10 of README.md. */
 export class ClusterWatch {
   readonly #fleet: FleetSimulation;
   /** The cluster that was alone and viable at the last look. */
@@ -15,7 +15,7 @@ export class ClusterWatch {
     this.#fleet = fleet;
     fleet.watch(() => {
       this.#checkMajority(fleet.mountedClusters);
-      assertRule(!fleet.isFounded || fleet.histories.length === 1, 'F10', () => 'a second cluster despite founded');
+      assertRule(!fleet.isFounded || fleet.histories.length === 1, 'J10', () => 'a second cluster despite founded');
     });
   }
 
@@ -27,6 +27,6 @@ export class ClusterWatch {
     if (only === undefined || !wasViable || this.#viable !== undefined) return;
     const text = `no majority of the voters has its data: ${only.configurations.map(describe).join(', then ')}`;
     fleet.journal.note(text);
-    assertRule(fleet.now - fleet.lostAt < unnoticedMs, 'F5', () => `without a new loss, ${text}`);
+    assertRule(fleet.now - fleet.lostAt < unnoticedMs, 'J5', () => `without a new loss, ${text}`);
   }
 }

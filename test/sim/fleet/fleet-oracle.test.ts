@@ -36,10 +36,10 @@ describe('the oracle of a fleet, also after old disks have come back,', () => {
   }
 
   it('finds two holders in two clusters', () => {
-    expect(ruleBrokenBy('rising', () => undefined)).toBe('F1');
+    expect(ruleBrokenBy('rising', () => undefined)).toBe('J1');
   });
 
   it('finds a token that falls from one cluster to the next', () => {
-    expect(ruleBrokenBy('falling', (client) => client.kill())).toBe('F3');
+    expect(ruleBrokenBy('falling', (client) => client.kill())).toBe('J3');
   });
 });

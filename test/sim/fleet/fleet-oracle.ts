@@ -23,7 +23,7 @@ const shown = ({ user, hold, clusterId }: Holder): string =>
 
 const pairOf = (one: string, other: string): string => [one, other].sort().join();
 
-/** Checks the safety rules F1 to F4 of README.md, over all clusters of a fleet and all holders. */
+/** Checks the safety rules J1 to J4 of README.md, over all clusters of a fleet and all holders. */
 export class FleetOracle {
   readonly #founders: ReadonlySet<string>;
   readonly #journal: Journal;
@@ -38,7 +38,7 @@ export class FleetOracle {
   grantedAt = 0;
   longestGapMs = 0;
   grants = 0;
-  /** Disks of a former cluster have come back, so it may resume. Only F2 ends with that. */
+  /** Disks of a former cluster have come back, so it may resume. Only J2 ends with that. */
   hasOldDisks = false;
 
   constructor(founders: readonly string[], journal: Journal) {
@@ -72,7 +72,7 @@ export class FleetOracle {
     this.#holders.set(hold.name, [...others, holder]);
     if (!hold.isHeld) return;
     const rival = others.find((other) => !this.#isExcused(holder, other));
-    if (rival !== undefined) this.#fail('F1', `${shown(holder)}, while ${shown(rival)}`);
+    if (rival !== undefined) this.#fail('J1', `${shown(holder)}, while ${shown(rival)}`);
     this.#checkToken(holder);
   }
 
@@ -94,7 +94,7 @@ export class FleetOracle {
     for (const voters of [configuration.voters, configuration.outgoing]) {
       const others = voters.filter((voter) => !this.#isFounder(voter));
       if (others.length * 2 > voters.length) {
-        this.#fail('F4', `${others.length} of ${voters.length} voters are no founders: ${describe(configuration)}`);
+        this.#fail('J4', `${others.length} of ${voters.length} voters are no founders: ${describe(configuration)}`);
       }
     }
   }
@@ -105,10 +105,10 @@ export class FleetOracle {
 
   #wentOn(clusterId: string, step: number): void {
     const short = clusterId.slice(0, 4);
-    if (step <= 0) this.#fail('F3', `the tokens of ${short} fall by ${-step}`);
+    if (step <= 0) this.#fail('J3', `the tokens of ${short} fall by ${-step}`);
     if (step > tokensPerSecond / 2) this.#journal.count('return waits', `the tokens of ${short} jump`);
     if (clusterId === this.#grantedLast) return;
-    if (!this.hasOldDisks) this.#fail('F2', `${short} grants after ${this.#grantedLast?.slice(0, 4)} has begun to`);
+    if (!this.hasOldDisks) this.#fail('J2', `${short} grants after ${this.#grantedLast?.slice(0, 4)} has begun to`);
     if (this.#excusedPairs.size === 0) this.#journal.count('former clusters resumed', short);
   }
 
@@ -118,7 +118,7 @@ export class FleetOracle {
     for (const earlier of this.#lastHolders.values()) {
       const isOrdered = earlier.clusterId === clusterId ? earlier.hold.name === hold.name : true;
       if (!isOrdered || hold.token > earlier.hold.token || this.#isExcused(holder, earlier)) continue;
-      this.#fail('F3', `${shown(holder)}, after ${shown(earlier)}`);
+      this.#fail('J3', `${shown(holder)}, after ${shown(earlier)}`);
     }
     this.#lastHolders.set(`${clusterId} ${hold.name}`, holder);
   }

@@ -30,7 +30,7 @@ export function repair(fleet: FleetSimulation, name: string): void {
   fleet.start(name);
 }
 
-/** Ends all faults, and checks F7 and F8 of README.md. Processes that are gone for good stay away. */
+/** Ends all faults, and checks J7 and J8 of README.md. Processes that are gone for good stay away. */
 export async function recover(fleet: FleetSimulation, clients: RemoteClients): Promise<void> {
   for (const name of fleet.names) repair(fleet, name);
   fleet.faults.heal();
@@ -48,10 +48,10 @@ export async function recover(fleet: FleetSimulation, clients: RemoteClients): P
     if (text !== last.text) last = { text, since: fleet.now };
     const usualMs = text === noLeader ? leaderlessMs : defectMs.usual;
     const limitMs = text.startsWith(tooFewVoters) ? defectMs.tooFewVoters : usualMs;
-    assertRule(fleet.now - last.since < limitMs, 'F7', () => `for ${limitMs / 1_000} s, ${text}`);
+    assertRule(fleet.now - last.since < limitMs, 'J7', () => `for ${limitMs / 1_000} s, ${text}`);
     return false;
   };
-  assertRule(await fleet.pass(recoveryMs, isWhole, 1_000), 'F7', () => `the fleet does not heal: ${defect()}`);
+  assertRule(await fleet.pass(recoveryMs, isWhole, 1_000), 'J7', () => `the fleet does not heal: ${defect()}`);
   fleet.journal.note('the fleet is whole');
   await requireService(fleet, clients);
 }
@@ -73,7 +73,7 @@ async function requireService(fleet: FleetSimulation, clients: RemoteClients): P
   const before = new Map(workers().map((worker) => [worker, worker.grants]));
   const unserved = () => workers().filter((worker) => worker.grants === (before.get(worker) ?? 0));
   const areServed = await fleet.pass(serveMs, () => unserved().length === 0, 500);
-  assertRule(areServed, 'F8', () => {
+  assertRule(areServed, 'J8', () => {
     const texts = unserved().map(({ user, lastOutcome }) => `${user.name} (last outcome: ${lastOutcome})`);
     return `no lock and no final error for ${texts.join(', ')}`;
   });

@@ -20,7 +20,7 @@ function atFullDisk() {
   return { fleet, client, full };
 }
 
-it('F9 allows a refusal at a full disk if the client reaches no other node', () => {
+it('J9 allows a refusal at a full disk if the client reaches no other node', () => {
   const { fleet, client, full } = atFullDisk();
 
   for (const name of fleet.names) if (name !== full) fleet.cluster.cut(client.name, name);
@@ -28,10 +28,10 @@ it('F9 allows a refusal at a full disk if the client reaches no other node', () 
   expect(fleet.run(90_000, () => fleet.journal.counts.has('clients refused at a full disk'))).toBe(true);
 });
 
-it('F9 finds a client that is refused at a full disk although other nodes would serve it', () => {
+it('J9 finds a client that is refused at a full disk although other nodes would serve it', () => {
   const { fleet, client, full } = atFullDisk();
 
   client.gateway.refusal = () => diskLow(full);
 
-  expect(() => fleet.run(90_000)).toThrow(/F9.*almost full/);
+  expect(() => fleet.run(90_000)).toThrow(/J9.*almost full/);
 });

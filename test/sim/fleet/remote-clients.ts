@@ -162,7 +162,7 @@ export class RemoteClients {
         continue;
       }
       if (code !== 'WRONG_CLUSTER' || histories.length === 1) {
-        throw new Violation('F9', `${name} is refused for good with ${code}: ${message}`);
+        throw new Violation('J9', `${name} is refused for good with ${code}: ${message}`);
       }
       journal.count('clients refused for good', `${name}: ${message}`);
       this.#restart(client);

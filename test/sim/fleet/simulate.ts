@@ -59,7 +59,7 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   await startAll(fleet);
   if (!conditions.isFoundedUnderFaults) {
     const isFounded = await fleet.pass(foundingMs, () => fleet.oracle.grants > 0);
-    assertRule(isFounded, 'F7', () => 'a new fleet grants no lock');
+    assertRule(isFounded, 'J7', () => 'a new fleet grants no lock');
   }
   const endRaises = followLevelPlan(fleet.cluster, {
     seed: fleet.options.seed,

@@ -45,12 +45,12 @@ export class ClusterWatch {
   #leader: Sample['leader'];
   #index = 0;
   #indexAtLastSample = 0;
-  #hasCheckpoints = false;
+  #hasTimeRecords = false;
   #loggedMs = 0;
-  /** Whether a limit has run since the last checkpoint. */
+  /** Whether a limit has run since the last time record. */
   #hadLimit = false;
-  /** How many short checkpoints may still come. A single node has two from its stop until its next start is logged. */
-  #stopCheckpoints = 0;
+  /** How many short time records may still come. A single node has two from its stop until its next start is logged. */
+  #stopTimeRecords = 0;
 
   constructor(world: LimitWorld) {
     this.#world = world;
@@ -71,7 +71,7 @@ export class ClusterWatch {
     });
     const stop = world.stop.bind(world);
     world.stop = (nodeId, done) => {
-      if (world.nodeIds.length === 1) this.#stopCheckpoints = 2;
+      if (world.nodeIds.length === 1) this.#stopTimeRecords = 2;
       stop(nodeId, done);
     };
     this.#sampleSoon();
@@ -84,7 +84,7 @@ export class ClusterWatch {
 
   #reload(nodeId: string, cause: 'a restart' | 'a snapshot', index: number): void {
     this.#applied.set(nodeId, index);
-    this.limits.reload(nodeId, cause, this.#hasCheckpoints);
+    this.limits.reload(nodeId, cause, this.#hasTimeRecords);
   }
 
   #sampleSoon(): void {
@@ -115,9 +115,9 @@ export class ClusterWatch {
     if (entry.kind !== 'commands') return;
     this.#hadLimit ||= this.limits.running.length > 0;
     const commands = decodeBatch(entry.payload).commands.map(withoutGuard);
-    for (const command of commands) if (command.kind === 'time-passed') this.#onCheckpoint(command);
+    for (const command of commands) if (command.kind === 'time-passed') this.#onTimeRecord(command);
     if (this.#world.faults.stopping.size === 0 && commands.some(({ kind }) => kind === 'started'))
-      this.#stopCheckpoints = 0;
+      this.#stopTimeRecords = 0;
     for (const event of events) this.#onEvent(event, commands, table);
     for (const command of commands) {
       if (command.kind === 'overdue' && table.views.isCurrent(command))
@@ -128,22 +128,22 @@ export class ClusterWatch {
       this.#rows.delete(id);
       this.limits.expire(id);
     }
-    this.#hasCheckpoints = table.level >= timeLimitsLevel;
-    if (this.#hasCheckpoints) this.#beginOrphans();
+    this.#hasTimeRecords = table.level >= timeLimitsLevel;
+    if (this.#hasTimeRecords) this.#beginOrphans();
   }
 
-  /** Each checkpoint widens the bound of T2, so needless ones must not pass. */
-  #onCheckpoint({ fromMs, ms }: { readonly fromMs: number; readonly ms: number }): void {
+  /** Each time record widens the bound of T2, so needless ones must not pass. */
+  #onTimeRecord({ fromMs, ms }: { readonly fromMs: number; readonly ms: number }): void {
     const isUsual = ms >= 1_000 && this.#hadLimit;
-    const isOfStop = !isUsual && this.#stopCheckpoints > 0 && (this.#hadLimit || this.limits.running.length > 0);
-    if (isOfStop) this.#world.count('checkpoints at the stop of a single node');
-    this.#stopCheckpoints = Math.max(0, this.#stopCheckpoints - 1);
+    const isOfStop = !isUsual && this.#stopTimeRecords > 0 && (this.#hadLimit || this.limits.running.length > 0);
+    if (isOfStop) this.#world.count('time records at the stop of a single node');
+    this.#stopTimeRecords = Math.max(0, this.#stopTimeRecords - 1);
     if (fromMs !== this.#loggedMs || !(isUsual || isOfStop)) {
-      this.#world.journal.violate('T2', `a checkpoint of ${ms} ms from ${fromMs} ms was needless`);
+      this.#world.journal.violate('T2', `a time record of ${ms} ms from ${fromMs} ms was needless`);
     }
     this.#loggedMs += ms;
     this.#hadLimit = false;
-    this.limits.checkpoint(this.#world.commitMs);
+    this.limits.timeRecord(this.#world.commitMs);
   }
 
   #beginOrphans(): void {

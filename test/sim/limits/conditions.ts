@@ -38,7 +38,7 @@ export function drawLimitConditions(seed: number, without: readonly string[]): L
   const nodeIds = ['a', 'b', 'c', 'd', 'e'].slice(0, stream.pick([1, 3, 3, 3, 5]));
   const drift = faults.includes('clocks') ? 0.04 : 0;
   const rates = Object.fromEntries(nodeIds.map((nodeId) => [nodeId, 1 + drift * stream.int(-1, 1)]));
-  // Only limits of 100 s or more make checkpoints rarer than one a second.
+  // Only limits of 100 s or more make time records rarer than one a second.
   const [limitMsMin, limitMsMax] = stream.chance(0.1) ? [60_000, 120_000] : [2_000, 30_000];
   return { seed, faults, rates, ttlMs: stream.pick([4_000, 10_000]), limitMsMin, limitMsMax, faultsMs: 3 * limitMsMax };
 }

@@ -19,19 +19,19 @@ interface Limit {
   readonly kind: LimitKind;
   readonly ms: number;
   readonly beganAt: number;
-  /** That of its checkpoints. An extension can have the one of a longer time before it. */
+  /** That of its time records. An extension can have the one of a longer time before it. */
   readonly intervalMs: number;
   /** The time since then in which commits have succeeded. */
   servedMs: number;
   /** By node: how much of that time it may have missed. */
   readonly missedMs: Map<string, number>;
-  /** The same as of when each node has last led. Its checkpoints pass that loss on to nodes that restart. */
+  /** The same as of when each node has last led. Its time records pass that loss on to nodes that restart. */
   readonly passedOnMs: Map<string, number>;
-  /** What the log lacks of it: its first interval, and the time in which checkpoints were committed. */
+  /** What the log lacks of it: its first interval, and the time in which time records were committed. */
   unloggedMs: number;
   /** For how long the present leader has served since the limit was due. */
   dueMs: number;
-  /** The nodes that have gone on from a checkpoint. */
+  /** The nodes that have gone on from a time record. */
   readonly reloaded: Set<string>;
   readonly survived: Set<string>;
 }
@@ -95,17 +95,17 @@ export class LimitOracle {
     for (const event of limit.survived) this.#deps.count(`${limit.kind} ends after ${event}`);
   }
 
-  /** The node has forgotten its counts. It goes on from the last checkpoint if there are any, and otherwise counts anew. */
-  reload(nodeId: string, cause: 'a restart' | 'a snapshot', hasCheckpoints: boolean): void {
+  /** The node has forgotten its counts. It goes on from the last time record if there are any, and otherwise counts anew. */
+  reload(nodeId: string, cause: 'a restart' | 'a snapshot', hasTimeRecords: boolean): void {
     for (const limit of [...this.#running.values()].flat()) {
       const missedMs = (limit.missedMs.get(nodeId) ?? 0) + limit.intervalMs;
-      limit.missedMs.set(nodeId, hasCheckpoints ? missedMs : limit.servedMs);
-      if (hasCheckpoints) limit.reloaded.add(nodeId);
+      limit.missedMs.set(nodeId, hasTimeRecords ? missedMs : limit.servedMs);
+      if (hasTimeRecords) limit.reloaded.add(nodeId);
       limit.survived.add(cause);
     }
   }
 
-  checkpoint(commitMs: number): void {
+  timeRecord(commitMs: number): void {
     for (const limit of [...this.#running.values()].flat()) limit.unloggedMs += commitMs;
   }
 
@@ -134,7 +134,7 @@ export class LimitOracle {
     return { kind, ms, intervalMs, beganAt: this.#deps.time.now, reloaded: new Set(), survived: new Set(), ...counts };
   }
 
-  /** Only a leader that relies on checkpoints lacks more than it has missed itself. */
+  /** Only a leader that relies on time records lacks more than it has missed itself. */
   #boundMs({ ms, missedMs, passedOnMs, unloggedMs, reloaded }: Limit, leader: string): number {
     const lostMs = reloaded.has(leader) ? [unloggedMs, ...passedOnMs.values()] : [missedMs.get(leader) ?? 0];
     return lostMs.reduce((sum, each) => sum + each, ms / Math.min(...this.#rates));

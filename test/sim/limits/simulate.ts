@@ -47,7 +47,7 @@ const coverage: Coverage = {
     'workers that work after the faults',
   ],
   rare: [
-    'checkpoints at the stop of a single node',
+    'time records at the stop of a single node',
     'nodes: 1',
     'nodes: 3',
     'nodes: 5',

@@ -1,5 +1,5 @@
 import type { Hold } from '../../../src/session/holds/hold.ts';
-import { marginOf } from '../../../src/session/session-lease.ts';
+import { marginOf } from '../../../src/session/session-liveness.ts';
 import type { NodeClock } from '../../../src/testing/index.ts';
 import type { ModelClaim } from '../../table/model/model-claims.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';

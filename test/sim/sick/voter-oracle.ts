@@ -29,9 +29,9 @@ const catchUpMs = 2_000;
 /**
  * Asks random nodes whether they can stop, and compares what nodes say about working voters with the truth.
  *
- * - V1: no node is behind that is healthy under a healthy leader, or just as slow as all others.
- * - V2: no stop is approved that needs a voter which is down, is stopping, or has a hanging disk.
- * - V3: every question is answered, and with yes if the others include a healthy majority with its leader.
+ * - W1: no node is behind that is healthy under a healthy leader, or just as slow as all others.
+ * - W2: no stop is approved that needs a voter which is down, is stopping, or has a hanging disk.
+ * - W3: every question is answered, and with yes if the others include a healthy majority with its leader.
  */
 export class VoterOracle {
   readonly #deps: VoterOracleDeps;
@@ -60,7 +60,7 @@ export class VoterOracle {
     const open = this.#open;
     if (open === undefined || !alive.some((id) => cluster.runtime(id) === open.runtime)) {
       if (alive.length > 0 && this.#stream.chance(0.03)) this.#ask(this.#stream.pick(alive));
-    } else if (now - open.at > answerMsMax) journal.violate('V3', `${open.nodeId} does not say whether it can stop`);
+    } else if (now - open.at > answerMsMax) journal.violate('W3', `${open.nodeId} does not say whether it can stop`);
   }
 
   #noteTroubles(): void {
@@ -86,7 +86,7 @@ export class VoterOracle {
     const isUneven =
       sickness?.kind === 'slow-disk' && sickness.share < 1 && sickness.writeMs > conditions.timings.diskStallTimeoutMs;
     const isLikeAll = !isUneven && nodeIds.every((id) => machines.sicknessOf(id) !== undefined);
-    if (isLikeAll || this.#isCalmSince(nodeId, cluster.time.now)) journal.violate('V1', `${nodeId} counts as behind`);
+    if (isLikeAll || this.#isCalmSince(nodeId, cluster.time.now)) journal.violate('W1', `${nodeId} counts as behind`);
     if (sickness === undefined || this.#behind.has(nodeId)) return;
     this.#behind.add(nodeId);
     count('sick nodes that were behind');
@@ -118,12 +118,12 @@ export class VoterOracle {
     const able = others.filter((id) => !unable.includes(id) || !this.#isUnable(id));
     if (able.length < others.length) count('questions beside a voter that cannot store');
     if (outcome.ok) {
-      if (2 * able.length <= nodeIds.length) journal.violate('V2', `${nodeId} may stop, with only ${able.join()} left`);
+      if (2 * able.length <= nodeIds.length) journal.violate('W2', `${nodeId} may stop, with only ${able.join()} left`);
       return;
     }
     const calm = others.filter((id) => this.#isCalmSince(id, at));
     if (this.#isCalmSince(nodeId, at) && 2 * calm.length > nodeIds.length) {
-      journal.violate('V3', `${nodeId} may not stop: ${outcome.failure.text}`);
+      journal.violate('W3', `${nodeId} may not stop: ${outcome.failure.text}`);
     }
   }
 }

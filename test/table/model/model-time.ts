@@ -3,7 +3,7 @@ import type { TimePassed } from '../../../src/commands/index.ts';
 /** The logged time in the model. Unlike the table, it keeps a sum for each limit. */
 export class ModelTime {
   loggedMs = 0;
-  /** By the hold, delay or result. A limit is missing until its first checkpoint. */
+  /** By the hold, delay or result. A limit is missing until its first time record. */
   readonly #passedMs = new Map<object, number>();
 
   log({ fromMs, ms }: TimePassed, running: readonly object[]): void {

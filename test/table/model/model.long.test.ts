@@ -480,7 +480,7 @@ function missing(
 }
 
 describe('leases and extensions', { timeout: 600_000 }, () => {
-  it('are those of the model, through checkpoints of their time, restarts and snapshots', () => {
+  it('are those of the model, through time records, restarts and snapshots', () => {
     fc.assert(
       fc.property(leaseSteps, fc.boolean(), (steps, isTight) =>
         live(steps, isTight ? { leasesMax: 1, locksMax: 3 } : {}),
@@ -521,7 +521,7 @@ function fatesOfLeases(steps: readonly Step[], limits: Partial<typeof tight>): r
 }
 
 describe('time limits', () => {
-  it('are those of the model, through checkpoints of their time, restarts and a raise of the level', () => {
+  it('are those of the model, through time records, restarts and a raise of the level', () => {
     fc.assert(
       fc.property(limitSteps, (steps) => live(steps, {})),
       { numRuns: runs(300) },

@@ -3,7 +3,7 @@ import { dashboardAt, libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
 import { attempt, type Report } from '../suite.ts';
 import type { Cluster } from './cluster.ts';
-import { type FleetRun, repeated } from './part.ts';
+import { type ClientsRun, repeated } from './part.ts';
 import { urlOf } from './service.ts';
 
 const dashboardPaths = {
@@ -22,7 +22,7 @@ export async function makeWait(client: HoldfastClient): Promise<LockHandle> {
 
 /** Times what operators ask. It asks from this process, so that a long answer delays no heartbeat in a generator. */
 export async function timeQueries(
-  run: FleetRun,
+  run: ClientsRun,
   cluster: Cluster,
   client: HoldfastClient,
   report: Report,
@@ -47,7 +47,7 @@ export async function timeQueries(
 
 /** Each sample has a new dashboard and client, because a dashboard remembers what it has read, and goes on reading. */
 async function timeDashboard(
-  run: FleetRun,
+  run: ClientsRun,
   { endpoints }: Cluster,
   path: string,
 ): Promise<readonly { readonly firstMs: number; readonly nextMs: number }[]> {

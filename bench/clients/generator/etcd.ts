@@ -2,7 +2,7 @@ import type { Etcd3, Etcd3Package, EtcdLease } from '../../adapters/etcd3-packag
 import { packageAt } from '../../adapters/package-at.ts';
 import { nowMs } from '../../clock.ts';
 import type { OpenAndClose } from './churn.ts';
-import type { Connect, FleetClient, FleetLock } from './client.ts';
+import type { BenchClient, BenchLock, Connect } from './client.ts';
 import { ttlMs } from './messages.ts';
 
 /** Clients with one lease each. */
@@ -53,7 +53,7 @@ function connectTo(packages: string, endpoints: readonly string[]): Etcd3 {
 }
 
 /** The recipe of etcd's concurrency package, without waiting: the oldest key below a name holds the lock. */
-class EtcdClient implements FleetClient {
+class EtcdClient implements BenchClient {
   readonly renewsSession = false;
   readonly #client: Etcd3;
   readonly #lease: EtcdLease;
@@ -80,7 +80,7 @@ class EtcdClient implements FleetClient {
     });
   }
 
-  async acquire(name: string): Promise<FleetLock> {
+  async acquire(name: string): Promise<BenchLock> {
     const client = this.#client;
     const key = `${name}/${this.#leaseId}`;
     // The condition always holds: the key may be left from an attempt whose answer was lost.

@@ -3,7 +3,7 @@ import { packageAt } from '../../adapters/package-at.ts';
 import { settle, type ZooKeeperClient, type ZooKeeperPackage } from '../../adapters/zookeeper.ts';
 import { nowMs } from '../../clock.ts';
 import type { OpenAndClose } from './churn.ts';
-import type { FleetClient, FleetLock } from './client.ts';
+import type { BenchClient, BenchLock } from './client.ts';
 import { ttlMs } from './messages.ts';
 
 const watchEveryMs = 250;
@@ -39,7 +39,7 @@ export function zookeeperChurn(packages: string, endpoints: readonly string[]): 
 const parentOf = (name: string): string => `/${name.replaceAll('/', '_')}`;
 
 /** The standard recipe, without waiting: the lowest sequential node below a name holds the lock. */
-class ZooKeeperSession implements FleetClient {
+class ZooKeeperSession implements BenchClient {
   readonly renewsSession = false;
   readonly #client: ZooKeeperClient;
   readonly #modes: ZooKeeperPackage['CreateMode'];
@@ -78,7 +78,7 @@ class ZooKeeperSession implements FleetClient {
     this.#watchedAt = now;
   }
 
-  async acquire(name: string): Promise<FleetLock> {
+  async acquire(name: string): Promise<BenchLock> {
     const parent = parentOf(name);
     if (!this.#parents.has(parent)) {
       await this.#create(parent, this.#modes.PERSISTENT).catch(unless('NODE_EXISTS'));

@@ -1,8 +1,8 @@
 import type { HoldfastClient, LockHandle } from 'holdfast';
-import { marginOf } from '../../../src/session/session-lease.ts';
+import { marginOf } from '../../../src/session/session-liveness.ts';
 import { libraryAt } from '../../adapters/holdfast.ts';
 import { nowMs } from '../../clock.ts';
-import type { Connect, FleetClient, FleetLock } from './client.ts';
+import type { BenchClient, BenchLock, Connect } from './client.ts';
 import { type Target, ttlMs } from './messages.ts';
 
 /** Clients with the default options. */
@@ -11,20 +11,20 @@ export async function holdfastClients(
   endpoints: readonly string[],
 ): Promise<Connect> {
   const { Holdfast } = await libraryAt(root);
-  return async () => fleetClientOf(await Holdfast.connect({ endpoints, tls }));
+  return async () => benchClientOf(await Holdfast.connect({ endpoints, tls }));
 }
 
 /** A client or an embedded node. */
 type Provider = Pick<HoldfastClient, 'acquireLock' | 'list' | 'close'>;
 
-export const fleetClientOf = (client: Provider): FleetClient => ({
+export const benchClientOf = (client: Provider): BenchClient => ({
   acquire: async (name) => lockOf(await client.acquireLock(name)),
   tokens: (prefix) => tokensOf(client, prefix),
   renewsSession: true,
   close: () => client.close(),
 });
 
-const lockOf = (handle: LockHandle): FleetLock => ({
+const lockOf = (handle: LockHandle): BenchLock => ({
   token: String(handle.fencingToken),
   isLost: () => !handle.isHeld,
   // A lock is certain for the TTL less the margin, from when the newest acknowledged heartbeat was sent.

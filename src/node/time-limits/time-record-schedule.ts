@@ -2,8 +2,8 @@ import { ChurnSet } from '../../commands/index.ts';
 import type { TimeLimit } from '../../table/index.ts';
 import type { LimitClock } from './limit-clock.ts';
 
-/** More checkpoints cost log entries. Fewer make a limit end later, because each restart can lose one interval. */
-const checkpointsPerLimit = 50;
+/** More time records cost log entries. Fewer make a limit end later, because each restart can lose one interval. */
+const recordsPerLimit = 50;
 
 const intervalMsMin = 1_000;
 
@@ -11,10 +11,10 @@ const intervalMsMin = 1_000;
 const intervalMsMax = 180_000;
 
 /**
- * Decides when the leader logs the time that has passed: once a limit has run for its interval without a checkpoint. A limit
+ * Decides when the leader logs the time that has passed: once a limit has run for its interval without a time record. A limit
  * of ten minutes has an interval of 12 s, so a hold that is released sooner causes no entry.
  */
-export class CheckpointSchedule {
+export class TimeRecordSchedule {
   /** The running limits by their interval, the oldest first. Intervals are whole seconds, so there are few. */
   readonly #byIntervalMs = new Map<number, ChurnSet<Readonly<TimeLimit>>>();
 
@@ -32,7 +32,7 @@ export class CheckpointSchedule {
 
   /**
    * A node that restarts more often than the interval would never log anything. So it never waits longer than it had
-   * been running before: after a start, checkpoints are due at 1, 2, 4 and 8 s, and so on up to the interval.
+   * been running before: after a start, time records are due at 1, 2, 4 and 8 s, and so on up to the interval.
    */
   isDue(clock: LimitClock, now: number): boolean {
     for (const [intervalMs, [oldest]] of this.#byIntervalMs) {
@@ -40,7 +40,7 @@ export class CheckpointSchedule {
         this.#byIntervalMs.delete(intervalMs);
         continue;
       }
-      const since = Math.max(clock.checkpointAt, clock.startOf(oldest));
+      const since = Math.max(clock.recordedAt, clock.startOf(oldest));
       const waitMs = Math.min(intervalMs, since - clock.loadedAt);
       if (now - since >= Math.max(intervalMsMin, waitMs)) return true;
     }
@@ -49,4 +49,4 @@ export class CheckpointSchedule {
 }
 
 const intervalMsOf = ({ ms }: Readonly<TimeLimit>): number =>
-  Math.min(intervalMsMax, Math.floor(ms / checkpointsPerLimit / 1_000) * 1_000);
+  Math.min(intervalMsMax, Math.floor(ms / recordsPerLimit / 1_000) * 1_000);

@@ -5,7 +5,7 @@ import type { Leadership } from './leadership.ts';
 export type Lead = (leadership: Leadership, stop: AbortSignal) => Promise<unknown> | unknown;
 
 /** One term of leadership: runs the work, and tells it when to end. */
-export class LeaderTerm {
+export class LeaderWork {
   readonly #leadership: Leadership;
   readonly #lead: Lead;
   readonly #stop = new BoundAbortController();

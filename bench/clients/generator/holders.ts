@@ -1,4 +1,4 @@
-import type { Connect, FleetClient, FleetLock } from './client.ts';
+import type { BenchClient, BenchLock, Connect } from './client.ts';
 import type { Losses } from './messages.ts';
 import type { PairMaker } from './pair-maker.ts';
 import { inParallel, retried, undecidedOf } from './waiting.ts';
@@ -8,8 +8,8 @@ const width = 8;
 
 interface Holder {
   readonly name: string;
-  client: FleetClient;
-  lock: FleetLock;
+  client: BenchClient;
+  lock: BenchLock;
 }
 
 /** The clients of one process, each with a lock of its own. */
@@ -18,7 +18,7 @@ export class Holders {
   readonly #prefix: string;
   readonly #holders: Holder[] = [];
   /** Clients without a lock. */
-  readonly #bystanders: FleetClient[] = [];
+  readonly #bystanders: BenchClient[] = [];
   #losers: readonly Holder[] = [];
 
   constructor(connect: Connect, prefix: string) {

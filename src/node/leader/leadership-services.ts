@@ -25,7 +25,7 @@ import { ProposalBatcher } from './proposal-batcher.ts';
 import { SuccessorSearch } from './successor-search.ts';
 import { TransferRequests } from './transfer-requests.ts';
 
-export interface LeaderServicesDeps
+export interface LeadershipServicesDeps
   extends Pick<DutyDeps, 'options' | 'table' | 'askMember'>,
     Pick<WorkingVotersDeps, 'sendOverdue'>,
     Pick<LeaderDutiesDeps, 'limitClock' | 'connections' | 'sendPresence'> {
@@ -48,11 +48,11 @@ const notLeader: AdminOutcome = {
  * The part of a node that can lead. It has `LeaderDuties` for each term in which the node leads. It also has the parts that
  * cannot be a `Duty`, because they watch as a follower too, or must remember earlier terms.
  */
-export class LeaderServices {
+export class LeadershipServices {
   readonly proposals: ProposalBatcher;
   readonly fitness: Fitness;
   readonly voters: WorkingVoters;
-  readonly #deps: LeaderServicesDeps;
+  readonly #deps: LeadershipServicesDeps;
   readonly #bootstrap: Bootstrap;
   readonly #replacements: Replacements;
   readonly #search: SuccessorSearch;
@@ -60,7 +60,7 @@ export class LeaderServices {
   readonly #dutiesDeps: LeaderDutiesDeps;
   #duties: LeaderDuties | undefined;
 
-  constructor(deps: LeaderServicesDeps) {
+  constructor(deps: LeadershipServicesDeps) {
     const { core, members, driver } = deps;
     const dutyDeps = this.#dutyDeps(deps);
     const proposeChange: ProposeChange = (change, done) => driver.feed({ ...change, id: this.proposals.expect(done) });
@@ -208,7 +208,7 @@ export class LeaderServices {
     duties.administer(request, done);
   }
 
-  #dutyDeps({ options, core, driver, table, members, askMember }: LeaderServicesDeps): DutyDeps {
+  #dutyDeps({ options, core, driver, table, members, askMember }: LeadershipServicesDeps): DutyDeps {
     const thresholds = thresholdsFor(options.timings.electionTimeoutMs);
     const status = (): CoreStatus => core.status;
     return {

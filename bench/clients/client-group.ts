@@ -9,7 +9,7 @@ import type { Answers, Commands, GeneratorSettings, Losses } from './generator/m
 const workMsMax = 600_000;
 
 /** The processes with the clients of a cluster. */
-export class Fleet {
+export class ClientGroup {
   readonly #generators: readonly CommandProcess<Commands, Answers>[];
 
   private constructor(generators: readonly CommandProcess<Commands, Answers>[]) {
@@ -20,16 +20,16 @@ export class Fleet {
   static async with<T>(
     { target, endpoints }: Cluster,
     processes: number,
-    work: (fleet: Fleet) => Promise<T>,
+    work: (group: ClientGroup) => Promise<T>,
   ): Promise<T> {
     const program = new URL('./generator/main.js', import.meta.url);
     const generators = Array.from({ length: processes }, (_, at) => {
-      const settings: GeneratorSettings = { target, endpoints, prefix: `fleet/${at}` };
+      const settings: GeneratorSettings = { target, endpoints, prefix: `group/${at}` };
       return new CommandProcess<Commands, Answers>(`generator ${at}`, program, settings);
     });
     try {
       await Promise.all(generators.map((generator) => generator.ready()));
-      return await work(new Fleet(generators));
+      return await work(new ClientGroup(generators));
     } finally {
       await Promise.all(generators.map((generator) => generator.kill()));
     }
@@ -71,7 +71,7 @@ export class Fleet {
     const [first, ...others] = this.#generators;
     await Promise.all([
       first?.ask('connect', { count: active, holds: true }, workMsMax),
-      new Fleet(others).connect(clients - active, true),
+      new ClientGroup(others).connect(clients - active, true),
     ]);
     if (active > 0) await first?.ask('activate', { sessionsPerSecond: Math.ceil(clients / 100) }, workMsMax);
   }

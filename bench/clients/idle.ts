@@ -1,10 +1,10 @@
 import { reportFor } from '../suite.ts';
+import { ClientGroup } from './client-group.ts';
 import { Cluster } from './cluster.ts';
-import { Fleet } from './fleet.ts';
 import {
+  type ClientsPart,
+  type ClientsRun,
   countText,
-  type FleetPart,
-  type FleetRun,
   forEachService,
   processesFor,
   repeated,
@@ -14,7 +14,7 @@ import {
 } from './part.ts';
 import { holdfastWithObservers, type Service } from './service.ts';
 
-export const idle: FleetPart = {
+export const idle: ClientsPart = {
   name: 'idle',
   about: 'processor time and memory for holders that only send heartbeats',
   measure: async (run) => {
@@ -25,21 +25,21 @@ export const idle: FleetPart = {
   },
 };
 
-function measure(run: FleetRun, service: Service): Promise<void> {
+function measure(run: ClientsRun, service: Service): Promise<void> {
   const { idleClients: clients, rounds, windowMs } = run.sizes;
   const name = service.observers ? `${service.name} with ${service.observers.count} observers` : service.name;
   return Cluster.with(service, run.folder, (cluster) =>
-    Fleet.with(cluster, processesFor(run, clients), async (fleet) => {
-      const [emptyMiB, emptyFleetMiB, emptyUs] = [cluster.residentMiB, fleet.residentMiB, cluster.cpuUs + fleet.cpuUs];
+    ClientGroup.with(cluster, processesFor(run, clients), async (group) => {
+      const [emptyMiB, emptyGroupMiB, emptyUs] = [cluster.residentMiB, group.residentMiB, cluster.cpuUs + group.cpuUs];
       run.say(`${name}: connecting ${countText(clients)} idle clients`);
-      await fleet.connect(clients, true);
-      const connectMs = (cluster.cpuUs + fleet.cpuUs - emptyUs) / 1_000 / clients;
+      await group.connect(clients, true);
+      const connectMs = (cluster.cpuUs + group.cpuUs - emptyUs) / 1_000 / clients;
       await settle(run, cluster, clients, 0.99);
-      const samples = await repeated(rounds, () => usageDuring(windowMs, cluster, fleet));
+      const samples = await repeated(rounds, () => usageDuring(windowMs, cluster, group));
       const KiB = ((cluster.residentMiB - emptyMiB) * 1_024) / clients;
-      const clientKiB = ((fleet.residentMiB - emptyFleetMiB) * 1_024) / clients;
+      const clientKiB = ((group.residentMiB - emptyGroupMiB) * 1_024) / clients;
       run.say(`${name}: open files ${cluster.nodes.map((node) => node.openFiles).join('/')}`);
-      const { lost } = await fleet.audit();
+      const { lost } = await group.audit();
       const of = (key: keyof Usage): readonly number[] => samples.map((sample) => sample[key]);
       const usForEach = (percent: number): number => (percent * 1e4) / clients;
       const report = reportFor(run, name, 'idle', `${countText(clients)} idle clients`);

@@ -31,9 +31,9 @@ const parts = [failover, restart, idle, connect, pairs, sessions, crowd];
 
 const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'mixed', 'etcd', 'zookeeper', 'redlock-always'];
 
-export const fleetSuite: Suite<Settings> = {
-  name: 'fleet',
-  about: 'three served nodes with thousands of clients',
+export const clientsSuite: Suite<Settings> = {
+  name: 'clients',
+  about: 'three standalone nodes with thousands of clients',
   parts,
   takesCompare: true,
   // Each subject has all its runs before the next one starts.

@@ -1,6 +1,6 @@
 /** One client of a service, with a connection and a session of its own. No two clients use the same name. */
-export interface FleetClient {
-  acquire(name: string): Promise<FleetLock>;
+export interface BenchClient {
+  acquire(name: string): Promise<BenchLock>;
   /** The tokens that the cluster has for these names, which all begin with `prefix`. */
   tokens(prefix: string, names: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /** Whether it opens a new session by itself after a loss. */
@@ -8,7 +8,7 @@ export interface FleetClient {
   close(): Promise<void>;
 }
 
-export interface FleetLock {
+export interface BenchLock {
   /** Differs between grants. */
   readonly token: string;
   /** Whether the client has reported the loss. */
@@ -18,4 +18,4 @@ export interface FleetLock {
   release(): Promise<unknown>;
 }
 
-export type Connect = () => Promise<FleetClient>;
+export type Connect = () => Promise<BenchClient>;

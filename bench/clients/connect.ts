@@ -1,8 +1,16 @@
 import { nowMs } from '../clock.ts';
 import { reportFor } from '../suite.ts';
+import { ClientGroup } from './client-group.ts';
 import { Cluster } from './cluster.ts';
-import { Fleet } from './fleet.ts';
-import { type FleetPart, type FleetRun, forEachService, processesFor, repeated, settle, usageDuring } from './part.ts';
+import {
+  type ClientsPart,
+  type ClientsRun,
+  forEachService,
+  processesFor,
+  repeated,
+  settle,
+  usageDuring,
+} from './part.ts';
 import { holdfastService, type Service } from './service.ts';
 
 /** Processor time of all nodes for each client, in milliseconds. */
@@ -14,13 +22,13 @@ interface ConnectCost {
 }
 
 /** Clients that connect, and open no session. Only for Holdfast: the others open one with each connection. */
-export const connect: FleetPart = {
+export const connect: ClientsPart = {
   name: 'connect',
   about: 'processor time for each client that connects, without and with TLS',
   measure: measureAll,
 };
 
-async function measureAll(run: FleetRun): Promise<void> {
+async function measureAll(run: ClientsRun): Promise<void> {
   const roots = { holdfast: run.root, other: run.otherRoot };
   for (const hasTls of [false, true]) {
     const services = run.services.flatMap(({ name }) => {
@@ -32,14 +40,14 @@ async function measureAll(run: FleetRun): Promise<void> {
   }
 }
 
-function measure(run: FleetRun, service: Service, title: string): Promise<void> {
+function measure(run: ClientsRun, service: Service, title: string): Promise<void> {
   const { connectClients: clients, rounds } = run.sizes;
   return Cluster.with(service, run.folder, async (cluster) => {
     run.say(`${service.name}: the cost of ${title}`);
     // V8 compiles the code of the nodes meanwhile.
-    await Fleet.with(cluster, processesFor(run, clients), (fleet) => fleet.connect(clients, false));
+    await ClientGroup.with(cluster, processesFor(run, clients), (group) => group.connect(clients, false));
     const samples = await repeated(rounds, () =>
-      Fleet.with(cluster, processesFor(run, clients), (fleet) => measureOnce(run, cluster, fleet)),
+      ClientGroup.with(cluster, processesFor(run, clients), (group) => measureOnce(run, cluster, group)),
     );
     const of = (key: keyof (typeof samples)[number]): readonly number[] => samples.map((sample) => sample[key]);
     const report = reportFor(run, service.name, 'connect', title);
@@ -52,9 +60,9 @@ function measure(run: FleetRun, service: Service, title: string): Promise<void> 
 
 /** The idle cost is subtracted. It rises evenly from that of no clients to that of all while they connect. */
 async function measureOnce(
-  run: FleetRun,
+  run: ClientsRun,
   cluster: Cluster,
-  fleet: Fleet,
+  group: ClientGroup,
 ): Promise<ConnectCost & { readonly grossMs: number; readonly clientMs: number }> {
   const { connectClients: clients, windowMs } = run.sizes;
   const read = (): { readonly atMs: number; readonly usedMs: number } => ({
@@ -63,14 +71,14 @@ async function measureOnce(
   });
   // The connections of the round before are still being closed.
   await cluster.settle(clients, run.sizes.steadyMs / 5);
-  const emptyShare = (await usageDuring(windowMs / 4, cluster, fleet)).nodes / 100;
-  const [start, clientsUs] = [read(), fleet.cpuUs];
-  await fleet.connect(clients, false);
-  const [connected, clientMs] = [read(), (fleet.cpuUs - clientsUs) / 1_000 / clients];
+  const emptyShare = (await usageDuring(windowMs / 4, cluster, group)).nodes / 100;
+  const [start, clientsUs] = [read(), group.cpuUs];
+  await group.connect(clients, false);
+  const [connected, clientMs] = [read(), (group.cpuUs - clientsUs) / 1_000 / clients];
   await settle(run, cluster, clients, 0.99);
   const steady = read();
   // Two seconds by default, which is a multiple of the interval of pings.
-  const fullShare = (await usageDuring(windowMs * 0.6, cluster, fleet)).nodes / 100;
+  const fullShare = (await usageDuring(windowMs * 0.6, cluster, group)).nodes / 100;
   const firstMs = connected.usedMs - start.usedMs - ((emptyShare + fullShare) / 2) * (connected.atMs - start.atMs);
   const laterMs = steady.usedMs - connected.usedMs - fullShare * (steady.atMs - connected.atMs);
   const grossMs = (steady.usedMs - start.usedMs) / clients;

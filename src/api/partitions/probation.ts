@@ -5,13 +5,13 @@ import type { Member } from './members.ts';
  * Keeps a newcomer from a share until each worker that it has found is known to be alive, or gone. A session does not show
  * that, because it outlives its process by one TTL. If a process crashes and starts again:
  *
- *   1. The new run finds the dead one, and calls the roll by setting its metadata.
+ *   1. The new run finds the dead one, and asks for signs of life by setting its metadata.
  *   2. Every live worker answers by setting its own metadata again. The dead one does not.
  *   3. The session of the dead run ends, which frees its partitions. Only now does the new run get a share.
  *
  * So the runs of one process never have two shares, whatever their labels, and among live workers nobody waits.
  */
-export class RollCall {
+export class Probation {
   /** When the newcomer stops waiting, because a blocked process can keep its session and never answer. */
   readonly endsAt: number;
   #position: EventPosition | number | undefined;

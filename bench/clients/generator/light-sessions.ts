@@ -4,7 +4,7 @@ import type { SessionId } from '../../../src/commands/index.ts';
 import type { SessionListener } from '../../../src/gateway/index.ts';
 import { systemClock, systemRandom } from '../../../src/platform/index.ts';
 import { FrameBatcher, messagesOf } from '../../../src/protocol/index.ts';
-import { heartbeatIntervalOf } from '../../../src/session/session-lease.ts';
+import { heartbeatIntervalOf } from '../../../src/session/session-liveness.ts';
 import { checkClientOptions } from '../../../src/settings.ts';
 import { connectClient } from '../../../src/transport/index.ts';
 import { nowMs } from '../../clock.ts';

@@ -43,7 +43,7 @@ const uptimeStepMs = 1_000;
  * How long a session is certainly alive, by the clocks of this process alone. Only an acknowledged heartbeat extends
  * the deadline, counted from when the heartbeat was sent: the leader cannot have started to count the TTL before that.
  */
-export class SessionLease {
+export class SessionLiveness {
   readonly intervalMs: number;
   readonly marginMs: number;
   readonly #clock: Clock;

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 const program = fileURLToPath(new URL('../../../.programs/bench/main.js', import.meta.url));
 
 const measure = (...args: readonly string[]): Promise<{ stdout: string; stderr: string }> =>
-  promisify(execFile)(process.execPath, [program, 'fleet', '--quick', ...args]);
+  promisify(execFile)(process.execPath, [program, 'clients', '--quick', ...args]);
 
 describe('the benchmark of many clients', () => {
   it('kills and freezes the leader of a cluster with TLS, and counts the lost locks', async () => {

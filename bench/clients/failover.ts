@@ -2,14 +2,14 @@ import { nowMs } from '../clock.ts';
 import { median } from '../statistics.ts';
 import { type Report, reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
+import { ClientGroup } from './client-group.ts';
 import { Cluster } from './cluster.ts';
 import { faults } from './faults.ts';
-import { Fleet } from './fleet.ts';
 import type { Losses } from './generator/messages.ts';
 import {
+  type ClientsPart,
+  type ClientsRun,
   countText,
-  type FleetPart,
-  type FleetRun,
   forEachService,
   processesFor,
   repeated,
@@ -31,31 +31,31 @@ interface Outcome extends Losses {
 }
 
 interface Scene {
-  readonly run: FleetRun;
+  readonly run: ClientsRun;
   readonly name: ServiceName;
   readonly cluster: Cluster;
-  readonly fleet: Fleet;
+  readonly group: ClientGroup;
 }
 
-/** Holders, of which some are active, while the cluster loses its leader. One fleet serves for all faults and runs. */
-export const failover: FleetPart = {
+/** Holders, of which some are active, while the cluster loses its leader. One group serves for all faults and runs. */
+export const failover: ClientsPart = {
   name: 'failover',
   about: 'lost locks and waits when the leader is killed or frozen, and in a rolling update',
   measure: (run) => forEachService(run, 'failover', (service) => measure(run, service)),
 };
 
-function measure(run: FleetRun, service: Service): Promise<void> {
+function measure(run: ClientsRun, service: Service): Promise<void> {
   const { name } = service;
   const { clients, activePercent, runs, otherRuns } = run.sizes;
   const active = Math.ceil((clients * activePercent) / 100);
   return Cluster.with(service, run.folder, (cluster) =>
-    Fleet.with(cluster, 1 + processesFor(run, clients - active), async (fleet) => {
-      const scene = { run, name, cluster, fleet };
+    ClientGroup.with(cluster, 1 + processesFor(run, clients - active), async (group) => {
+      const scene = { run, name, cluster, group };
       run.say(`${name}: connecting ${countText(clients)} clients`);
-      await fleet.connectAndActivate(clients, active);
+      await group.connectAndActivate(clients, active);
       await settle(run, cluster, clients);
       await measureCalm(scene);
-      const { lost } = await fleet.audit();
+      const { lost } = await group.audit();
       reportAt(scene, 'no fault')('lost locks', '', lost);
       let hasLosers = lost > 0;
       for (const fault of run.faults) {
@@ -74,18 +74,18 @@ function measure(run: FleetRun, service: Service): Promise<void> {
 const reportAt = ({ run, name }: Scene, fault: FaultName | 'no fault'): Report =>
   reportFor(run, name, 'failover', `${countText(run.sizes.clients)} clients, ${fault}`);
 
-async function retake({ run, cluster, fleet }: Scene): Promise<void> {
-  await fleet.ask('retake', {});
+async function retake({ run, cluster, group }: Scene): Promise<void> {
+  await group.ask('retake', {});
   await settle(run, cluster, run.sizes.clients);
 }
 
 async function measureCalm(scene: Scene): Promise<void> {
-  const { run, cluster, fleet } = scene;
+  const { run, cluster, group } = scene;
   const { rounds, windowMs } = run.sizes;
-  await fleet.activity();
+  await group.activity();
   const samples = await repeated(rounds, async () => ({
-    ...(await usageDuring(windowMs, cluster, fleet)),
-    pairMs: median((await fleet.activity()).pairsMs),
+    ...(await usageDuring(windowMs, cluster, group)),
+    pairMs: median((await group.activity()).pairsMs),
   }));
   const of = (key: keyof (typeof samples)[number]): readonly number[] => samples.map((sample) => sample[key]);
   const report = reportAt(scene, 'no fault');
@@ -95,14 +95,14 @@ async function measureCalm(scene: Scene): Promise<void> {
   report('CPU of all clients', '% of a core', ...of('clients'));
 }
 
-async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, round: number): Promise<Outcome> {
-  await fleet.activity();
-  const [startedAt, nodesUs, clientsUs] = [nowMs(), cluster.cpuUs, fleet.cpuUs];
+async function runOnce({ run, name, cluster, group }: Scene, fault: FaultName, round: number): Promise<Outcome> {
+  await group.activity();
+  const [startedAt, nodesUs, clientsUs] = [nowMs(), cluster.cpuUs, group.cpuUs];
   const elapsedS = (): number => (nowMs() - startedAt) / 1_000;
   const bringBack = await faults[fault](cluster, run.sizes);
   const steps = [`leader after ${figureText(elapsedS())} s`];
   const confirm = async (what: string): Promise<void> => {
-    const undecided = await fleet.confirm(nowMs());
+    const undecided = await group.confirm(nowMs());
     steps.push(`${what} after ${figureText(elapsedS())} s${undecided > 0 ? ` except ${undecided}` : ''}`);
   };
   if (bringBack !== undefined) {
@@ -113,9 +113,9 @@ async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, r
   await settle(run, cluster, run.sizes.clients);
   const seconds = elapsedS();
   const nodes = (cluster.cpuUs - nodesUs) / 1e4 / seconds;
-  const clients = (fleet.cpuUs - clientsUs) / 1e4 / seconds;
-  const { pairsMs, longestWaitMs, failures, sessions } = await fleet.activity();
-  const losses = await fleet.audit();
+  const clients = (group.cpuUs - clientsUs) / 1e4 / seconds;
+  const { pairsMs, longestWaitMs, failures, sessions } = await group.activity();
+  const losses = await group.audit();
   const facts = [
     `${losses.lost} lost`,
     `longest wait ${figureText(longestWaitMs / 1_000)} s`,

@@ -1,8 +1,8 @@
 import { sum } from '../statistics.ts';
 import { reportFor } from '../suite.ts';
+import { ClientGroup } from './client-group.ts';
 import { Cluster } from './cluster.ts';
-import { Fleet } from './fleet.ts';
-import { type FleetPart, type FleetRun, forEachService, repeated } from './part.ts';
+import { type ClientsPart, type ClientsRun, forEachService, repeated } from './part.ts';
 import type { Service } from './service.ts';
 
 /** Each has 16 sessions under way. */
@@ -16,25 +16,25 @@ interface Sample {
   readonly clientsUs: number;
 }
 
-export const sessions: FleetPart = {
+export const sessions: ClientsPart = {
   name: 'sessions',
   about: 'sessions that are opened and closed at once, as fast as the cluster can',
   measure: (run) => forEachService(run, 'sessions', (service) => measure(run, service)),
 };
 
-function measure(run: FleetRun, service: Service): Promise<void> {
+function measure(run: ClientsRun, service: Service): Promise<void> {
   const { rounds, windowMs } = run.sizes;
   return Cluster.with(service, run.folder, (cluster) =>
-    Fleet.with(cluster, 1, async (fleet) => {
+    ClientGroup.with(cluster, 1, async (group) => {
       run.say(`${service.name}: opening and closing sessions`);
       const sample = async (): Promise<Sample> => {
-        const [nodesUs, clientsUs] = [cluster.cpuUs, fleet.cpuUs];
-        const answers = await fleet.ask('churn', { connections, windowMs });
+        const [nodesUs, clientsUs] = [cluster.cpuUs, group.cpuUs];
+        const answers = await group.ask('churn', { connections, windowMs });
         const closed = sum(answers.map((answer) => answer.closed));
         return {
           rate: sum(answers.map((answer) => answer.closed / (answer.elapsedMs / 1_000))),
           nodesUs: (cluster.cpuUs - nodesUs) / closed,
-          clientsUs: (fleet.cpuUs - clientsUs) / closed,
+          clientsUs: (group.cpuUs - clientsUs) / closed,
         };
       };
       // Connects, and lets V8 or the JVM compile.

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../../clock.ts';
-import type { FleetClient } from './client.ts';
+import type { BenchClient } from './client.ts';
 import type { Activity } from './messages.ts';
 import { retryMs } from './waiting.ts';
 
@@ -16,7 +16,7 @@ export class PairMaker {
   #failures = 0;
 
   /** `user.client` may be replaced at any time. */
-  async run(user: { readonly client: FleetClient }, name: string): Promise<never> {
+  async run(user: { readonly client: BenchClient }, name: string): Promise<never> {
     await pause(Math.random() * pauseMs);
     for (;;) {
       const isDone = await this.#pair(user.client, name);
@@ -36,7 +36,7 @@ export class PairMaker {
     return activity;
   }
 
-  async #pair(client: FleetClient, name: string): Promise<boolean> {
+  async #pair(client: BenchClient, name: string): Promise<boolean> {
     const startedAt = nowMs();
     if (!this.#waitingSince.has(name)) this.#waitingSince.set(name, startedAt);
     try {

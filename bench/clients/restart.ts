@@ -3,10 +3,18 @@ import { nowMs } from '../clock.ts';
 import { sum } from '../statistics.ts';
 import { type Report, reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
+import { ClientGroup } from './client-group.ts';
 import { Cluster, type ClusterNode } from './cluster.ts';
-import { Fleet } from './fleet.ts';
 import type { Losses } from './generator/messages.ts';
-import { countText, type FleetPart, type FleetRun, forEachService, processesFor, repeated, settle } from './part.ts';
+import {
+  type ClientsPart,
+  type ClientsRun,
+  countText,
+  forEachService,
+  processesFor,
+  repeated,
+  settle,
+} from './part.ts';
 import { isHoldfast, type Service } from './service.ts';
 
 interface Outcome extends Losses {
@@ -21,8 +29,8 @@ interface Outcome extends Losses {
   readonly longestWaitS: number;
 }
 
-/** Holders that have no other node to move to. One fleet serves for all runs. */
-export const restart: FleetPart = {
+/** Holders that have no other node to move to. One group serves for all runs. */
+export const restart: ClientsPart = {
   name: 'restart',
   about: 'lost locks and waits when a single node is stopped or killed, and started again',
   isOnlyByName: true,
@@ -34,20 +42,20 @@ export const restart: FleetPart = {
 
 const endingOf = (round: number): 'stop' | 'kill' => (round % 2 === 1 ? 'stop' : 'kill');
 
-function measure(run: FleetRun, service: Service): Promise<void> {
+function measure(run: ClientsRun, service: Service): Promise<void> {
   const { clients, activePercent, runs, pauseMs, killAfterMs } = run.sizes;
   const active = Math.ceil((clients * activePercent) / 100);
   return Cluster.with(service, run.folder, (cluster) =>
-    Fleet.with(cluster, 1 + processesFor(run, clients - active), async (fleet) => {
+    ClientGroup.with(cluster, 1 + processesFor(run, clients - active), async (group) => {
       run.say(`${service.name}: connecting ${countText(clients)} clients to a single node`);
-      await fleet.connectAndActivate(clients, active);
+      await group.connectAndActivate(clients, active);
       const node = await cluster.leader();
       const all = await repeated(runs, async (round) => {
-        await fleet.ask('retake', {});
+        await group.ask('retake', {});
         await settle(run, cluster, clients);
         await pause(pauseMs);
         const ending = endingOf(round);
-        const outcome = await runOnce(node, fleet, () => (ending === 'stop' ? node.stop(killAfterMs) : node.kill()));
+        const outcome = await runOnce(node, group, () => (ending === 'stop' ? node.stop(killAfterMs) : node.kill()));
         const times = `away for ${figureText(outcome.awayS)} s, served after ${figureText(outcome.servedS)} s`;
         run.say(`${service.name}, restart ${round} (${ending}): ${outcome.lost} lost, ${times}`);
         return { ...outcome, ending };
@@ -60,8 +68,8 @@ function measure(run: FleetRun, service: Service): Promise<void> {
   );
 }
 
-async function runOnce(node: ClusterNode, fleet: Fleet, end: () => Promise<void>): Promise<Outcome> {
-  await fleet.activity();
+async function runOnce(node: ClusterNode, group: ClientGroup, end: () => Promise<void>): Promise<Outcome> {
+  await group.activity();
   const signalledAt = nowMs();
   const elapsedS = (): number => (nowMs() - signalledAt) / 1_000;
   await end();
@@ -69,10 +77,10 @@ async function runOnce(node: ClusterNode, fleet: Fleet, end: () => Promise<void>
   // A busy node can serve its holders before it answers the health check.
   const [readyS, served] = await Promise.all([
     node.start().then(elapsedS),
-    fleet.confirm(nowMs()).then((undecided) => ({ undecided, servedS: elapsedS() })),
+    group.confirm(nowMs()).then((undecided) => ({ undecided, servedS: elapsedS() })),
   ]);
-  const losses = await fleet.audit();
-  const { longestWaitMs } = await fleet.activity();
+  const losses = await group.audit();
+  const { longestWaitMs } = await group.activity();
   return { ...losses, ...served, stopS, awayS: readyS - stopS, longestWaitS: longestWaitMs / 1_000 };
 }
 

@@ -1,39 +1,44 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
 import { attempt, type Part, type Run } from '../suite.ts';
+import type { ClientGroup } from './client-group.ts';
 import type { Cluster } from './cluster.ts';
-import type { Fleet } from './fleet.ts';
 import type { Service } from './service.ts';
 import type { FaultName, Sizes } from './settings.ts';
 
-export interface FleetRun extends Run {
+export interface ClientsRun extends Run {
   readonly sizes: Sizes;
   readonly faults: readonly FaultName[];
   readonly withoutObservers: boolean;
   readonly services: readonly Service[];
 }
 
-export interface FleetPart extends Part {
-  measure(run: FleetRun): Promise<void>;
+export interface ClientsPart extends Part {
+  measure(run: ClientsRun): Promise<void>;
 }
 
 /** A service that fails does not keep the others from being measured. */
 export async function forEachService(
-  run: FleetRun,
+  run: ClientsRun,
   part: string,
   measure: (service: Service) => Promise<void>,
 ): Promise<void> {
   for (const service of run.services) await attempt(run, `${service.name}: ${part}`, () => measure(service));
 }
 
-export const processesFor = ({ sizes }: FleetRun, clients: number): number =>
+export const processesFor = ({ sizes }: ClientsRun, clients: number): number =>
   Math.ceil(clients / sizes.clientsPerProcess);
 
 /**
  * Waits until the clients have their connections. Those with second connections also move now and then, so the numbers
  * never become quite steady: `part` of all connections is enough.
  */
-export async function settle({ sizes, say }: FleetRun, cluster: Cluster, clients: number, part = 0.98): Promise<void> {
+export async function settle(
+  { sizes, say }: ClientsRun,
+  cluster: Cluster,
+  clients: number,
+  part = 0.98,
+): Promise<void> {
   const isSettled = await (cluster.hasSpares
     ? cluster.awaitSpares(clients, part)
     : cluster.settle(clients, sizes.steadyMs));
@@ -47,15 +52,15 @@ export interface Usage {
   readonly clients: number;
 }
 
-export async function usageDuring(ms: number, cluster: Cluster, fleet: Fleet): Promise<Usage> {
-  const [at, nodesUs, clientsUs] = [nowMs(), cluster.nodes.map((node) => node.cpuUs), fleet.cpuUs];
+export async function usageDuring(ms: number, cluster: Cluster, group: ClientGroup): Promise<Usage> {
+  const [at, nodesUs, clientsUs] = [nowMs(), cluster.nodes.map((node) => node.cpuUs), group.cpuUs];
   await pause(ms);
   const percentOf = (us: number): number => us / 10 / (nowMs() - at);
   const nodes = cluster.nodes.map((node, index) => percentOf(node.cpuUs - (nodesUs[index] ?? 0)));
   return {
     busiestNode: Math.max(...nodes),
     nodes: nodes.reduce((total, each) => total + each),
-    clients: percentOf(fleet.cpuUs - clientsUs),
+    clients: percentOf(group.cpuUs - clientsUs),
   };
 }
 
