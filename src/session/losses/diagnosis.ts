@@ -112,7 +112,7 @@ function otherCluster({ samples, fleetTtlMs }: Evidence): Diagnosis | undefined 
 /** What to do if the nodes of a client belong to another cluster. `fleetTtlMs` is undefined unless its own is a fleet. */
 export function againstOtherCluster(fleetTtlMs: number | undefined): string {
   const setting = fleetTtlMs === undefined ? 'sealed on a single node, or join on several' : 'founded on the founders';
-  return `Check the addresses and data directories of the nodes. So that lost disks cannot lead to a second holder, set ${setting}`;
+  return `Check the addresses and data directories of the nodes. So that lost disks cannot lead to a second holder, set ${setting}. After a loss of data, follow docs/backup.md`;
 }
 
 /** A node is also silent for a while when its answers begin to take longer, so only other outages speak against this. */

@@ -120,7 +120,7 @@ const campaigning: readonly Mutant[] = [
     in: 'LeaderWork',
     find: 'isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
     plant: 'this.#lead(this.#leadership, this.#stop.signal);',
-    killer: { tests: ['test/api/election/leader-term.test.ts'] },
+    killer: { tests: ['test/api/election/leader-work.test.ts'] },
   },
   {
     id: 'leads-on-when-lost',
@@ -128,7 +128,7 @@ const campaigning: readonly Mutant[] = [
     in: 'LeaderWork',
     find: "    else signal.addEventListener('abort', lost, { once: true });\n",
     plant: '',
-    killer: { tests: ['test/api/election/leader-term.test.ts'] },
+    killer: { tests: ['test/api/election/leader-work.test.ts'] },
   },
 ];
 

@@ -66,7 +66,7 @@ export const stopMutants: readonly Mutant[] = [
     id: 'early-end-passes-for-expiry',
     guard: 'a session that is gone before its deadline is a loss for its releases',
     in: 'Session',
-    find: 'return this.#lease.deadline <= at + this.#lease.measureSuspendMs();',
+    find: 'return this.#liveness.deadline <= at + this.#liveness.measureSuspendMs();',
     plant: 'return at > 0;',
     killer: finished,
   },
