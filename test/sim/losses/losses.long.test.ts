@@ -31,6 +31,13 @@ it('a client may call all nodes unreachable if two are paused and the third answ
   expect(message).toContain('no node was reachable in time');
 });
 
+it('a guest may call its shared node unreachable if the others are down and it answers too late', async () => {
+  const { failure, loss: message } = await simulateLoss(699011456);
+
+  expect(failure?.report).toBeUndefined();
+  expect(message).toContain('no node was reachable in time');
+});
+
 it.each(harmlessEvents)('no lock is lost by this event: %s', (event) => {
   expect([1, 2, 3, 4, 5, 6].flatMap((seed) => simulateHarmless(seed, event) ?? [])).toEqual([]);
 });

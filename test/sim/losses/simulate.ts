@@ -93,7 +93,8 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   journal.count(`${chosen.length > 1 ? 'mixed' : chosen[0]}: ${outcome}`, message);
   journal.count(`mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`);
   if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
-  const isCutOff = mode === 'client' && isLastNodeTooLate(message, holder.options.nodeId, injected);
+  const isRemote = mode === 'client' || mode === 'guest';
+  const isCutOff = isRemote && isLastNodeTooLate(message, holder.options.nodeId, injected);
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
   if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
