@@ -43,10 +43,15 @@ export class Disasters {
     this.#stream = new RandomStream(simulation.conditions.seed, 'disasters and backups');
   }
 
-  start(): void {
-    const { faults, hasElection, safetyMs, administration } = this.#simulation.conditions;
+  get arePlanned(): boolean {
+    const { faults, hasElection } = this.#simulation.conditions;
     // An observer of an election is checked by the index of the log, which begins anew.
-    if (!faults.includes('disasters') || hasElection) return;
+    return faults.includes('disasters') && !hasElection;
+  }
+
+  start(): void {
+    const { safetyMs, administration } = this.#simulation.conditions;
+    if (!this.arePlanned) return;
     this.#recur(safetyMs / 20, () => this.#backUp());
     // Changes of members need a cluster that lasts for a while.
     this.#recur(administration === undefined ? safetyMs / 5 : safetyMs, () => this.#lose());

@@ -28,7 +28,8 @@ export function simulateNodes(seed: number, options: SeedOptions = {}): Promise<
     const nemesis = new NodeNemesis(simulation);
     const disasters = new Disasters(simulation);
     const workloads = new Workloads(simulation, {
-      ttlMsMax: 10 * conditions.timings.electionTimeoutMs,
+      // A restored cluster stays sealed for a session TTL, and some leases must outlast that.
+      ttlMsMax: 10 * conditions.timings.electionTimeoutMs + (disasters.arePlanned ? 4 * conditions.ttl : 0),
       wasForced: (token) => simulation.lockChecker.wasForced(token),
     });
     nemesis.start();
