@@ -29,7 +29,7 @@ const lastResortIntervals = 6;
 /**
  * If all nodes are equally sick, a change gains nothing. From now on, leadership is handed on at most once (H4), and no client
  * moves or opens a connection (H5). If the nodes are too slow to keep a leader, clients must search: to them, a node without
- * a leader looks like one that is cut off.
+ * a leader looks like one that is cut off. And busy clients follow a new leader.
  */
 export function checkRest(
   simulation: NodeSimulation,
@@ -72,11 +72,11 @@ function checkClients(
   let unlucky: string | undefined;
   let unluckyMoves = 0;
   let unluckyDials = 0;
-  let searchesUntil = 0;
   const stalls = new Stalls(simulation);
-  const mustRest = (): boolean => !simulation.isOver && cluster.time.now >= searchesUntil;
+  const isLeaderSettled = leaderWatchOf(simulation);
+  const mustRest = (): boolean => !simulation.isOver && isLeaderSettled();
   const watchLeader = (): void => {
-    if (cluster.leader() === undefined) searchesUntil = cluster.time.now + settleMs;
+    isLeaderSettled();
     stalls.watch();
     if (!simulation.isOver) cluster.time.at(watchMs, watchLeader);
   };
@@ -113,6 +113,18 @@ function checkClients(
       home = nodeId;
     });
   }
+}
+
+/** Returns a function that looks at the cluster, and says whether it has had the same leader for `settleMs`. */
+function leaderWatchOf({ cluster }: NodeSimulation): () => boolean {
+  let former = cluster.leader();
+  let searchesUntil = 0;
+  return () => {
+    const leader = cluster.leader();
+    if (leader === undefined || leader !== former) searchesUntil = cluster.time.now + settleMs;
+    former = leader;
+    return cluster.time.now >= searchesUntil;
+  };
 }
 
 /**
