@@ -22,6 +22,8 @@ export interface NodeLimits {
   readonly table: TableLimits;
   /** The most bytes of commands in one log entry. */
   readonly batchBytesMax: number;
+  /** Followers learn of a larger commit at once. Beside hundreds of commands, that message costs little; see `CommitNotices`. */
+  readonly delayedCommitBytesMax: number;
   /** The most unanswered requests of all sessions of this node. More are refused with `OVERLOADED`. */
   readonly openRequestsMax: number;
   /** How many requests of one connection may be on their way through the log, however long they take; see `RequestLanes`. */
@@ -57,6 +59,7 @@ export const defaultNodeLimits: NodeLimits = {
   core: defaultCoreLimits,
   table: defaultTableLimits,
   batchBytesMax: 1024 * 1024,
+  delayedCommitBytesMax: 8 * 1024,
   openRequestsMax: 50_000,
   inProgressMax: 256,
   aloneInProgressMax: 2_048,

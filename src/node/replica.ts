@@ -142,6 +142,7 @@ export class Replica {
       transport,
       clock,
       timings,
+      limits,
       observer,
     });
     this.connections = this.#newConnections();
@@ -433,6 +434,7 @@ export class Replica {
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
       isIdle: () =>
         this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty && !this.fitness.delays.needsTicks,
+      isMeasuringForLeader: () => this.fitness.delays.isMeasuringForLeader,
       heartbeatSent: (to, round) => this.fitness.delays.roundTrips.heartbeatSent(to, round),
       turnEnded: (now) => this.#turnEnded(now),
       failed: (error) => this.#deps.failed(error),

@@ -1,7 +1,14 @@
-import { commitNotice, type MemberId, type Message } from '../../../raft/index.ts';
+import { commitNotice, type Entry, type MemberId, type Message } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 
 type Notice = Message & { readonly kind: 'heartbeat' | 'append' };
+
+interface NoticeLimits {
+  /** With 0, notices wait only until the end of the turn. */
+  readonly delayMs: number;
+  /** The notice of a commit of more bytes does not wait. */
+  readonly bytesMax: number;
+}
 
 /**
  * Delays messages that only announce a new commit index, unless a session of the receiver waits for what was committed.
@@ -12,6 +19,7 @@ type Notice = Message & { readonly kind: 'heartbeat' | 'append' };
 export class CommitNotices {
   readonly #clock: Clock;
   readonly #delayMs: number;
+  readonly #bytesMax: number;
   readonly #send: (notice: Message) => void;
   /** At most one for each member. */
   #delayed: Notice[] = [];
@@ -19,10 +27,10 @@ export class CommitNotices {
   #dueAt = 0;
   #timer: Timer | undefined;
 
-  /** With a delay of 0, notices wait only until the end of the turn. */
-  constructor(clock: Clock, delayMs: number, send: (notice: Message) => void) {
+  constructor(clock: Clock, { delayMs, bytesMax }: NoticeLimits, send: (notice: Message) => void) {
     this.#clock = clock;
     this.#delayMs = delayMs;
+    this.#bytesMax = bytesMax;
     this.#send = send;
   }
 
@@ -40,6 +48,18 @@ export class CommitNotices {
       (delayed) => delayed.to !== to || delayed.term !== term || delayed.commit > commit,
     );
     return false;
+  }
+
+  /**
+   * Lets the followers apply a large commit while the leader does. Otherwise they would take turns, and a backlog could last:
+   *
+   *   1. The leader applies the commit, while the followers are idle.
+   *   2. Its next append announces the commit. The followers apply that before they reply, while the leader is idle.
+   *   3. So many requests have arrived meanwhile that the next commit is as large.
+   */
+  beforeApplying(entries: readonly Entry[]): void {
+    if (this.#delayed.length === 0) return;
+    if (entries.reduce((bytes, { payload }) => bytes + payload.length, 0) > this.#bytesMax) this.#sendTo('all');
   }
 
   /** Call it at the end of each turn. `waiting`: the members whose sessions wait for what the turn has committed. */

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../../platform/index.ts';
 import type { Packet, PeerTransport } from '../../transport/index.ts';
 import { asError } from '../failure.ts';
 import type { Observer } from '../observer.ts';
-import type { Timings } from '../options.ts';
+import type { NodeLimits, Timings } from '../options.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import type { WaitingFollowers } from '../requests/waiting-followers.ts';
 import type { Applier } from '../state/applier.ts';
@@ -30,6 +30,8 @@ export interface DriverHandlers {
   heartbeatSent(to: MemberId, round: number): void;
   /** Whether this node is a follower and has nothing to repeat or measure, so that ticks can be rare. */
   isIdle(): boolean;
+  /** Whether this follower measures its delays, to compare them with those of the leader. */
+  isMeasuringForLeader(): boolean;
   /** The last call of a turn, after all its effects. `now`: time of the turn. */
   turnEnded(now: number): void;
   failed(error: Error): void;
@@ -44,6 +46,7 @@ export interface DriverDeps {
   readonly transport: PeerTransport;
   readonly clock: Clock;
   readonly timings: Timings;
+  readonly limits: Pick<NodeLimits, 'delayedCommitBytesMax'>;
   readonly handlers: DriverHandlers;
   readonly observer: Observer | undefined;
 }
@@ -91,7 +94,8 @@ export class Driver {
 
   constructor(deps: DriverDeps) {
     this.#deps = deps;
-    this.#commitNotices = new CommitNotices(deps.clock, deps.timings.commitNoticeDelayMs ?? 0, (message) =>
+    const limits = { delayMs: deps.timings.commitNoticeDelayMs ?? 0, bytesMax: deps.limits.delayedCommitBytesMax };
+    this.#commitNotices = new CommitNotices(deps.clock, limits, (message) =>
       deps.transport.send(message.to, [{ kind: 'raft', message }]),
     );
     this.#logWriter = new LogWriter(deps.store, deps.clock, {
@@ -175,19 +179,23 @@ export class Driver {
     this.#deps.clock.soon(this.#scheduledTurn);
   }
 
-  #isIdle(): boolean {
-    return !this.#logWriter.isBusy && this.#deps.handlers.isIdle();
+  /**
+   * A tick shows only the part of a pause after it was due. Say that a process runs briefly every 120 ms. Ticks that are
+   * 100 ms apart are then always 20 ms late. So a follower that must prove its speed ticks as often as it may.
+   */
+  #longestTickIntervalMs(): number {
+    const { handlers, timings } = this.#deps;
+    if (!this.#logWriter.isBusy && handlers.isIdle()) return timings.electionTimeoutMs / idleTicksPerElection;
+    return (
+      timings.heartbeatIntervalMs / (handlers.isMeasuringForLeader() ? ticksPerHeartbeat.max : ticksPerHeartbeat.min)
+    );
   }
 
   /** Schedules the next tick, or moves it forward if the core needs one earlier. */
   #armTicker(): void {
     const { core, clock, timings } = this.#deps;
-    const { heartbeatIntervalMs, electionTimeoutMs } = timings;
-    const earliest = this.#tickedAt + heartbeatIntervalMs / ticksPerHeartbeat.max;
-    const pauseMs = this.#isIdle()
-      ? electionTimeoutMs / idleTicksPerElection
-      : heartbeatIntervalMs / ticksPerHeartbeat.min;
-    const latest = this.#tickedAt + pauseMs;
+    const earliest = this.#tickedAt + timings.heartbeatIntervalMs / ticksPerHeartbeat.max;
+    const latest = this.#tickedAt + this.#longestTickIntervalMs();
     const at = Math.min(latest, Math.max(earliest, core.due ?? latest));
     if (this.#ticker !== undefined && at >= this.#tickAt) return;
     this.#ticker?.cancel();
@@ -273,6 +281,7 @@ export class Driver {
     this.#send(effects.send);
     const last = effects.apply.at(-1);
     if (last !== undefined) {
+      this.#commitNotices.beforeApplying(effects.apply);
       applier.apply(effects.apply);
       reads.applied(last.index);
       this.#step({ kind: 'applied', index: last.index }, now);

@@ -33,7 +33,7 @@ const loadTimeouts = { calm: 10, max: 900 } as const;
 /** Fewer commands and heartbeats in a second do not explain a late event loop. */
 const loadPerSecondMin = 400;
 
-/** Shorter pauses can fall between the ticks of a follower, so it may have had them all along. Milliseconds. */
+/** A follower can miss shorter pauses until it is asked for its figures, so it may have had them all along. Milliseconds. */
 const certainPauseMs = 200;
 
 /**

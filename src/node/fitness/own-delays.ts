@@ -39,6 +39,7 @@ export class OwnDelays {
   #ledTerm: Term | undefined;
   #probesUntil = Number.NEGATIVE_INFINITY;
   #alertedAt = Number.NEGATIVE_INFINITY;
+  #isMeasuringForLeader = false;
   #isProbing = false;
   #wasLate = false;
   #slowness: Delay | undefined;
@@ -64,7 +65,12 @@ export class OwnDelays {
     return this.#slowAt;
   }
 
-  /** Whether a follower must tick as often as a leader. Rare ticks would miss most of a short pause. */
+  /** Whether this follower has lately been asked for its figures. */
+  get isMeasuringForLeader(): boolean {
+    return this.#isMeasuringForLeader;
+  }
+
+  /** Whether a follower must tick at least as often as a leader. Rare ticks would miss most of a short pause. */
   get needsTicks(): boolean {
     return this.#isProbing || this.#wasLate;
   }
@@ -112,8 +118,9 @@ export class OwnDelays {
     const ledTerm = status.role === 'leader' ? status.term : undefined;
     if (ledTerm !== this.#ledTerm) this.roundTrips.forgetAwaited();
     this.#ledTerm = ledTerm;
+    this.#isMeasuringForLeader = ledTerm === undefined && now < this.#probesUntil;
     // A node with slow links goes on probing, to learn when they have recovered.
-    this.#isProbing = ledTerm === undefined && (now < this.#probesUntil || this.#slowness?.cause === 'links');
+    this.#isProbing = this.#isMeasuringForLeader || (ledTerm === undefined && this.#slowness?.cause === 'links');
     this.roundTrips.keepOnly(this.#isProbing ? status.configuration.voters : status.progress);
     const period = Math.floor(now / this.#periodMs);
     if (period !== this.#period) {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { commitNotice } from '../../../raft/index.ts';
 import { simulatedTimings } from '../../../src/testing/simulated-cluster.ts';
 import { grantedTo, openOn, readyCluster } from '../client.ts';
 
@@ -25,6 +26,22 @@ describe('a follower learns of a commit', () => {
     cluster.time.advance(50);
 
     expect(waiter.token(sequence)).toBeGreaterThan(token);
+  });
+
+  it('before the leader applies it if it is large, so that both apply it at the same time', () => {
+    const { cluster, leader, followers } = readyCluster({ timings });
+    const client = openOn(cluster, leader, 1);
+    const leadOfNotice = new Map<string, number>();
+    cluster.time.advance(2 * timings.commitNoticeDelayMs);
+    cluster.leaving = (_, to, packet) => {
+      if (packet.kind !== 'raft' || packet.message.kind !== 'append' || packet.message.request !== commitNotice) return;
+      leadOfNotice.set(to, packet.message.commit - cluster.runtime(leader).status().appliedIndex);
+    };
+
+    for (let at = 0; at < 100; at += 1) client.acquire(`${at}`.padEnd(100, '.'));
+    cluster.time.advance(2 * timings.commitNoticeDelayMs);
+
+    expect(followers.map((nodeId) => leadOfNotice.get(nodeId))).toEqual([1, 1]);
   });
 
   it('after the commit notice delay if only a session of another follower waits', () => {

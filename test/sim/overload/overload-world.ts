@@ -1,3 +1,4 @@
+import { commitNotice } from '../../../raft/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
@@ -12,7 +13,7 @@ import { TableWatch } from './table-watch.ts';
 export const ttlMs = 10_000;
 
 /** Real nodes are about a hundred times faster. With their lanes, one batch would block a simulated node for seconds. */
-const limits = { inProgressMax: 16, aloneInProgressMax: 64 };
+const limits = { inProgressMax: 16, aloneInProgressMax: 64, delayedCommitBytesMax: 512 };
 
 /** A process that makes calls. */
 export interface CallingProcess {
@@ -33,6 +34,8 @@ export class OverloadWorld extends ProviderWorld {
   /** The running processes that make calls. */
   callers: readonly CallingProcess[] = [];
   readonly #threads: Threads;
+  /** By node: the index of the last entry that it has applied. */
+  readonly #applied = new Map<string, number>();
 
   constructor(conditions: OverloadConditions) {
     const { seed, linkMs, clients, maxEventLoopBlock } = conditions;
@@ -43,6 +46,7 @@ export class OverloadWorld extends ProviderWorld {
     this.#threads = threads;
     this.cluster.linkMs = (from) => linkMs + (this.processors.get(from)?.busyMs ?? 0);
     this.cluster.observerOf = (nodeId) => this.#observerOf(nodeId);
+    this.#countEarlyNotices();
   }
 
   override start(nodeId: string): void {
@@ -81,9 +85,20 @@ export class OverloadWorld extends ProviderWorld {
     this.callers = [...this.callers, { host, provider, clock }];
   }
 
+  #countEarlyNotices(): void {
+    const { leaving } = this.cluster;
+    this.cluster.leaving = (from, to, packet) => {
+      leaving(from, to, packet);
+      if (packet.kind !== 'raft' || packet.message.kind !== 'append' || packet.message.request !== commitNotice) return;
+      if (packet.message.commit > (this.#applied.get(from) ?? 0))
+        this.count('commits announced before they are applied');
+    };
+  }
+
   #observerOf(nodeId: string): Observer {
     const ignore = (): void => undefined;
     const applied: Observer['applied'] = (entry, events, table) => {
+      this.#applied.set(nodeId, entry.index);
       if (entry.kind !== 'commands' || this.faults.isOver) return;
       const { commands } = decodeBatch(entry.payload);
       // A node replays its log in no time. At this speed, a restart would take as long as the run so far.

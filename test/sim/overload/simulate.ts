@@ -18,6 +18,7 @@ const coverage: Coverage = {
   frequent: [
     ...Object.keys(callerKinds).map((kind) => `successes: ${kind}`),
     'calls that ended unsent',
+    'commits announced before they are applied',
     'grants that beat a withdrawal',
     'retries',
   ],

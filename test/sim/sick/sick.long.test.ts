@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { drawSickConditions } from './sick-conditions.ts';
 import { simulateSickness } from './simulate.ts';
 
 /** The duration depends only on the machine. */
@@ -22,4 +23,16 @@ it('among equally slow disks, clients leave only a node whose write has stalled'
 
   expect(failure?.report).toBeUndefined();
   expect(new Map(counts).get('moves from a stalled write among slow disks')).toBeGreaterThan(0);
+});
+
+it('leadership stays if all nodes are throttled in a cycle of just over a heartbeat interval', {
+  timeout,
+}, async () => {
+  const seed = 720_000_182;
+  expect(drawSickConditions(seed, {})).toMatchObject({ role: 'all', sickness: { runMs: 6, waitMs: 112 } });
+
+  const { failure, counts } = await simulateSickness(seed);
+
+  expect(failure?.report).toBeUndefined();
+  expect(new Map(counts).get('transfers for sickness')).toBeUndefined();
 });
