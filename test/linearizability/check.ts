@@ -10,7 +10,7 @@ import type { Hold } from './model.ts';
 import { operationText } from './operation-text.ts';
 import { parseHistory } from './parse.ts';
 import { type GroupContext, type Placed, planOf, type Step } from './plan.ts';
-import { grantsOf } from './requests.ts';
+import { grantsOf, partsOf, requestsIn } from './requests.ts';
 import { type Stuck, search } from './search.ts';
 import type { Judgement, LockVerdict, Rule, Verdict, Violation } from './verdict.ts';
 
@@ -62,13 +62,19 @@ interface Found {
 
 const broken: Found = { verdict: 'violation', states: 0 };
 
-/**
- * Searches an order for one group of locks, for each possible assignment of tokens to requests without a known result.
- */
-function searchGroup(
-  all: readonly Operation[],
-  around: Omit<GroupContext, 'binding'> & { readonly budget: number },
-): Found {
+type SearchContext = Omit<GroupContext, 'binding'> & { readonly budget: number };
+
+/** Searches an order for one group of locks. Early grants multiply the states, so they are tried only if there is no other order. */
+function searchGroup(all: readonly Operation[], around: SearchContext): Found {
+  const found = searchBindings(all, around);
+  const mayBeEarly = requestsIn(all).some((each) => each.outcome.kind === 'unknown' && partsOf(each).length > 1);
+  if (found.verdict !== 'violation' || !mayBeEarly) return found;
+  const again = searchBindings(all, { ...around, triesEarlyGrants: true });
+  return again.verdict === 'linearizable' ? again : found;
+}
+
+/** Tries each possible assignment of tokens to requests without a known result. */
+function searchBindings(all: readonly Operation[], around: SearchContext): Found {
   const operations = all.filter(({ outcome }) => outcome.kind !== 'fail');
   const possible = bindingsOf(operations);
   if (possible.kind === 'phantom') return { ...broken, violation: phantom(possible.seen) };

@@ -84,6 +84,11 @@ export interface Plan {
   readonly hiddenGrants: readonly Placed<HiddenGrant>[];
   /** The history has reentrant acquires, so that a hidden grant may be one, too. */
   readonly isReentered: boolean;
+  /**
+   * Hidden grants of several locks are tried at every moment, not only before a refusal. One of their locks may have gone
+   * to another client by then, while the rest is still held.
+   */
+  readonly triesEarlyGrants: boolean;
   /** Holds may end at any time. */
   readonly holdsMayEnd: boolean;
 }
@@ -95,10 +100,11 @@ export interface GroupContext {
   readonly disconnects: readonly DisconnectPeriod[];
   readonly holdsMayEnd: boolean;
   readonly binding: Binding;
+  readonly triesEarlyGrants?: boolean;
 }
 
 export function planOf(operations: readonly Operation[], around: GroupContext): Plan {
-  const { settings, holdsMayEnd, binding } = around;
+  const { settings, holdsMayEnd, binding, triesEarlyGrants = false } = around;
   const origin = operations[0]?.invokedAt ?? 0n;
   const frame: Frame = {
     ...around,
@@ -139,6 +145,7 @@ export function planOf(operations: readonly Operation[], around: GroupContext): 
     settings,
     holdsMayEnd,
     hiddenGrants,
+    triesEarlyGrants,
     isReentered: acquiresIn(operations).some((request) => isReentry(request, settings)),
     required: [...required, ...deaths.filter(({ until }) => until < Number.POSITIVE_INFINITY)].sort(
       (a, b) => a.from - b.from,

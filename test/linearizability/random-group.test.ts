@@ -52,6 +52,8 @@ const examples: [seed: number, acts: number, changes: RandomChange[]][] = [
   [202_906_585, 5, [unanswered(0), unanswered(2)]],
   // A hold is downgraded although its grant has no answer, and then the lock is granted again.
   [16, 5, [unanswered(0), unanswered(2), { which: 3, token: 3, how: 1 }]],
+  // Of two locks whose grant has no answer, one goes to another client, and the other then causes a refusal.
+  [1_328_766_601, 6, [unanswered(3), { which: 4, token: 3, how: 1 }]],
 ];
 
 describe('the search over two locks', { timeout: 3_600_000 }, () => {

@@ -249,11 +249,11 @@ class Search {
     });
   }
 
-  /** Hidden grants are tried only if a refusal needs a holder, or if a lock can be acquired again. */
+  /** Without `triesEarlyGrants`, hidden grants are tried only if a refusal needs a holder, or if a lock can be acquired again. */
   #hiddenGrantSteps(node: Node, frontier: Frontier): Node[] {
-    const { settings, hiddenGrants, isReentered } = this.#plan;
+    const { settings, hiddenGrants, isReentered, triesEarlyGrants } = this.#plan;
     const isWanted = frontier.next.some((at) => isExplainable(this.#plan.required[at]?.step));
-    if (!isWanted && !isReentered) return [];
+    if (!isWanted && !isReentered && !triesEarlyGrants) return [];
     return this.#hiddenGrants.flatMap((alike) => {
       const at = alike.find((each) => !node.used.includes(each) && this.#isPossible(node, each, frontier.limit));
       const hidden = at === undefined ? undefined : hiddenGrants[at - this.#firstGhost];
@@ -262,7 +262,7 @@ class Search {
       const isReentry = wants.some(
         (want) => ownHold(settings.of(want.name), lockIn(node.state, want.name), want) !== undefined,
       );
-      if (!isWanted && !isReentry) return [];
+      if (!isWanted && !isReentry && !(triesEarlyGrants && wants.length > 1)) return [];
       const state = grantedAll(settings, node.state, { wants, token: undefined, isLoose: true });
       return state === undefined ? [] : [this.#node(node, state, { uses: at })];
     });
