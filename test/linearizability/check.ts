@@ -69,8 +69,8 @@ function searchGroup(all: readonly Operation[], around: SearchContext): Found {
   const found = searchBindings(all, around);
   const mayBeEarly = requestsIn(all).some((each) => each.outcome.kind === 'unknown' && partsOf(each).length > 1);
   if (found.verdict !== 'violation' || !mayBeEarly) return found;
-  const again = searchBindings(all, { ...around, triesEarlyGrants: true });
-  return again.verdict === 'linearizable' ? again : found;
+  const again = searchBindings(all, { ...around, triesEarlyGrants: true, budget: around.budget - found.states });
+  return { ...again, states: found.states + again.states };
 }
 
 /** Tries each possible assignment of tokens to requests without a known result. */

@@ -110,6 +110,11 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
+    'one lock of an unanswered request goes to another client, and a refusal then shows the other',
+    one,
+    [acquireAllUnanswered('A', 0, pair), acquired('B', [1, 2], 3), acquireRefused('C', [3, 4], 'held', atM)],
+  ],
+  [
     'a read shows one lock of an unanswered request, and a refusal shows the other',
     one,
     [acquireAllUnanswered('A', 0, pair), holdersRead([1, 2], ['A', 1]), acquireRefused('B', [3, 4], 'held', atM)],
