@@ -28,6 +28,8 @@ export class LinkDelays {
   readonly #deps: LinkDelaysDeps;
   readonly #network: RandomStream;
   readonly #arrivals = new Map<string, number>();
+  /** When the last forwarded message so far arrives, and the last that was sent before `reset`. */
+  readonly #forwardedAt = { last: 0, beforeReset: 0 };
 
   constructor(conditions: NetworkConditions, deps: LinkDelaysDeps) {
     this.conditions = { ...conditions };
@@ -39,6 +41,12 @@ export class LinkDelays {
   reset(conditions: NetworkConditions): void {
     Object.assign(this.conditions, conditions);
     this.#arrivals.clear();
+    this.#forwardedAt.beforeReset = this.#forwardedAt.last;
+  }
+
+  /** For how long forwarded messages from before `reset` are still on their way. */
+  get formerMessagesMs(): number {
+    return Math.max(0, this.#forwardedAt.beforeReset - this.#deps.time.now);
   }
 
   /** The delay of a message between a client and a node. */
@@ -48,6 +56,13 @@ export class LinkDelays {
 
   /** The delays of the copies of a packet between nodes. */
   arrivalsOf(from: string, to: string, packet: Packet | undefined): readonly number[] {
+    const delays = this.#drawArrivals(from, to, packet);
+    if (packet?.kind === 'forward')
+      this.#forwardedAt.last = Math.max(this.#forwardedAt.last, this.#deps.time.now + (delays.at(-1) ?? 0));
+    return delays;
+  }
+
+  #drawArrivals(from: string, to: string, packet: Packet | undefined): readonly number[] {
     const { loss, duplicate, appendReplyDelay } = this.conditions;
     if (packet !== undefined && this.#network.chance(loss)) {
       this.#deps.checker.count('lost packets');

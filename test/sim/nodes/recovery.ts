@@ -39,6 +39,7 @@ export class Recovery {
     // Writes that are hanging need some more time.
     await simulation.pass(this.#nemesis.hangsMs);
     for (const nodeId of nodeIds) if (!machines.absent.has(nodeId)) this.#nemesis.revive(nodeId);
+    if (this.#canOutrunLearners()) workloads?.stop();
     if (simulation.conditions.administration === undefined) await this.#recoverFirstMembers();
     else if (!(await this.#recoverChangedMembers())) return simulation.count('lost majorities');
     await this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
@@ -65,6 +66,15 @@ export class Recovery {
       'L4',
       () => `${leader} led in ${term}, ${simulation.cluster.leader()} in ${this.#term()}`,
     );
+  }
+
+  /** A single voter commits without a round trip. Under load, a learner that gets one entry for each round trip never catches up. */
+  #canOutrunLearners(): boolean {
+    const { conditions, memberChecker } = this.#simulation;
+    const { appendEntriesMax, inflightMessagesMax, inflightBytesMax } = conditions.limits.core;
+    const isOneAtATime = appendEntriesMax === 1 && Math.min(inflightMessagesMax, inflightBytesMax) === 1;
+    const hasOneVoter = memberChecker.history.possible.some(({ voters }) => voters.length === 1);
+    return conditions.administration !== undefined && isOneAtATime && hasOneVoter;
   }
 
   async #awaitLeader(): Promise<void> {
