@@ -14,6 +14,8 @@ export class Process {
   readonly thread: HostThread | undefined;
   /** When `close` was first called, by `runMs`. */
   closingSince: number | undefined;
+  /** When this client last moved to a better node, by `runMs`. */
+  movedAt: number | undefined;
   end: 'closed' | 'killed' | undefined;
   readonly #world: World;
   /** Since when the event loop of the application is stopped. */

@@ -82,11 +82,22 @@ export class ScenarioWorld extends ProviderWorld {
     cluster.linkMs = () => networkDelay;
     cluster.observerOf = () => ({ ...probe.observer });
     cluster.arriving = (from, to, packet, deliver) => this.messages.arrive({ from, to, packet, deliver });
+    this.#watchMoves();
     new AbsenceChecker(cluster, { count, starves: (text) => journal.violate('starving-waiter', text) });
     if (isCrowded === true) makeCrowded(cluster, count);
     if (hasSmallBounds === true) lowerBounds(cluster, this.backlogs, count);
     // The other seeds can raise the level between their steps.
     if (level === 3) for (const id of this.nodeIds) cluster.levelsOf.set(id, { min: 1, max: level });
+  }
+
+  #watchMoves(): void {
+    const { logged } = this.cluster;
+    this.cluster.logged = (host, text, details) => {
+      logged(host, text, details);
+      const process = this.#processes.get(host);
+      if (process !== undefined && text === 'the spare link takes over: the other one is worse')
+        process.movedAt = process.runMs;
+    };
   }
 
   /** Starts the cluster, and the process of each role. */
