@@ -17,6 +17,14 @@ describe('the counts of a search', () => {
     expect(judgeCounts(coverage, search(100, { grants: 5 }))).toEqual({ fails: true, text: 'never reached: restores' });
   });
 
+  it('lack a very rare event only from its own number of seeds on', () => {
+    const judge = (seeds: number) =>
+      judgeCounts({ ...coverage, seedsMinOf: { restores: 500 } }, search(seeds, { grants: 50 }));
+
+    expect(judge(499)).toEqual({ fails: false, text: expect.stringContaining('too few seeds to expect: restores') });
+    expect(judge(500)).toEqual({ fails: true, text: 'never reached: restores' });
+  });
+
   it('fail if a frequent event was rare', () => {
     const verdict = judgeCounts(coverage, search(100, { grants: 4, restores: 1 }));
 

@@ -6,6 +6,8 @@ export interface Coverage {
   readonly frequent: readonly string[];
   /** Each must occur at least once. */
   readonly rare: readonly string[];
+  /** Those of `rare` that need more seeds than `seedsMin`, with their number. */
+  readonly seedsMinOf?: Readonly<Record<string, number>>;
   /** Of the two events of each, `good` must have at least the share `min`. */
   readonly shares?: readonly { readonly good: string; readonly bad: string; readonly min: number }[];
 }
@@ -46,11 +48,12 @@ export function tableOfCounts({ frequent, rare }: Coverage, { counts }: SearchCo
 
 /** Says whether a search has reached all that it must, or that it was too short to tell. */
 export function judgeCounts(coverage: Coverage, { seeds, counts }: SearchCounts): CoverageVerdict {
-  const { seedsMin, frequent, rare, shares = [] } = coverage;
+  const { seedsMin, seedsMinOf = {}, frequent, shares = [] } = coverage;
   if (seeds < seedsMin) {
     return { fails: false, text: `the counts are not judged: that takes ${seedsMin} seeds, and ${seeds} ran` };
   }
   const timesOf = (event: string): number => counts.get(event)?.times ?? 0;
+  const rare = coverage.rare.filter((event) => timesOf(event) > 0 || seeds >= (seedsMinOf[event] ?? 0));
   const missing = [...frequent, ...rare].filter((event) => timesOf(event) === 0);
   const scarce = frequent.filter((event) => timesOf(event) > 0 && timesOf(event) < seeds / seedsPerFrequentEvent);
   const problems: string[] = [];
@@ -60,5 +63,7 @@ export function judgeCounts(coverage: Coverage, { seeds, counts }: SearchCounts)
     if (timesOf(good) < min * (timesOf(good) + timesOf(bad))) problems.push(`too frequent: ${bad}`);
   }
   if (problems.length > 0) return { fails: true, text: problems.join('\n') };
-  return { fails: false, text: `all ${frequent.length + rare.length} expected events were reached` };
+  const unjudged = coverage.rare.filter((event) => !rare.includes(event));
+  const rest = unjudged.length > 0 ? `; too few seeds to expect: ${unjudged.join(', ')}` : '';
+  return { fails: false, text: `all ${frequent.length + rare.length} expected events were reached${rest}` };
 }

@@ -29,7 +29,13 @@ const foundingMs = 60_000;
 export const fleetLayer: Layer = {
   name: 'fleet',
   faults: fleetFaults,
-  coverage: { seedsMin: 100, frequent: [], rare: expectedFleetEvents },
+  coverage: {
+    seedsMin: 100,
+    frequent: [],
+    rare: expectedFleetEvents,
+    // Only one or two seeds in a hundred have it.
+    seedsMinOf: { 'abandoned learners removed': 500 },
+  },
   run: simulateFleet,
   faultsMsOf: (seed, { safetyMs, without = [] }) => safetyMs ?? conditionsOf(seed, without).faultsMs,
 };
