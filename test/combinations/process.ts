@@ -14,7 +14,7 @@ export class Process {
   readonly thread: HostThread | undefined;
   /** When `close` was first called, by `runMs`. */
   closingSince: number | undefined;
-  /** When this client last moved to a better node, by `runMs`. */
+  /** When this client last began to use a node, by `runMs`. */
   movedAt: number | undefined;
   end: 'closed' | 'killed' | undefined;
   readonly #world: World;

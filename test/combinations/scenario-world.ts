@@ -95,8 +95,7 @@ export class ScenarioWorld extends ProviderWorld {
     this.cluster.logged = (host, text, details) => {
       logged(host, text, details);
       const process = this.#processes.get(host);
-      if (process !== undefined && text === 'the spare link takes over: the other one is worse')
-        process.movedAt = process.runMs;
+      if (process !== undefined && text === 'a node serves this client') process.movedAt = process.runMs;
     };
   }
 

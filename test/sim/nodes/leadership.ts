@@ -52,10 +52,11 @@ export class Leadership {
     const simulation = this.#simulation;
     const { cluster, conditions, checker } = simulation;
     const { electionTimeoutMs } = conditions.timings;
+    const transferMs = transferTimeouts * electionTimeoutMs;
+    if (conditions.faults.includes('leader-transfers')) await simulation.pass(transferMs);
     // A member that was cut off may have asked for a transfer in a message that the faults have delayed.
-    const { formerMessagesMs } = simulation.links;
-    if (conditions.faults.includes('leader-transfers') || formerMessagesMs > 0)
-      await simulation.pass(formerMessagesMs + transferTimeouts * electionTimeoutMs);
+    const leftMs = simulation.links.formerRequestAt + transferMs - cluster.time.now;
+    if (leftMs > 0) await simulation.pass(leftMs);
     if (this.#avoiding.length === 0) return;
     const isAtRest = await simulation.pass(handOnTimeouts * electionTimeoutMs, () => this.#isLeaderRight());
     checker.assert(isAtRest, 'L10', () => `${cluster.leader()} avoids leadership, and still leads`);

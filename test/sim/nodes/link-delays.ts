@@ -22,14 +22,21 @@ interface LinkDelaysDeps {
 const tailChance = 0.01;
 const tailStretch = 20;
 
+function isRequestOfCutOff(packet: Packet | undefined): boolean {
+  if (packet?.kind !== 'forward' || !Array.isArray(packet.body) || packet.body[0] !== 'admin') return false;
+  const request: unknown = packet.body[2];
+  // The fields are the kind, the term, the successor, and the member that is cut off.
+  return Array.isArray(request) && request[0] === 'transfer' && typeof request[3] === 'string';
+}
+
 /** Decides when messages arrive, and how often. */
 export class LinkDelays {
   readonly conditions: NetworkConditions;
   readonly #deps: LinkDelaysDeps;
   readonly #network: RandomStream;
   readonly #arrivals = new Map<string, number>();
-  /** When the last forwarded message so far arrives, and the last that was sent before `reset`. */
-  readonly #forwardedAt = { last: 0, beforeReset: 0 };
+  /** When the last request of a member that is cut off arrives: of all so far, and of those before `reset`. */
+  readonly #requestAt = { last: Number.NEGATIVE_INFINITY, beforeReset: Number.NEGATIVE_INFINITY };
 
   constructor(conditions: NetworkConditions, deps: LinkDelaysDeps) {
     this.conditions = { ...conditions };
@@ -41,12 +48,12 @@ export class LinkDelays {
   reset(conditions: NetworkConditions): void {
     Object.assign(this.conditions, conditions);
     this.#arrivals.clear();
-    this.#forwardedAt.beforeReset = this.#forwardedAt.last;
+    this.#requestAt.beforeReset = this.#requestAt.last;
   }
 
-  /** For how long forwarded messages from before `reset` are still on their way. */
-  get formerMessagesMs(): number {
-    return Math.max(0, this.#forwardedAt.beforeReset - this.#deps.time.now);
+  /** When the last request for a transfer arrives that a member sent before `reset`, because it was cut off. */
+  get formerRequestAt(): number {
+    return this.#requestAt.beforeReset;
   }
 
   /** The delay of a message between a client and a node. */
@@ -57,8 +64,8 @@ export class LinkDelays {
   /** The delays of the copies of a packet between nodes. */
   arrivalsOf(from: string, to: string, packet: Packet | undefined): readonly number[] {
     const delays = this.#drawArrivals(from, to, packet);
-    if (packet?.kind === 'forward')
-      this.#forwardedAt.last = Math.max(this.#forwardedAt.last, this.#deps.time.now + (delays.at(-1) ?? 0));
+    if (delays.length > 0 && isRequestOfCutOff(packet))
+      this.#requestAt.last = Math.max(this.#requestAt.last, this.#deps.time.now + (delays.at(-1) ?? 0));
     return delays;
   }
 
