@@ -109,7 +109,7 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   journal.count(`error: ${code}`);
   if (code === 'CANCELLED' || code === 'TIMEOUT') journal.count(`given up: ${outcome}`);
   const isShared = (runner: Call): boolean => mayShareErrorOf(call, runner) && hasReason(world, runner, code, false);
-  const isSessionOver = mayCloseUnanswered(world, call.process) || world.mayLoseSession(call.process);
+  const isSessionOver = mayCloseUnanswered(world, call) || world.mayLoseSession(call.process);
   const isUnconfirmed = isSessionOver && failure.message.includes('was not confirmed before its session ended');
   if (isUnconfirmed) journal.count('release that its session leaves unconfirmed');
   if (!hasReason(world, call, code, isTimeUp || isUnconfirmed) && !world.calls.some(isShared)) {
@@ -132,14 +132,14 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
 }
 
 /**
- * Whether the close of this process can leave a release without an answer. Without a fault, that takes a move:
+ * Whether the close of its process can leave this release without an answer. Without a fault, that takes a move:
  *
  *   1. A client sends the release and the close of its session.
  *   2. It moves to a better node, and drops the connection on which the answers would come.
  *   3. The session has ended, so the release cannot be repeated.
  */
-function mayCloseUnanswered(world: ScenarioWorld, { closingSince, movedAt }: Process): boolean {
-  return closingSince !== undefined && (world.wasDisturbed || (movedAt !== undefined && movedAt >= closingSince));
+function mayCloseUnanswered(world: ScenarioWorld, call: Call): boolean {
+  return call.process.closingSince !== undefined && (world.wasDisturbed || world.movedWhileClosing.has(call));
 }
 
 function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boolean): boolean {

@@ -14,8 +14,6 @@ export class Process {
   readonly thread: HostThread | undefined;
   /** When `close` was first called, by `runMs`. */
   closingSince: number | undefined;
-  /** When this client last began to use a node, by `runMs`. */
-  movedAt: number | undefined;
   end: 'closed' | 'killed' | undefined;
   readonly #world: World;
   /** Since when the event loop of the application is stopped. */

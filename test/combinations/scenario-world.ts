@@ -37,6 +37,8 @@ export class ScenarioWorld extends ProviderWorld {
   /** Hosts that also reach no client which starts later. */
   readonly isolated: Set<string> = new Set();
   readonly calls: Call[] = [];
+  /** The calls that were open when their closing client completed a planned move. */
+  readonly movedWhileClosing: Set<Call> = new Set();
   readonly holds: Hold[] = [];
   readonly grants: Grant[] = [];
   readonly tickets: Ticket[] = [];
@@ -92,10 +94,14 @@ export class ScenarioWorld extends ProviderWorld {
 
   #watchMoves(): void {
     const { logged } = this.cluster;
+    const lastLines = new Map<string, string>();
     this.cluster.logged = (host, text, details) => {
       logged(host, text, details);
+      const wasPlanned = lastLines.get(host) === 'the spare link takes over: the other one is worse';
+      lastLines.set(host, text);
       const process = this.#processes.get(host);
-      if (process !== undefined && text === 'a node serves this client') process.movedAt = process.runMs;
+      if (!wasPlanned || text !== 'a node serves this client' || process?.closingSince === undefined) return;
+      for (const call of this.calls) if (call.process === process && call.isPending) this.movedWhileClosing.add(call);
     };
   }
 
