@@ -16,6 +16,8 @@ export class ClusterProbe implements HostWrappers {
   readonly toldRevoked: Set<number> = new Set();
   /** By token: how the session of a hold has ended, once the cluster has told its process. */
   readonly toldEnds: Map<number, SessionEnd> = new Map();
+  /** The hosts whose process has asked for the close of a session that it had not lost. */
+  readonly closingSessionsAt: Set<string> = new Set();
   readonly #inner: HostWrappers;
   #newest: { readonly index: number; readonly table: Table } | undefined;
 
@@ -89,9 +91,14 @@ export class ClusterProbe implements HostWrappers {
       this.onQuery(name, args[0]);
       gateway.query(...args);
     };
+    const end: Gateway['end'] = (session, isLost) => {
+      if (!isLost) this.closingSessionsAt.add(name);
+      gateway.end(session, isLost);
+    };
     return new Proxy(gateway, {
       get: (target, key) => {
         if (key === 'open') return open;
+        if (key === 'end') return end;
         const value: unknown = key === 'query' ? query : Reflect.get(target, key);
         return typeof value === 'function' ? value.bind(target) : value;
       },

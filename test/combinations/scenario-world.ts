@@ -37,7 +37,7 @@ export class ScenarioWorld extends ProviderWorld {
   /** Hosts that also reach no client which starts later. */
   readonly isolated: Set<string> = new Set();
   readonly calls: Call[] = [];
-  /** The calls that were open when their closing client completed a planned move. */
+  /** The calls that were open and not at work when their client completed a planned move, after it asked to close its session. */
   readonly movedWhileClosing: Set<Call> = new Set();
   readonly holds: Hold[] = [];
   readonly grants: Grant[] = [];
@@ -101,7 +101,9 @@ export class ScenarioWorld extends ProviderWorld {
       lastLines.set(host, text);
       const process = this.#processes.get(host);
       if (!wasPlanned || text !== 'a node serves this client' || process?.closingSince === undefined) return;
-      for (const call of this.calls) if (call.process === process && call.isPending) this.movedWhileClosing.add(call);
+      if (!this.probe.closingSessionsAt.has(host)) return;
+      for (const call of this.calls)
+        if (call.process === process && call.isPending && !call.isWorking) this.movedWhileClosing.add(call);
     };
   }
 
