@@ -373,6 +373,7 @@ export class Connection {
       if (!confirmation.isCurrent || !this.#canServe(link)) return;
       return this.#needsNode ? this.#takeCandidate(link) : this.#keepAsSpare(link);
     }
+    if (this.#needsNode) this.#search.rememberIfLeaderless(link);
     const reason = this.#spare.confirmed(link, confirmation);
     if (link !== this.#spare.link || !confirmation.isCurrent || !this.#canServe(link)) return;
     if (reason === undefined && !this.#needsNode) return;

@@ -133,6 +133,11 @@ export class Endpoints {
     this.#avoidUntil.delete(endpoint);
   }
 
+  /** Unlike `failed`, it does not change the order of the dials. */
+  recordReason(endpoint: string, failure: LinkFailure): void {
+    this.#failures.set(endpoint, failure);
+  }
+
   failed(endpoint: string, failure: LinkFailure): void {
     this.#failures.set(endpoint, failure);
     this.#avoidUntil.set(endpoint, this.#clock.now() + avoidMs);

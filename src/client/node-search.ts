@@ -73,10 +73,14 @@ export class NodeSearch {
     const { links } = this.#attempts;
     const failures = new Map(this.#endpoints.failures);
     for (const link of [...links, ...this.#deps.links()]) {
-      if (link?.view?.isReady === false && !link.isSilent && awaitsElection(link))
-        failures.set(link.endpoint, noLeader);
+      if (link !== undefined && isLeaderless(link)) failures.set(link.endpoint, noLeader);
     }
     return unreachable(failures, [...new Set(links.map(({ endpoint }) => endpoint))], this.#endpoints.current);
+  }
+
+  /** A spare link is closed when it fails a read. Its node must not count as unreachable while it is dialled again. */
+  rememberIfLeaderless(link: Link): void {
+    if (isLeaderless(link)) this.#endpoints.recordReason(link.endpoint, noLeader);
   }
 
   /** Stops, and dials others from now on. `serving`: the link in use, whose node has reported the members. */
@@ -294,6 +298,8 @@ function failureOfLate({ view, clusterId }: Link, limitMs: number): LinkFailure 
 /** A candidate that follows a leader and is still not ready has a fault of its own, so others are worth dialling. */
 const awaitsElection = ({ view }: Link): boolean =>
   view !== undefined && (view.leader === undefined || view.leader === view.nodeId);
+
+const isLeaderless = (link: Link): boolean => link.view?.isReady === false && !link.isSilent && awaitsElection(link);
 
 /** Why no node serves a client, from the last failure of each endpoint. `dialled`: the endpoints that are being tried. */
 function unreachable(

@@ -93,8 +93,9 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   journal.count(`${chosen.length > 1 ? 'mixed' : chosen[0]}: ${outcome}`, message);
   journal.count(`mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`);
   if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
-  const isRemote = mode === 'client' || mode === 'guest';
-  const isCutOff = isRemote && isLastNodeTooLate(message, holder.options.nodeId, injected);
+  const isRemote = mode === 'client' || mode === 'fleet client' || mode === 'guest';
+  const isCutOff =
+    isRemote && (isLastNodeTooLate(message, holder.options.nodeId, injected) || areAllTooLate(message, injected));
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
   if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
@@ -145,6 +146,15 @@ function isLastNodeTooLate(message: string, nodeId: string, injected: readonly I
     injected.some(({ silencesMajority }) => silencesMajority) &&
     injected.some(({ delayMs }) => (delayMs?.() ?? 0) >= silentMs)
   );
+}
+
+/** Without a leader, no heartbeat shows the delay. Each node in the message has had less time than a round trip takes. */
+function areAllTooLate(message: string, injected: readonly Injected[]): boolean {
+  const delayMs = Math.max(...injected.map((each) => each.delayMs?.() ?? 0));
+  const reasons = /could be reached \((.*?)\)/.exec(message)?.[1]?.split('; ') ?? [];
+  const isTooLate = (reason: string): boolean =>
+    Number(/: (?:silent for at least|no answer within) (\d+) ms$/.exec(reason)?.[1]) <= delayMs;
+  return injected.some(({ cause }) => cause === 'leaderless') && reasons.length > 0 && reasons.every(isTooLate);
 }
 
 /** D2: a loss gives one warning, with the cause that its error has. */
