@@ -12,6 +12,8 @@ export function close(world: ScenarioWorld, process: Process, gracePeriod: numbe
   // The cluster may lose its leader or its majority.
   if (process.isNode) world.hadFaults = true;
   world.journal.count(gracePeriod > 0 ? 'close with a grace period' : 'close at once');
+  if (own().some(({ isPending, converted }) => isPending && converted?.isEnding === true))
+    world.journal.count('close while a release waits for a change of mode');
   process.closingSince ??= process.runMs;
   for (const call of own()) expectRefusal(world, call);
   makeCall(world, process, {

@@ -11,6 +11,13 @@ describe('random combinations of features and faults', () => {
     }
   });
 
+  it('include a close while a release waits for an upgrade', async () => {
+    const { failure, counts } = await simulateScenario(622_450_619);
+
+    expect(failure?.report).toBeUndefined();
+    expect(new Map(counts).get('close while a release waits for a change of mode')).toBeGreaterThan(0);
+  });
+
   it('run identically for the same seed', async () => {
     const [first, second] = [await simulateScenario(2), await simulateScenario(2)];
 

@@ -24,6 +24,20 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
     expect(await cluster.settle(other.tryAcquireLock('job'))).not.toBeNull();
   });
 
+  it.each(['a waiting upgrade', 'a granted upgrade', 'a downgrade'])(
+    'releases a sticky hold behind %s, although close follows at once',
+    async (conversion) => {
+      const { cluster, locks, other } = await setUp();
+      const handle = await cluster.settle(locks.acquireUpgradeableReadLock('job', { sticky: true }));
+      const readers = conversion === 'a waiting upgrade' ? [await cluster.settle(other.acquireReadLock('job'))] : [];
+      const converted = errorOf(conversion === 'a downgrade' ? handle.downgrade() : handle.upgrade());
+
+      await cluster.settle(Promise.all([converted, handle.release(), locks.close()]));
+
+      expect((await cluster.settle(other.inspect('job'))).holders).toHaveLength(readers.length);
+    },
+  );
+
   it('reports neither a loss nor a release if it closes in an outage', async () => {
     const { cluster, host, locks } = await setUp();
     const handle = await cluster.settle(locks.acquireLock('job'));

@@ -50,6 +50,8 @@ export interface LockContext {
   /** Asks the cluster whether a hold is current. */
   readonly verify: Verify;
   readonly levels: Levels;
+  /** Lets `close` wait for a release that cannot be sent yet. */
+  readonly delayClose: <T>(release: Promise<T>) => Promise<T>;
 }
 
 /** For each outcome of a request that was given up, a text that explains it. */

@@ -54,6 +54,8 @@ export interface HandleContext extends ExtendContext {
   readonly verify: Verify;
   /** Knows why the cluster did not answer in time. */
   readonly pool: OutageSource;
+  /** For a hold whose mode can change: its release waits for that change, and `close` must not overtake it. */
+  readonly delayClose?: (release: Promise<ReleaseOutcome>) => unknown;
 }
 
 const events: readonly HandleEvent[] = ['jeopardy', 'recovered', 'revokeRequested', 'contended', 'lost'];
@@ -292,12 +294,18 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * an unhandled rejection.
    */
   release(options?: SignalOptions): Promise<void> {
-    this.#release ??= new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve)).then((outcome) => {
+    this.#release ??= this.#releaseHold().then((outcome) => {
       const release = this.#release;
       this.#release = releaseOver;
       this.#report(outcome, release);
     });
     return awaitRelease(this.#release, this, options);
+  }
+
+  #releaseHold(): Promise<ReleaseOutcome> {
+    const released = new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve));
+    if (this.#hold.isConverting) this.#context.delayClose?.(released);
+    return released;
   }
 
   /**

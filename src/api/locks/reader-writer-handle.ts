@@ -34,6 +34,7 @@ export class ReaderWriterHandle extends LockHandle {
       ttlMs: context.pool.ttlMs,
       pool: context.pool,
       levels: context.levels,
+      delayClose: context.delayClose,
     });
     this.#hold = hold;
     this.#context = context;

@@ -272,7 +272,8 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
   /**
    * Ends all handles immediately, releases all holds that are not sticky, and frees all resources. Resolves shortly
    * after `closeTimeout` at the latest, with or without a quorum, and never rejects. Repeated calls return the same
-   * promise.
+   * promise. Only the pending release of a lease, or one behind an upgrade or downgrade, delays the end of the handles: by
+   * up to 30 % of `closeTimeout`.
    *
    * With a `gracePeriod`, work that holds locks may first end. A further call without one ends that period, and so does
    * `signal`.

@@ -172,7 +172,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     this.#host = host;
     this.#catchingUp = catchingUp;
     this.#pool = pool;
-    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels };
+    const delayClose: LockContext['delayClose'] = (release) => this.#shutdown.outlast(release);
+    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels, delayClose };
     this.#measured = source;
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
     const metrics: InboxReader['metrics'] = (format, type) => {
@@ -277,7 +278,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return new DistributedLease(checkName(name), id, {
       ...this.#context,
       clock: this.#host.clock,
-      delayClose: (release) => this.#shutdown.outlast(release),
       inspect: (signal) => this.inspect(name, { signal }),
     });
   }

@@ -25,7 +25,7 @@ const idleCloseMs = 250;
 /** The steps of `close`: a grace period if one is wanted, the end of the sessions, and the end of the node or connection. */
 export class Shutdown {
   readonly #deps: ShutdownDeps;
-  readonly #leaseReleases = new Set<Promise<unknown>>();
+  readonly #stepwiseReleases = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
   #retiring: Promise<void> | undefined;
   #endGrace: () => void = () => undefined;
@@ -39,13 +39,16 @@ export class Shutdown {
     return this.#closing !== undefined;
   }
 
-  /** The release of a lease takes two requests, so the pool must accept requests until it has settled. */
-  async outlast<T>(leaseRelease: Promise<T>): Promise<T> {
-    this.#leaseReleases.add(leaseRelease);
+  /**
+   * A release must first learn its token if it ends a lease, or follows an upgrade or downgrade. So the pool must accept
+   * requests until it has settled.
+   */
+  async outlast<T>(release: Promise<T>): Promise<T> {
+    this.#stepwiseReleases.add(release);
     try {
-      return await leaseRelease;
+      return await release;
     } finally {
-      this.#leaseReleases.delete(leaseRelease);
+      this.#stepwiseReleases.delete(release);
     }
   }
 
@@ -89,9 +92,9 @@ export class Shutdown {
     const until = clock.now() + closeTimeoutMs;
     // The rest of `closeTimeout` is reserved for transferring leadership and for closing files.
     let releaseMs = closeTimeoutMs * releaseTimeShare;
-    if (this.#leaseReleases.size > 0) {
+    if (this.#stepwiseReleases.size > 0) {
       const releasesUntil = clock.now() + releaseMs;
-      const settled = Promise.allSettled(this.#leaseReleases);
+      const settled = Promise.allSettled(this.#stepwiseReleases);
       pool.retire(() => undefined);
       await waitAtMost(clock, releaseMs / 2, (resolve) => void settled.then(() => resolve()));
       releaseMs = Math.max(0, releasesUntil - clock.now());

@@ -20,6 +20,7 @@ const setUp = () => {
     logger,
     now: () => clock.now(),
     scope: new OwnerScope(),
+    delayClose: <T>(release: Promise<T>) => release,
     levels: allLevels,
     verify: async () => true,
   });
@@ -203,6 +204,7 @@ describe('an acquire that is aborted by the signal of a lost lock', () => {
         logger,
         now: () => clock.now(),
         scope: new OwnerScope(),
+        delayClose: <T>(release: Promise<T>) => release,
         levels: allLevels,
         verify: async () => true,
       });

@@ -23,6 +23,7 @@ const setUp = () => {
     logger: silentLogger,
     now: () => clock.now(),
     scope: new OwnerScope(),
+    delayClose: <T>(release: Promise<T>) => release,
     levels: allLevels,
     verify,
   };

@@ -18,6 +18,7 @@ export const callers = (outage?: Failure) => {
       logger: silentLogger,
       now: () => clock.now(),
       scope: new OwnerScope(),
+      delayClose: <T>(release: Promise<T>) => release,
       levels: allLevels,
       verify: async () => true,
     });
