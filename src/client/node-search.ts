@@ -299,7 +299,8 @@ function failureOfLate({ view, clusterId }: Link, limitMs: number): LinkFailure 
 const awaitsElection = ({ view }: Link): boolean =>
   view !== undefined && (view.leader === undefined || view.leader === view.nodeId);
 
-const isLeaderless = (link: Link): boolean => link.view?.isReady === false && !link.isSilent && awaitsElection(link);
+/** What the node has said last. That counts until its link is given up, also while the answer to a ping is late. */
+const isLeaderless = (link: Link): boolean => link.view?.isReady === false && awaitsElection(link);
 
 /** Why no node serves a client, from the last failure of each endpoint. `dialled`: the endpoints that are being tried. */
 function unreachable(
