@@ -24,13 +24,6 @@ it.each([874000454, 874001354])(
   },
 );
 
-it('a client remembers that its spare node knew no leader, while it dials that node again', async () => {
-  const { failure, loss: message } = await simulateLoss(518901170);
-
-  expect(failure?.report).toBeUndefined();
-  expect(message).toMatch(/no leader was known: .*n1:7400: it knows no leader/);
-});
-
 it('a client may call all nodes unreachable if two are paused and the third answers too late', async () => {
   const { failure, loss: message } = await simulateLoss(15043352);
 
@@ -48,6 +41,7 @@ it('a guest may call its shared node unreachable if the others are down and it a
 it.each([
   ['the client of a fleet', 2557],
   ['a client of isolated nodes', 8932],
+  ['an embedded node', 2313],
 ])('%s may call nodes unreachable that have no leader and answer too late', async (_, seed) => {
   const without = ['harmless', ...Object.keys(faults).filter((fault) => fault !== 'late' && fault !== 'leaderless')];
 

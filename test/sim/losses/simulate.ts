@@ -16,10 +16,13 @@ const singleFaults: readonly Fault[] = Object.keys(faults).filter(isFault);
 /** With `mixed`, some runs have a second fault. With `harmless`, some have a second cluster for rule D3. */
 const lossFaults: readonly string[] = [...singleFaults, 'mixed', 'harmless'];
 
+const leaderlessOther = 'unserved clients that name a node without a leader';
+
 const coverage: Coverage = {
   seedsMin: 1_000,
   frequent: [...singleFaults.map((fault) => `${fault}: named`), 'mixed: named'],
   rare: [
+    leaderlessOther,
     ...modes.flatMap((mode) => [`mode: ${mode}`, `mode: ${mode}, thread`]),
     ...harmlessEvents.map((event) => `harmless: ${event}`),
   ],
@@ -94,8 +97,10 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   journal.count(`mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`);
   if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
   const isRemote = mode === 'client' || mode === 'fleet client' || mode === 'guest';
-  const isCutOff =
-    isRemote && (isLastNodeTooLate(message, holder.options.nodeId, injected) || areAllTooLate(message, injected));
+  const isCutOff = isRemote
+    ? isLastNodeTooLate(message, holder.options.nodeId, injected) || areAllTooLate(message, injected)
+    : isLastPeerTooLate(message, world.cluster.timings.electionTimeoutMs, injected);
+  if (/could be reached \(.*: it knows no leader/.test(message)) journal.count(leaderlessOther);
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
   if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
@@ -155,6 +160,15 @@ function areAllTooLate(message: string, injected: readonly Injected[]): boolean 
   const isTooLate = (reason: string): boolean =>
     Number(/: (?:silent for at least|no answer within) (\d+) ms$/.exec(reason)?.[1]) <= delayMs;
   return injected.some(({ cause }) => cause === 'leaderless') && reasons.length > 0 && reasons.every(isTooLate);
+}
+
+/** A node without a leader allows a quarter of an election timeout for the reply to its request for votes. */
+function isLastPeerTooLate(message: string, electionTimeoutMs: number, injected: readonly Injected[]): boolean {
+  return (
+    message.includes('knows no leader; it hears from no other node') &&
+    injected.some(({ cause }) => cause === 'leaderless') &&
+    injected.some(({ delayMs }) => (delayMs?.() ?? 0) > electionTimeoutMs / 4)
+  );
 }
 
 /** D2: a loss gives one warning, with the cause that its error has. */
