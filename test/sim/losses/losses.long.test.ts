@@ -39,16 +39,17 @@ it('a guest may call its shared node unreachable if the others are down and it a
 });
 
 it.each([
-  ['the client of a fleet', 2557],
-  ['a client of isolated nodes', 8932],
-  ['an embedded node', 2313],
-])('%s may call nodes unreachable that have no leader and answer too late', async (_, seed) => {
+  ['the client of a fleet', 2557, 'no answer within'],
+  ['a client of isolated nodes', 8932, 'no answer within'],
+  ['an embedded node', 2313, 'it hears from no other node'],
+])('%s may call nodes unreachable that have no leader and answer too late', async (_, seed, reason) => {
   const without = ['harmless', ...Object.keys(faults).filter((fault) => fault !== 'late' && fault !== 'leaderless')];
 
   const { failure, loss: message } = await simulateLoss(seed, { without });
 
   expect(failure?.report).toBeUndefined();
   expect(message).toContain('no node was reachable in time');
+  expect(message).toContain(reason);
 });
 
 it.each(harmlessEvents)('no lock is lost by this event: %s', (event) => {
