@@ -19,7 +19,7 @@ const repairTimeouts = 5;
 /** How long a fleet may take to give votes to its standbys, in virtual milliseconds. */
 const growthMs = 20_000;
 
-/** Kills processes of a healthy fleet as a platform does, and checks the rules D1 to D5 of README.md. */
+/** Kills processes of a healthy fleet as a platform does, and checks the rules B1 to B5 of README.md. */
 export class Disruptions {
   readonly #fleet: FleetSimulation;
   readonly #stream: RandomStream;
@@ -60,7 +60,7 @@ export class Disruptions {
       fleet.processes.get(founder)?.stop();
       await fleet.pass(closeTimeoutMs, () => fleet.processes.get(founder)?.isAlive !== true);
       const hasMajority = cluster.hasMajority((id) => fleet.isIntact(id) && fleet.isUp(nodeIdOf(id)));
-      assertRule(hasMajority, 'D1', () => `no majority runs without ${founder}: ${describe(cluster.committed)}`);
+      assertRule(hasMajority, 'B1', () => `no majority runs without ${founder}: ${describe(cluster.committed)}`);
       await this.#requireGrant();
       this.#restart([founder]);
     }
@@ -88,7 +88,7 @@ export class Disruptions {
     if (isDrained) process?.drain();
     else process?.stop();
     await fleet.pass(2 * electionTimeoutMs, () => !voters().includes(dead), 10);
-    assertRule(!voters().includes(dead), 'D4', () => `${dead} still votes: ${describe(cluster.committed)}`);
+    assertRule(!voters().includes(dead), 'B4', () => `${dead} still votes: ${describe(cluster.committed)}`);
     if (hadVote && process?.isAlive === true) {
       fleet.journal.count(`votes taken before a ${founder === leader ? 'leader' : 'follower'} stops`, dead);
     }
@@ -125,7 +125,7 @@ export class Disruptions {
     fleet.faults.resume(clocks);
     await fleet.pass(fleet.options.ttlMs);
     for (const hold of holds) {
-      assertRule(hold.isHeld, 'D5', () => `after a short pause, ${hold.loss?.message}`);
+      assertRule(hold.isHeld, 'B5', () => `after a short pause, ${hold.loss?.message}`);
       if (wereDemoted) fleet.journal.count('locks kept by voters that a short pause has demoted');
       hold.release(() => undefined);
     }
@@ -142,7 +142,7 @@ export class Disruptions {
       fleet,
       names.filter((name) => name !== founder),
     );
-    assertRule(fleet.isViable(cluster), 'D2', () => `no majority has its data: ${describe(cluster.committed)}`);
+    assertRule(fleet.isViable(cluster), 'B2', () => `no majority has its data: ${describe(cluster.committed)}`);
     await this.#requireGrant();
     fleet.start(founder);
   }
@@ -157,7 +157,7 @@ export class Disruptions {
     const client = new RemoteClient(fleet, 'newcomer', fleet.options.ttlMs);
     const lock = `lock of ${fleet.now}`;
     const worker = fleet.employ(client, { lock: () => lock, thinkMs: () => 100, holdMs: () => 0, limitMs: undefined });
-    assertRule(await fleet.pass(readyMs, () => worker.grants > 0), 'D3', () => 'a new client gets no lock');
+    assertRule(await fleet.pass(readyMs, () => worker.grants > 0), 'B3', () => 'a new client gets no lock');
     client.kill();
   }
 
@@ -170,7 +170,7 @@ export class Disruptions {
     const unready = (): readonly string[] => names.filter((name) => fleet.processes.get(name)?.isReady !== true);
     assertRule(
       await fleet.pass(readyMs, () => unready().length === 0),
-      'D3',
+      'B3',
       () => `not ready: ${unready().join(' ')}`,
     );
   }

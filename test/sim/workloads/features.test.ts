@@ -16,8 +16,8 @@ it.each([
   ['guarded writes', 'E4: 0 is read after 1', forgetful],
   ['flights', 'E5: no work has returned 7', { singleFlight: async () => ({ value: 7 }) }],
   ['flights', 'E5: work with the token 1 begins', { singleFlight: (_: string, work: Work) => runEachTime(work) }],
-  ['jobs', 'J1: slot', { oncePerTick: (_name: string, _slot: number, work: Work) => runEachTime(work) }],
-  ['jobs', 'J2: a job wrongly reports', { oncePerTick: async () => ({ ran: true }) }],
+  ['jobs', 'K1: slot', { oncePerTick: (_name: string, _slot: number, work: Work) => runEachTime(work) }],
+  ['jobs', 'K2: a job wrongly reports', { oncePerTick: async () => ({ ran: true }) }],
 ])('two rounds of %s with a faulty provider violate %s', async (name, violation, provider) => {
   const world = new World(['a'], { seed: 1, ttlMs: 4_000 });
   const feature = features[name]?.(world);

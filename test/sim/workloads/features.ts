@@ -64,7 +64,7 @@ function guardedWrites({ journal }: World): Feature {
     });
 }
 
-/** J1 to J4. Each cluster has its own slots, but a restored one knows of work that has ended before it. */
+/** K1 to K4. Each cluster has its own slots, but a restored one knows of work that has ended before it. */
 function jobs(world: World): Feature {
   const events: (JobEvent & { readonly cluster: string })[] = [];
   const periodMs = 3 * world.ttlMs;
@@ -91,7 +91,7 @@ function jobs(world: World): Feature {
       hasRun = true;
     };
     const { ran } = await provider.oncePerTick(`job/${job}`, slot, run, { at: job, signal });
-    if (ran !== hasRun) world.journal.violate('J2', `a job wrongly reports ran: ${ran}`);
+    if (ran !== hasRun) world.journal.violate('K2', `a job wrongly reports ran: ${ran}`);
     saw('returned', clusterId());
     return true;
   };

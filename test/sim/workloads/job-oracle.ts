@@ -10,7 +10,7 @@ export interface JobEvent {
   readonly token?: number | undefined;
 }
 
-/** The rules J1 to J4 of test/sim/fleet/README.md that these events violate. */
+/** The rules K1 to K4 of test/sim/fleet/README.md that these events violate. */
 export function violationsOfJobs(events: readonly JobEvent[]): readonly string[] {
   const seen = new Set<string>();
   const tokens = { start: 0, end: 0 };
@@ -19,10 +19,10 @@ export function violationsOfJobs(events: readonly JobEvent[]): readonly string[]
     .flatMap(({ kind, job, slot, token }) => {
       const has = (earlier: JobEvent['kind']): boolean => seen.has(`${job} ${slot} ${earlier}`);
       const rules = {
-        J1: job === 'start' && kind === 'began' && has('began'),
-        J2: job === 'end' && kind === 'returned' && !has('ended'),
-        J3: job === 'end' && kind === 'began' && token !== undefined && has('returned'),
-        J4: token !== undefined && token < tokens[job],
+        K1: job === 'start' && kind === 'began' && has('began'),
+        K2: job === 'end' && kind === 'returned' && !has('ended'),
+        K3: job === 'end' && kind === 'began' && token !== undefined && has('returned'),
+        K4: token !== undefined && token < tokens[job],
       };
       seen.add(`${job} ${slot} ${kind}`);
       tokens[job] = Math.max(tokens[job], token ?? 0);
