@@ -110,9 +110,7 @@ it('three copies of the Express example get to production by their page', { time
   expect(await reader.follow('5. Start them')).toMatch(/\{"fencingToken":\d+\}/);
   await reader.follow('6. Set join, and restart');
   // On a busy machine, a node that has just started rightly reports a late event loop for some seconds.
-  await expect
-    .poll(() => reader.follow('7. Check the cluster'), { timeout: 90_000 })
-    .toContain('3 nodes checked: no findings');
+  await expect.poll(() => reader.follow('7. Check the cluster')).toContain('3 nodes checked: no findings');
 
   await expectOnlyOperatorsGetIn(reader);
   await expectGracefulStop(reader);
