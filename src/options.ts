@@ -99,8 +99,8 @@ export interface HoldfastOptions {
    */
   readonly sealed?: boolean | undefined;
   /**
-   * Whenever this node becomes the leader, it hands leadership to another voter that can take it. For a node at a small or
-   * distant site, or in a busy process. It still votes, and leads if no other voter can. Default false.
+   * Whenever this node becomes the leader, it transfers leadership to another voter that can take it. For a node at a
+   * small or distant site, or in a busy process. It still votes, and leads if no other voter can. Default false.
    */
   readonly avoidLeadership?: boolean | undefined;
   /**

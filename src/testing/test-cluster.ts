@@ -279,7 +279,7 @@ export class TestCluster implements AsyncDisposable {
    * Unlike a real loss, this starts no `lockDelay`: the next waiter gets the lock at once. To test a lock delay,
    * `isolate` the holder until its session has expired.
    *
-   * The term of a lease has no session, so its lease is released by force.
+   * A lease term has no session, so its lease is released by force.
    *
    * @example
    * ```ts

@@ -304,7 +304,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   raiseLevel(options?: SignalOptions): Promise<void>;
 
   /**
-   * Hands leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new
+   * Transfers leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new
    * leader. Locks and sessions stay. Has no effect if `nodeId` leads already.
    *
    * @example
