@@ -65,8 +65,11 @@ export class Admission implements PeerHandlers {
     const { members, moved, lostCluster } = this.#deps;
     lostCluster?.met(hello);
     const [before] = members.addressesOf(hello.nodeId);
+    const wasPeer = members.isPeer(hello.nodeId);
     const refused = members.judge(hello, weDialled);
-    if (members.addressesOf(hello.nodeId)[0] !== before) moved();
+    // A blank node stops dialling a member whose claim has ended. With its next claim it is a new peer, at a known address.
+    const isNewPeer = !wasPeer && members.isPeer(hello.nodeId);
+    if (isNewPeer || members.addressesOf(hello.nodeId)[0] !== before) moved();
     // A refused hello cannot let this node join a cluster, but it may complete what a set of blank nodes needs to form
     // one.
     this.#consider(refused === undefined ? hello : undefined, weDialled);

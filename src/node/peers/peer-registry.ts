@@ -238,6 +238,10 @@ export class PeerRegistry {
     });
   }
 
+  isPeer(nodeId: string): boolean {
+    return this.peers().some((peer) => peer.nodeId === nodeId);
+  }
+
   /**
    * The possible addresses of a node, the most likely first: where it was last met, that of the configuration, and that
    * of the `members` option. Any of them can be outdated. The handshake shows which node answers.

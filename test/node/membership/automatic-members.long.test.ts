@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { tokenFloor } from '../../../src/commands/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { grantedTo, openOn, TestClient, three } from '../client.ts';
-import { admit, founded, join, recorded, ttlMax } from '../founded-cluster.ts';
+import { admit, fleetOf, founded, join, recorded, ttlMax } from '../founded-cluster.ts';
 import { add, ask, force, membersOf, resize } from '../member-cluster.ts';
 
 /** How long blank founders wait for members of a cluster that exists. */
@@ -133,6 +133,28 @@ it('a member of a lost cluster stops when the founders have formed a new one, an
   ]);
   for (const id of ['d', 'e']) cluster.kill(id);
   expect(cluster.untilReady()).toMatch(/[abc]/);
+});
+
+it('a member of a lost cluster also stops if a blank founder has not heard from it for a while', () => {
+  const cluster = fleetOf('d', 'e', 'f');
+  for (const id of three) {
+    cluster.kill(id);
+    cluster.disks.get(id)?.wipe();
+  }
+  cluster.cut('a', 'f');
+  cluster.startAll();
+  cluster.time.advance(1_000);
+
+  // The claim of d on a ends. Then f reaches a for the first time, and a goes on to dial only e and f.
+  cluster.cut('a', 'd');
+  cluster.time.advance(2 * claimMs);
+  cluster.heal();
+  cluster.cut('a', 'd');
+  cluster.time.advance(1_000);
+  cluster.heal();
+  cluster.time.until(() => cluster.failures('d').length > 0, 90_000, 'd stops');
+
+  expect(cluster.failures('d')).toMatchObject([{ code: 'REMOVED' }]);
 });
 
 it('a cluster keeps two standbys when a voter comes back that it has replaced', () => {
