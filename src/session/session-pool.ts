@@ -155,16 +155,24 @@ export class SessionPool implements OutageSource {
     });
   }
 
-  /** Finding it out takes longer than a call. So thousands of calls that give up in one turn of the event loop share it. */
   get outage(): Failure | undefined {
+    return this.#outageOfHost ?? (this.#options.gateway.isSealed === true ? sealedCluster : this.#fleetWait);
+  }
+
+  /**
+   * Finding it out takes longer than a call. So thousands of calls that give up in one turn of the event loop share it.
+   * A thread has found it out already, and after a block, one turn delivers all the outages that it has seen meanwhile.
+   */
+  get #outageOfHost(): Failure | undefined {
     const { outage, gateway, clock } = this.#options;
+    if (gateway.thread !== undefined) return outage?.();
     if (this.#outageOfTurn === undefined) {
       this.#outageOfTurn = { found: outage?.() };
       clock.soon(() => {
         this.#outageOfTurn = undefined;
       });
     }
-    return this.#outageOfTurn.found ?? (gateway.isSealed === true ? sealedCluster : this.#fleetWait);
+    return this.#outageOfTurn.found;
   }
 
   get #fleetWait(): Failure | undefined {
