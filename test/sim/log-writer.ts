@@ -12,6 +12,8 @@ export class LogWriter {
   #waiting: Persist[] = [];
   /** Ids of the writes that the disk has not acknowledged yet. */
   #underway: number[] = [];
+  /** The highest term on the disk. The process may not have heard of that write yet. */
+  #durableTerm = 0;
   #isStalled = false;
   #received: Table | undefined;
   #isInstalling = false;
@@ -47,7 +49,10 @@ export class LogWriter {
     const table = this.#tableFor(batch);
     this.#underway.push(...batch.map(({ id }) => id));
     this.#watchForStall();
-    this.#context.disk.write(batch, table, () => this.#context.later(0, () => this.#durable(batch, table)));
+    this.#context.disk.write(batch, table, () => {
+      for (const { write } of batch) this.#durableTerm = write.hardState?.term ?? this.#durableTerm;
+      this.#context.later(0, () => this.#durable(batch, table));
+    });
   }
 
   #tableFor(batch: readonly Persist[]): Table | undefined {
@@ -60,11 +65,10 @@ export class LogWriter {
 
   #durable(batch: readonly Persist[], table: Table | undefined): void {
     this.#underway.splice(0, batch.length);
-    // As in the real node: entries that a later part of the same write replaced are not acknowledged.
-    const term = batch.reduce((highest, { write }) => Math.max(highest, write.hardState?.term ?? 0), 0);
     for (const { id, thenSend } of batch) {
       for (const message of thenSend) {
-        if (message.term < term) continue;
+        // As in the real node: entries that a later term may have replaced on the disk are not acknowledged.
+        if (message.term < this.#durableTerm) continue;
         this.#context.send(message);
         if (!this.#context.survives()) return;
       }

@@ -73,6 +73,26 @@ it('the simulated disk acknowledges nothing that a later term has overwritten in
   expect(sentTerms).toEqual([1, 3]);
 });
 
+it('the simulated disk acknowledges nothing that a later term has overwritten before the process hears of it', () => {
+  const time = new VirtualTime();
+  const sentTerms: number[] = [];
+  const context = {
+    simulation: { conditions: { disk: { groupCommit: false }, electionTimeout: 1_000 } },
+    disk: { write: (_batch: unknown, _table: unknown, done: () => void) => time.at(1, done) },
+    // Both writes are complete before the next turn of the process.
+    later: (ms: number, run: () => void) => time.at(ms + 2, run),
+    send: ({ term }: { readonly term: number }) => sentTerms.push(term),
+    survives: () => true,
+    hear: () => undefined,
+  };
+  const writer = new LogWriter(context as never, () => undefined);
+
+  for (const term of [1, 2]) writer.write({ id: term, write: { hardState: { term } }, thenSend: [{ term }] } as never);
+  time.advance(10);
+
+  expect(sentTerms).toEqual([2]);
+});
+
 it('the simulated disk takes no second snapshot until the first is installed or declined', () => {
   const time = new VirtualTime();
   const installed: number[] = [];
