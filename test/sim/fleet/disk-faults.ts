@@ -112,8 +112,9 @@ export class DiskFaults {
     this.#blankCopies.delete(name);
     fleet.faults.crash(name);
     fleet.journal.count('blank copies returned', name);
+    const clusterId = fleet.disks.clusterOf(name);
     fleet.wipe(name);
-    fleet.disks.restoreCopy(name, copy);
+    fleet.disks.restoreCopy(name, copy, clusterId);
     fleet.faults.after(stream.exponential(1_500), () => fleet.restart(name));
   }
 

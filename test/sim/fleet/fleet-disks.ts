@@ -5,8 +5,8 @@ import type { MemoryImage } from '../../../storage/index.ts';
 /** The disks of a fleet, one for each name, and what is on them. */
 export class FleetDisks {
   readonly #cluster: SimulatedCluster;
-  /** Members whose disk was overwritten with an old copy of itself. */
-  readonly #copied = new Set<MemberId>();
+  /** Members whose disk was overwritten with an old copy of itself, and the cluster whose data they lost by that. */
+  readonly #copied = new Map<MemberId, string | undefined>();
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
@@ -30,8 +30,9 @@ export class FleetDisks {
   /** Whether the disk of this member is in its place, with all that the member has written. */
   isIntact(member: MemberId): boolean {
     const name = nodeIdOf(member);
-    if (this.memberOf(name) !== member || this.clusterOf(name) === undefined) return false;
-    return this.imageOf(name)?.damage === undefined && !this.#copied.has(member);
+    const clusterId = this.clusterOf(name);
+    if (this.memberOf(name) !== member || clusterId === undefined) return false;
+    return this.imageOf(name)?.damage === undefined && this.#copied.get(member) !== clusterId;
   }
 
   /** Puts another disk in place. The process must be down. */
@@ -39,10 +40,10 @@ export class FleetDisks {
     this.#cluster.disks.get(name)?.restore(image);
   }
 
-  /** Overwrites the disk with an old copy of itself. The process must be down. */
-  restoreCopy(name: string, copy: MemoryImage): void {
+  /** Overwrites the disk, which had data of `clusterId`, with an old copy of itself. The process must be down. */
+  restoreCopy(name: string, copy: MemoryImage, clusterId: string | undefined = this.clusterOf(name)): void {
     this.mount(name, copy);
     const member = this.memberOf(name);
-    if (member !== undefined) this.#copied.add(member);
+    if (member !== undefined) this.#copied.set(member, clusterId);
   }
 }
