@@ -50,8 +50,9 @@ export class LogWriter {
     this.#underway.push(...batch.map(({ id }) => id));
     this.#watchForStall();
     this.#context.disk.write(batch, table, () => {
+      const termBefore = this.#durableTerm;
       for (const { write } of batch) this.#durableTerm = write.hardState?.term ?? this.#durableTerm;
-      this.#context.later(0, () => this.#durable(batch, table));
+      this.#context.later(0, () => this.#durable(batch, table, termBefore));
     });
   }
 
@@ -63,12 +64,13 @@ export class LogWriter {
     throw new Violation('I22', `${this.#context.id} installs a snapshot at ${index} that it has not received`);
   }
 
-  #durable(batch: readonly Persist[], table: Table | undefined): void {
+  #durable(batch: readonly Persist[], table: Table | undefined, termBefore: number): void {
     this.#underway.splice(0, batch.length);
+    // As in the real node: entries are not acknowledged if this write or a later one may have replaced them in a new term.
+    const term = this.#durableTerm > termBefore ? this.#durableTerm : 0;
     for (const { id, thenSend } of batch) {
       for (const message of thenSend) {
-        // As in the real node: entries that a later term may have replaced on the disk are not acknowledged.
-        if (message.term < this.#durableTerm) continue;
+        if (message.term < term) continue;
         this.#context.send(message);
         if (!this.#context.survives()) return;
       }
