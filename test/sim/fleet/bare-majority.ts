@@ -37,7 +37,7 @@ export async function serveWithBareMajority(fleet: FleetSimulation): Promise<voi
 
 /** Random voters with their data, none of which the majority can do without. */
 function chooseMajority(fleet: FleetSimulation, cluster: ClusterHistory, stream: RandomStream): readonly string[] {
-  const chosen = new Set(cluster.voters.map(({ id }) => id).filter((id) => fleet.isIntact(id)));
+  const chosen = new Set(cluster.voters.map(({ id }) => id).filter((id) => fleet.isIntact(id, cluster)));
   const keyed = [...chosen].map((id) => ({ id, key: stream.unit() }));
   for (const { id } of keyed.sort((one, other) => one.key - other.key)) {
     if (cluster.hasMajority((other) => other !== id && chosen.has(other))) chosen.delete(id);

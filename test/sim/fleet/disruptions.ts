@@ -59,7 +59,7 @@ export class Disruptions {
       fleet.journal.count('evictions under a budget', founder);
       fleet.processes.get(founder)?.stop();
       await fleet.pass(closeTimeoutMs, () => fleet.processes.get(founder)?.isAlive !== true);
-      const hasMajority = cluster.hasMajority((id) => fleet.isIntact(id) && fleet.isUp(nodeIdOf(id)));
+      const hasMajority = cluster.hasMajority((id) => fleet.isIntact(id, cluster) && fleet.isUp(nodeIdOf(id)));
       assertRule(hasMajority, 'B1', () => `no majority runs without ${founder}: ${describe(cluster.committed)}`);
       await this.#requireGrant();
       this.#restart([founder]);

@@ -61,5 +61,7 @@ function processesOf(fleet: FleetSimulation, cluster: ClusterHistory): readonly 
 }
 
 function runs(fleet: FleetSimulation, cluster: ClusterHistory): boolean {
-  return cluster.hasMajority((id) => fleet.isIntact(id) && fleet.processes.get(nodeIdOf(id))?.isAlive === true);
+  return cluster.hasMajority(
+    (id) => fleet.isIntact(id, cluster) && fleet.processes.get(nodeIdOf(id))?.isAlive === true,
+  );
 }

@@ -5,8 +5,8 @@ import type { MemoryImage } from '../../../storage/index.ts';
 /** The disks of a fleet, one for each name, and what is on them. */
 export class FleetDisks {
   readonly #cluster: SimulatedCluster;
-  /** Members whose disk was overwritten with an old copy of itself, and the cluster whose data they lost by that. */
-  readonly #copied = new Map<MemberId, string | undefined>();
+  /** Members whose disk was overwritten with an old copy of itself, each with the cluster whose data it lost by that. */
+  readonly #copied = new Set<string>();
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
@@ -27,12 +27,11 @@ export class FleetDisks {
     return identity && memberId(name, identity.incarnation);
   }
 
-  /** Whether the disk of this member is in its place, with all that the member has written. */
-  isIntact(member: MemberId): boolean {
+  /** Whether the disk of this member is in its place, with all that the member has written in this cluster. */
+  isIntact(member: MemberId, clusterId: string): boolean {
     const name = nodeIdOf(member);
-    const clusterId = this.clusterOf(name);
-    if (this.memberOf(name) !== member || clusterId === undefined) return false;
-    return this.imageOf(name)?.damage === undefined && this.#copied.get(member) !== clusterId;
+    if (this.memberOf(name) !== member || this.clusterOf(name) !== clusterId) return false;
+    return this.imageOf(name)?.damage === undefined && !this.#copied.has(`${member} ${clusterId}`);
   }
 
   /** Puts another disk in place. The process must be down. */
@@ -44,6 +43,6 @@ export class FleetDisks {
   restoreCopy(name: string, copy: MemoryImage, clusterId: string | undefined = this.clusterOf(name)): void {
     this.mount(name, copy);
     const member = this.memberOf(name);
-    if (member !== undefined) this.#copied.set(member, clusterId);
+    if (member !== undefined) this.#copied.add(`${member} ${clusterId}`);
   }
 }

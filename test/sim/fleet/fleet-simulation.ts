@@ -221,13 +221,13 @@ export class FleetSimulation extends World {
   }
 
   /** Whether this member can vote once its process runs. */
-  isIntact(member: MemberId): boolean {
-    return this.names.includes(nodeIdOf(member)) && this.disks.isIntact(member);
+  isIntact(member: MemberId, { clusterId }: ClusterHistory): boolean {
+    return this.names.includes(nodeIdOf(member)) && this.disks.isIntact(member, clusterId);
   }
 
   /** Whether the cluster has a majority once all processes run, except those in `without`. */
   isViable(cluster: ClusterHistory, ...without: readonly string[]): boolean {
-    return cluster.hasMajority((id) => !without.includes(nodeIdOf(id)) && this.isIntact(id));
+    return cluster.hasMajority((id) => !without.includes(nodeIdOf(id)) && this.isIntact(id, cluster));
   }
 
   /** Calls `watcher` regularly while the fleet runs. It may throw a violation. Returns a function that ends the watch. */

@@ -90,7 +90,7 @@ function defectOf(fleet: FleetSimulation): string | undefined {
   if (stray !== undefined) return `${stray} has data of another cluster`;
   const serves = (name: string): boolean => fleet.cluster.isAlive(name) && fleet.cluster.runtime(name).isReady;
   const present = cluster.voters.filter(({ id }) => fleet.names.includes(nodeIdOf(id)));
-  const absent = present.find(({ id }) => !fleet.isIntact(id) || !serves(nodeIdOf(id)));
+  const absent = present.find(({ id }) => !fleet.isIntact(id, cluster) || !serves(nodeIdOf(id)));
   if (absent !== undefined) return `${nodeIdOf(absent.id)} runs, but does not use its vote: ${members}`;
   const hasAllFounders = Object.keys(fleet.founders).every((name) => fleet.names.includes(name));
   const mustBeFounders = hasAllFounders && fleet.cluster.withOnlyFoundersVote.has(leader);

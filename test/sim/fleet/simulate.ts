@@ -107,6 +107,8 @@ function canHaveLeases(fleet: FleetSimulation): boolean {
   );
   return (
     hasLevel ||
-    fleet.mountedClusters.every(({ committed }) => membersOf(committed).every(({ id }) => fleet.isIntact(id)))
+    fleet.mountedClusters.every((cluster) =>
+      membersOf(cluster.committed).every(({ id }) => fleet.isIntact(id, cluster)),
+    )
   );
 }
