@@ -1,5 +1,5 @@
 import { isNodeId, type RestorePart, raisedTokenMax } from '../../commands/index.ts';
-import { ConnectionError, outOfRange, wrongType } from '../../errors.ts';
+import { ConnectionError, OverloadedError, outOfRange, wrongType } from '../../errors.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
@@ -80,6 +80,9 @@ export function membersIn({ leader, members }: NodeStatus): readonly ClusterMemb
 const leaderlessMsMax = 10_000;
 const againMs = 100;
 
+/** An error after which a request is repeated. */
+type PassingError = typeof ConnectionError | typeof OverloadedError;
+
 /** Failures before which the leader has changed nothing. */
 const harmless: ReadonlySet<FailureCode> = new Set(['UPGRADE_PENDING', 'NOT_READY', 'OVERLOADED', 'INVALID_ARGUMENT']);
 
@@ -142,8 +145,12 @@ export class Administration {
     return this.#repeat({ kind: 'level' });
   }
 
+  /**
+   * A node takes one request at a time from a client, and may still work on that of a call that has given up. The caller
+   * has not asked for this step, so it waits for its turn, as long as a request looks for a leader.
+   */
   needLevel(level: number): Promise<void> {
-    return this.#repeat({ kind: 'need-level', level });
+    return this.#repeat({ kind: 'need-level', level }, [ConnectionError, OverloadedError]);
   }
 
   /** `restore`: the id of the restore that has ended with this. */
@@ -224,7 +231,7 @@ export class Administration {
   }
 
   /** Repeats the request while the leader or the connection changes. It has the same effect, however often it arrives. */
-  async #repeat(request: AdminRequest): Promise<void> {
+  async #repeat(request: AdminRequest, passing: readonly PassingError[] = [ConnectionError]): Promise<void> {
     let failingSince = this.#clock.now();
     for (;;) {
       const [startedAt, rerouted] = [this.#clock.now(), this.#nextRoute()];
@@ -233,7 +240,8 @@ export class Administration {
       } catch (error) {
         // A leader that worked on the request until it stepped down begins a new search.
         if (this.#clock.now() - startedAt > leaderlessMsMax / 2) failingSince = this.#clock.now();
-        if (!(error instanceof ConnectionError) || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
+        const isPassing = passing.some((each) => error instanceof each);
+        if (!isPassing || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
       }
       await Promise.race([rerouted, this.pause(againMs)]);
     }
