@@ -66,7 +66,7 @@ export class LogWriter {
 
   #durable(batch: readonly Persist[], table: Table | undefined, termBefore: number): void {
     this.#underway.splice(0, batch.length);
-    // As in the real node: entries are not acknowledged if this write or a later one may have replaced them in a new term.
+    // Entries are not acknowledged if a new term may have replaced them: in this write, as in a real node, or in a later one.
     const term = this.#durableTerm > termBefore ? this.#durableTerm : 0;
     for (const { id, thenSend } of batch) {
       for (const message of thenSend) {

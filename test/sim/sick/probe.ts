@@ -10,6 +10,8 @@ export interface ProbeDeps {
   readonly id: number;
   /** The mean pause between two pairs. */
   readonly pauseMs: number;
+  /** A new client beside a throttled node: its first pair also opens its session, and each answer may wait for a pause. */
+  readonly isFirstPairSlower: boolean;
   readonly isHealthy: () => boolean;
 }
 
@@ -37,7 +39,7 @@ export class Probe implements Customer {
 
   start(): void {
     this.#after(0, () => this.#keepLock());
-    this.#after(0, () => this.#runPair());
+    this.#after(0, () => this.#runPair(this.#deps.isFirstPairSlower));
   }
 
   stop(): void {
@@ -60,9 +62,9 @@ export class Probe implements Customer {
     this.#kept = [];
   }
 
-  #runPair(): void {
+  #runPair(opensSession = false): void {
     const { oracle, stream, pauseMs } = this.#deps;
-    oracle.beganPair(this);
+    oracle.beganPair(this, opensSession);
     this.#acquire('pair', ignore, (claims = []) =>
       this.#worker.release(claims, () => {
         oracle.endedPair(this);

@@ -51,4 +51,19 @@ describe('the oracle of the service beside a sick node', () => {
 
     expect(violated()).toEqual(rules);
   });
+
+  it.each([
+    [20_000, 1_500, []],
+    [20_000, 1_501, ['H3']],
+    [2_000, 14_001, ['H3']],
+  ])('gives a pair that also opens a session 1.5 s from its start (at %i, %i ms)', (beganAt, ms, rules) => {
+    const { time, oracle, violated } = afterOnset();
+    time.advance(beganAt);
+    oracle.beganPair(healthy, true);
+
+    time.advance(ms);
+    oracle.checkPairs();
+
+    expect(violated()).toEqual(rules);
+  });
 });

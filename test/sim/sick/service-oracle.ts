@@ -6,6 +6,9 @@ export type ServiceRule = 'H1' | 'H2' | 'H3';
 
 const pairMsMax = 1_000;
 
+/** The first pair of a client also opens its session, so it waits for three answers instead of two. */
+const firstPairMsMax = 1.5 * pairMsMax;
+
 /** A new client may try the sick node first, and wait there for a leader. */
 const connectMsMax = 5_000;
 
@@ -25,14 +28,14 @@ export interface ServiceOracleDeps {
 
 /**
  * G19: a healthy process that reaches a healthy majority loses no lock (H1), gets no refusal (H2), and once the cluster has
- * had time to settle, acquires and releases a free lock within a second (H3).
+ * had time to settle, acquires and releases a free lock within a second, or one and a half if it opens its session for that (H3).
  */
 export class ServiceOracle {
   /** The longest time that any process has waited for a pair so far. */
   longestPairMs = 0;
   readonly #deps: ServiceOracleDeps;
-  /** When each process began the pair that it still waits for. */
-  readonly #pairs = new Map<Customer, number>();
+  /** The pair that each process still waits for. */
+  readonly #pairs = new Map<Customer, { readonly beganAt: number; readonly limitMs: number }>();
   #settledAt = Number.POSITIVE_INFINITY;
   #excusedUntil = 0;
 
@@ -68,8 +71,8 @@ export class ServiceOracle {
     if (waitedMs > connectMsMax) this.#violate('H3', `${name} finds no node since ${beganAt.toFixed(0)}`);
   }
 
-  beganPair(customer: Customer): void {
-    this.#pairs.set(customer, this.#deps.time.now);
+  beganPair(customer: Customer, opensSession = false): void {
+    this.#pairs.set(customer, { beganAt: this.#deps.time.now, limitMs: opensSession ? firstPairMsMax : pairMsMax });
   }
 
   endedPair(customer: Customer): void {
@@ -82,9 +85,9 @@ export class ServiceOracle {
   /** Call it often, because a pair may never end. */
   checkPairs(): void {
     const { now } = this.#deps.time;
-    for (const [customer, beganAt] of this.#pairs) {
+    for (const [customer, { beganAt, limitMs }] of this.#pairs) {
       this.longestPairMs = Math.max(this.longestPairMs, now - beganAt);
-      if (now - Math.max(beganAt, this.#settledAt) <= pairMsMax) continue;
+      if (now <= Math.max(beganAt + limitMs, this.#settledAt + pairMsMax)) continue;
       this.#pairs.delete(customer);
       if (customer.isHealthy) this.#violate('H3', `${customer.name} waits for a pair since ${beganAt.toFixed(0)}`);
     }

@@ -101,7 +101,7 @@ export class SickRun {
     const gateway = this.simulation.connect(name, 1);
     this.simulation.onServed.set(gateway, () => {
       const worker = this.simulation.workers.get(name);
-      if (worker !== undefined && gateway.isConnected && this.#connecting.delete(name)) this.#startProbe(worker);
+      if (worker !== undefined && gateway.isConnected && this.#connecting.delete(name)) this.#startProbe(worker, true);
     });
   }
 
@@ -138,7 +138,7 @@ export class SickRun {
     if (isSick && this.#conditions.role !== 'all') this.simulation.count('elections of the sick node');
   }
 
-  #startProbe(worker: Worker): void {
+  #startProbe(worker: Worker, isNewcomer = false): void {
     const { busy, calm, idle } = pausesMs;
     const pauseMs = this.#stream.pick([worker.isRemote ? busy : calm, calm, calm, idle]);
     const isHealthy = (): boolean => this.#isHealthy(worker.name);
@@ -147,6 +147,7 @@ export class SickRun {
       stream: this.#stream,
       id: this.#probes.size,
       pauseMs,
+      isFirstPairSlower: isNewcomer && this.#conditions.sickness.kind === 'throttled',
       isHealthy,
     });
     this.journal.note(worker.name, 'begins to work', { pauseMs, hasThread: worker.thread !== undefined });
