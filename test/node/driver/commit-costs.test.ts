@@ -94,6 +94,7 @@ describe('the reply that commits an entry', () => {
     cluster.time.advance(10);
     const sequence = client.acquire('lock');
     const replies: (() => void)[] = [];
+    const unread: (() => void)[] = [];
     cluster.arriving = (_from, _to, packet, deliver) => {
       if (packet !== undefined && kindOf(packet) === 'append-reply') replies.push(deliver);
       else deliver();
@@ -102,11 +103,14 @@ describe('the reply that commits an entry', () => {
     before(client, (ms) => {
       const clock = cluster.processes.get(leader)?.clock;
       clock?.pause();
+      // The reply must be the first message that the process reads, or the simulator would queue it behind the others.
+      cluster.arriving = (_from, to, _packet, deliver) => (to === leader ? void unread.push(deliver) : deliver());
       cluster.time.advance(ms);
       clock?.unpause();
     });
     replies[0]?.();
     const isGranted = client.answers.has(sequence);
+    for (const deliver of unread) deliver();
     cluster.time.until(() => client.answers.has(sequence), 10, 'the lock is granted');
     return isGranted;
   }
