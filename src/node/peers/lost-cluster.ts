@@ -42,7 +42,8 @@ export class LostCluster {
   readonly #seen = new Map<string, Seen>();
   /** When a node of another cluster was met last, by address. */
   readonly #others = new Map<string, number>();
-  #since: number | undefined;
+  /** How much of the wait is over; see `#count`. */
+  #waitedMs = 0;
   /** When this member last knew a leader. */
   #ledAt: number;
   #timer: Timer | undefined;
@@ -86,13 +87,22 @@ export class LostCluster {
     this.#timer = clock.after(pollMs, () => {
       this.#watchLeader();
       const failure = this.#loss;
-      if (failure === undefined) this.#since = undefined;
-      else this.#since ??= clock.now();
+      this.#count(failure !== undefined);
       const hasNoData = this.#deps.membership()?.configuration.voters.length === 0;
       const limitMs = hasNoData ? leaderlessMs.empty : graceMs;
-      if (failure !== undefined && clock.now() - (this.#since ?? 0) >= limitMs) return lost(failure);
+      if (failure !== undefined && this.#waitedMs > limitMs) return lost(failure);
       this.#schedulePoll();
     });
+  }
+
+  /**
+   * Only a leader shows that the majority is back. A blank voter that is merely silent takes back as much of the wait as its
+   * silence lasts. So short pauses and restarts cannot keep a fleet down, and after a long stop the wait begins anew.
+   * Counting polls leaves out the time in which this process was paused and saw nothing.
+   */
+  #count(seemsLost: boolean): void {
+    if (this.#deps.membership()?.leader !== undefined) this.#waitedMs = 0;
+    else this.#waitedMs = Math.max(0, this.#waitedMs + (seemsLost ? pollMs : -pollMs));
   }
 
   /** Voters whose names never return cannot say that they have lost their disks. A person has to decide then. */
