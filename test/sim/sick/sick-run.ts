@@ -101,7 +101,9 @@ export class SickRun {
     const gateway = this.simulation.connect(name, 1);
     this.simulation.onServed.set(gateway, () => {
       const worker = this.simulation.workers.get(name);
-      if (worker !== undefined && gateway.isConnected && this.#connecting.delete(name)) this.#startProbe(worker, true);
+      if (worker === undefined || !gateway.isConnected || !this.#connecting.delete(name)) return;
+      const isAtSickNode = gateway.view !== undefined && this.#infected.has(gateway.view.nodeId);
+      this.#startProbe(worker, isAtSickNode && this.#conditions.sickness.kind === 'throttled');
     });
   }
 
@@ -138,7 +140,7 @@ export class SickRun {
     if (isSick && this.#conditions.role !== 'all') this.simulation.count('elections of the sick node');
   }
 
-  #startProbe(worker: Worker, isNewcomer = false): void {
+  #startProbe(worker: Worker, isFirstPairSlower = false): void {
     const { busy, calm, idle } = pausesMs;
     const pauseMs = this.#stream.pick([worker.isRemote ? busy : calm, calm, calm, idle]);
     const isHealthy = (): boolean => this.#isHealthy(worker.name);
@@ -147,7 +149,7 @@ export class SickRun {
       stream: this.#stream,
       id: this.#probes.size,
       pauseMs,
-      isFirstPairSlower: isNewcomer && this.#conditions.sickness.kind === 'throttled',
+      isFirstPairSlower,
       isHealthy,
     });
     this.journal.note(worker.name, 'begins to work', { pauseMs, hasThread: worker.thread !== undefined });
