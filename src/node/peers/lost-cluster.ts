@@ -84,10 +84,12 @@ export class LostCluster {
 
   #schedulePoll(): void {
     const { clock, lost, graceMs } = this.#deps;
+    const scheduledAt = clock.now();
     this.#timer = clock.after(pollMs, () => {
       this.#watchLeader();
       const failure = this.#loss;
-      this.#count(failure !== undefined);
+      // If this process was paused, it knows nothing of the time before its recent handshakes.
+      this.#count(failure !== undefined, Math.min(clock.now() - scheduledAt, recentContactMs));
       const hasNoData = this.#deps.membership()?.configuration.voters.length === 0;
       const limitMs = hasNoData ? leaderlessMs.empty : graceMs;
       if (failure !== undefined && this.#waitedMs > limitMs) return lost(failure);
@@ -97,12 +99,11 @@ export class LostCluster {
 
   /**
    * Only a leader shows that the majority is back. A blank voter that is merely silent takes back as much of the wait as its
-   * silence lasts. So short pauses and restarts cannot keep a fleet down, and after a long stop the wait begins anew.
-   * Counting polls leaves out the time in which this process was paused and saw nothing.
+   * silence lasts. So occasional pauses and restarts only delay the recovery, and after a long stop the wait begins anew.
    */
-  #count(seemsLost: boolean): void {
+  #count(seemsLost: boolean, elapsedMs: number): void {
     if (this.#deps.membership()?.leader !== undefined) this.#waitedMs = 0;
-    else this.#waitedMs = Math.max(0, this.#waitedMs + (seemsLost ? pollMs : -pollMs));
+    else this.#waitedMs = Math.max(0, this.#waitedMs + (seemsLost ? elapsedMs : -elapsedMs));
   }
 
   /** Voters whose names never return cannot say that they have lost their disks. A person has to decide then. */

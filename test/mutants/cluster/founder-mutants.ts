@@ -5,6 +5,7 @@ const fleet = { tests: ['test/sim/fleet/fleet.long.test.ts'] };
 const two = { tests: ['test/sim/fleet/scenarios/two-clusters.long.test.ts'] };
 const returning = { tests: ['test/node/scenarios/returning-cluster.long.test.ts'] };
 const wait = { tests: ['test/node/bootstrap/return-wait.test.ts'] };
+const lost = { tests: ['test/node/peers/lost-cluster.long.test.ts'] };
 const data = { tests: ['test/host/auto-join/own-data.test.ts'] };
 
 /** Bugs of clusters that processes join by themselves. */
@@ -64,6 +65,30 @@ export const founderMutants: readonly Mutant[] = [
     find: 'members.length === 0 || gone.length * 2 < members.length',
     plant: 'members.length >= 0',
     killer: node,
+  },
+  {
+    id: 'lost-wait-outlives-leader',
+    guard: 'after a leader, a member waits the whole time again before it gives up its data',
+    in: 'LostCluster',
+    find: 'this.#waitedMs = 0;',
+    plant: 'return;',
+    killer: lost,
+  },
+  {
+    id: 'lost-wait-outlives-stop',
+    guard: 'it does so too after a blank voter was stopped for long',
+    in: 'LostCluster',
+    find: ': -elapsedMs',
+    plant: ': 0',
+    killer: lost,
+  },
+  {
+    id: 'lost-wait-counts-pause',
+    guard: 'a pause of the member itself does not use up that wait',
+    in: 'LostCluster',
+    find: 'Math.min(clock.now() - scheduledAt, recentContactMs)',
+    plant: 'clock.now() - scheduledAt',
+    killer: lost,
   },
   {
     id: 'foreign-cluster-joined',

@@ -60,15 +60,15 @@ describe('a member of a fleet whose other voters run without their disks', () =>
     const cluster = recorded(['a', 'b', 'c']);
     loseMajority(cluster);
 
-    for (let round = 0; round < 3; round++) {
-      cluster.time.advance(graceMs / 2);
+    for (let round = 0; round < 6; round++) {
+      cluster.time.advance(graceMs / 4);
       interrupt(cluster, gapMs);
     }
 
     expect(cluster.failures('c')).toMatchObject([{ code: 'REMOVED' }]);
   });
 
-  it('never gives up early, and is delayed by at most twice the length of any interruptions', () => {
+  it('never gives up early, and is delayed by at most about twice the length of any interruptions', () => {
     const step = fc.record({
       interrupt: fc.constantFrom(...Object.values(interruptions)),
       calmMs: fc.integer({ min: 1_000, max: 10_000 }),
@@ -77,16 +77,19 @@ describe('a member of a fleet whose other voters run without their disks', () =>
     const property = fc.property(fc.array(step, { minLength: 1, maxLength: 4 }), (steps) => {
       const cluster = recorded(['a', 'b', 'c']);
       loseMajority(cluster);
-      let dueAt = cluster.time.now + graceMs + 4_000;
+      const earliestAt = cluster.time.now + graceMs;
+      let dueAt = earliestAt + 4_000;
       for (const { interrupt, calmMs, ms } of steps) {
         cluster.time.advance(calmMs);
         interrupt(cluster, ms);
-        dueAt += 2 * ms;
+        // The interruption lasts until the next handshake.
+        dueAt += 2 * (ms + 1_000);
       }
-      cluster.time.advance(1_000);
+      cluster.time.advance(Math.max(1_000, earliestAt - 1_000 - cluster.time.now));
       expect(cluster.failures('c')).toEqual([]);
 
       cluster.time.until(() => cluster.failures('c').length > 0, dueAt - cluster.time.now, 'c gives up');
+      expect(cluster.failures('c')).toMatchObject([{ code: 'REMOVED' }]);
     });
     fc.assert(property, { numRuns: 10 });
   });
@@ -99,6 +102,19 @@ describe('a member of a fleet whose other voters run without their disks', () =>
     interruptions['a blank voter is down'](cluster, 2 * graceMs);
 
     expectWholeWait(cluster);
+  });
+
+  it('does not count a long pause of its own', () => {
+    const cluster = recorded(['a', 'b', 'c']);
+    loseMajority(cluster);
+    cluster.time.advance(graceMs / 2);
+
+    pause(cluster, 'c', 2 * graceMs);
+
+    cluster.time.advance(graceMs / 2 - gapMs);
+    expect(cluster.failures('c')).toEqual([]);
+    cluster.time.advance(2 * gapMs);
+    expect(cluster.failures('c')).toMatchObject([{ code: 'REMOVED' }]);
   });
 
   it('waits anew if the disks were back in between', () => {
