@@ -69,6 +69,7 @@ describe('a member of a fleet whose other voters run without their disks', () =>
   });
 
   it('never gives up early, and is delayed by at most about twice the length of any interruptions', () => {
+    // Four steps cannot use up the wait: each counts for its calm time and three more seconds at most.
     const step = fc.record({
       interrupt: fc.constantFrom(...Object.values(interruptions)),
       calmMs: fc.integer({ min: 1_000, max: 10_000 }),
