@@ -115,7 +115,13 @@ describe('a cluster that returns after another one has granted a lock', () => {
     busy.acquire('taken');
     for (const id of three) cluster.cut('old', id);
     const limit = { body: { kind: 'limit', name: 'permits', limit: 2 }, undone: 'no limit' } as const;
-    const askOn = (): void => void client.pool.run(limit, ({ ok }) => ok && askOn());
+    let executed = 0;
+    const askOn = (): void =>
+      void client.pool.run(limit, ({ ok }) => {
+        if (!ok) return;
+        executed += 1;
+        askOn();
+      });
     for (let caller = 0; caller < 4; caller += 1) cluster.time.at(caller, askOn);
     cluster.time.advance(10);
     for (const id of three) cluster.kill(id);
@@ -124,6 +130,8 @@ describe('a cluster that returns after another one has granted a lock', () => {
     cluster.untilReady();
 
     expect(new FleetClient(cluster, 'later').acquire('account', ttlMax + 5_000).isHeld).toBe(true);
+    // Any request that is executed just before the expiry would give the session another TTL.
+    expect(executed).toBe(0);
   });
 
   it('does not confirm the hold of a client whose machine was suspended meanwhile', () => {
