@@ -59,7 +59,8 @@ export class MirroredLevelDb {
       if (!this.#has(table, after.get(table))) await put(table);
       if (!files.file(join(this.location, table)).isSynced) await this.#sync(table);
     }
-    const [manifest = ''] = named(/^MANIFEST/).slice(-1);
+    // An interrupted open can have left a manifest with a higher number, which LevelDB neither uses nor removes.
+    const manifest = after.get('CURRENT')?.toString().trim() ?? '';
     this.#log = named(/\.log$/).at(-1) ?? '';
     await put(this.#log);
     await put(manifest);
