@@ -30,6 +30,8 @@ export class BareMajority {
   readonly #writing = new Map<Process, number>();
   /** The newest configuration that any member has applied. */
   #committed: { readonly index: number; readonly configuration: Configuration };
+  /** The last entry that any member has applied. */
+  #appliedIndex = 0;
   #served = 0;
 
   /** Call it before the first step of the simulation. */
@@ -41,6 +43,7 @@ export class BareMajority {
     const voters = [...simulation.processes.values()].map(({ member }) => member);
     this.#committed = { index: 0, configuration: { voters, outgoing: [], learners: [] } };
     simulation.onApplied.push((_member, { kind, index, payload }) => {
+      this.#appliedIndex = Math.max(this.#appliedIndex, index);
       if (kind !== 'configuration' || index <= this.#committed.index) return;
       this.#committed = { index, configuration: decodeConfiguration(payload) };
     });
@@ -124,10 +127,14 @@ export class BareMajority {
     }
   }
 
-  /** Rises when a member is healed, a write is served, or a healed member gets entries up to `end`, and at no other time. */
+  /**
+   * Rises when a member is healed, a write is served, or a healed member gets entries up to `end`. Without group commit it also
+   * rises when those are committed, because the leader's own disk can then be hundreds of writes behind that member.
+   */
   #progress(end: number): number {
     const entries = [...this.#healed].map(({ disk }) => 1 + Math.min(end, disk.log.last.index));
-    return entries.reduce((sum, count) => sum + count, this.#served * (end + 1));
+    const commits = this.#simulation.conditions.disk.groupCommit ? 0 : Math.min(end, this.#appliedIndex);
+    return entries.reduce((sum, count) => sum + count, commits + this.#served * (end + 1));
   }
 
   /** Any leader may serve, also one outside the majority: each of its commits needs a member of the majority. */

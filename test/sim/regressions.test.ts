@@ -23,33 +23,58 @@ it('I7 lets a member drop a committed entry only before the term of the commit',
   expect(() => checker.truncated('b', entries[0] as never, 5)).toThrow('I7');
 });
 
-it.each([
-  ['replaces a long uncommitted log', 400, 0],
-  ['stores a long log that was only in memory', 0, 400],
-])('L7 sees progress while a member %s', (_, onDisk, lastIndex) => {
-  const length = 400;
-  const last = { term: 1, index: onDisk };
+/** More steps than L7 allows without progress. */
+const steps = 400;
+
+interface SlowMember {
+  readonly lastIndex: number;
+  readonly storedAt: (step: number) => number;
+  readonly appliedAt?: (step: number) => number;
+  readonly groupCommit?: boolean;
+}
+
+/** Checks L7 for one member whose leader serves only after all steps. */
+function checkMajority({ lastIndex, storedAt, appliedAt = () => 0, groupCommit = true }: SlowMember): void {
+  const last = { term: 1, index: storedAt(0) };
   const status = { lastIndex, configuration: { voters: [], outgoing: [], learners: [] } };
   const time = { now: 0 };
   const up: unknown[] = [];
+  const onApplied: ((member: string, entry: object) => void)[] = [];
+  let step = 0;
   const simulation = {
     time,
     up,
-    conditions: { seed: 1, electionTimeout: 1_000 },
+    conditions: { seed: 1, electionTimeout: 1_000, disk: { groupCommit } },
     processes: new Map([['a', { id: 'a', member: { id: 'a' }, status, disk: { log: { last } } }]]),
-    onApplied: [],
+    onApplied,
     checker: { count: () => undefined },
-    // The member drops its log, and gets one entry in each step. That takes longer than L7 allows without progress.
     runUntil: (at: number) => {
-      last.index = time.now === 0 ? 0 : last.index + 1;
+      step += 1;
       time.now = at;
-      if (last.index === length) up.push({ status: { role: 'leader', term: 2 } });
+      last.index = storedAt(step);
+      for (const listener of onApplied) listener('a', { kind: 'commands', index: appliedAt(step) });
+      if (step === steps) up.push({ status: { role: 'leader', term: 2 } });
     },
   };
   const nemesis = { freeze: () => undefined, heal: () => undefined, isGone: () => false };
   const workload = { write: (_leader: unknown, done: (isDone: boolean) => void) => done(true) };
+  new BareMajority(simulation as never, nemesis as never, workload as never).check();
+}
 
-  expect(() => new BareMajority(simulation as never, nemesis as never, workload as never).check()).not.toThrow();
+it.each([
+  ['replaces a long uncommitted log', steps, 0],
+  ['stores a long log that was only in memory', 0, steps],
+])('L7 sees progress while a member %s', (_, onDisk, lastIndex) => {
+  expect(() => checkMajority({ lastIndex, storedAt: (step) => (step === 0 ? onDisk : step) })).not.toThrow();
+});
+
+it('L7 takes commits for progress only if they shorten the backlog of a disk without group commit', () => {
+  const backlog = { lastIndex: steps, storedAt: () => steps, appliedAt: (step: number) => step, groupCommit: false };
+
+  expect(() => checkMajority(backlog)).not.toThrow();
+  expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
+  expect(() => checkMajority({ ...backlog, appliedAt: () => 1 })).toThrow('L7');
+  expect(() => checkMajority({ ...backlog, appliedAt: (step) => steps + step })).toThrow('L7');
 });
 
 it('the simulated disk acknowledges nothing that a later term has overwritten in the same write', () => {
