@@ -83,9 +83,9 @@ function rules({ nodeIds }: FeatureParts): FeatureOptions {
   return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, { auth }])), client: { token } };
 }
 
+/** The setup that the README recommends, in which a client has no thread. */
 function threads({ nodeIds }: FeatureParts): FeatureOptions {
-  const options = { thread: true };
-  return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, options])), client: options };
+  return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, { thread: true }])) };
 }
 
 const scrapeMs = 1_000;
