@@ -32,6 +32,8 @@ export class BareMajority {
   #committed: { readonly index: number; readonly configuration: Configuration };
   /** The last entry that any member has applied. */
   #appliedIndex = 0;
+  /** The last entry that was applied while `#waitsForLeaderDisk` held. */
+  #backlogIndex = 0;
   #served = 0;
 
   /** Call it before the first step of the simulation. */
@@ -63,6 +65,7 @@ export class BareMajority {
     let truncations = 0;
     while (this.#served < writesServed) {
       this.#healMajorities(order);
+      if (this.#waitsForLeaderDisk(end)) this.#backlogIndex = Math.min(end, this.#appliedIndex);
       const progress = this.#progress(end);
       // A member has dropped entries that were never committed, and has to fetch others. Each may need that once.
       if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
@@ -127,14 +130,17 @@ export class BareMajority {
     }
   }
 
-  /**
-   * Rises when a member is healed, a write is served, or a healed member gets entries up to `end`. Without group commit it also
-   * rises when those are committed, because the leader's own disk can then be hundreds of writes behind that member.
-   */
+  /** A leader outside the majority keeps its slow disk. Without group commit, that can be hundreds of writes behind. */
+  #waitsForLeaderDisk(end: number): boolean {
+    const { conditions, leader } = this.#simulation;
+    if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return false;
+    return leader.disk.log.last.index < Math.min(end, leader.status.lastIndex);
+  }
+
+  /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader commits them. */
   #progress(end: number): number {
     const entries = [...this.#healed].map(({ disk }) => 1 + Math.min(end, disk.log.last.index));
-    const commits = this.#simulation.conditions.disk.groupCommit ? 0 : Math.min(end, this.#appliedIndex);
-    return entries.reduce((sum, count) => sum + count, commits + this.#served * (end + 1));
+    return entries.reduce((sum, count) => sum + count, this.#backlogIndex + this.#served * (end + 1));
   }
 
   /** Any leader may serve, also one outside the majority: each of its commits needs a member of the majority. */

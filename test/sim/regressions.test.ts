@@ -31,12 +31,21 @@ interface SlowMember {
   readonly storedAt: (step: number) => number;
   readonly appliedAt?: (step: number) => number;
   readonly groupCommit?: boolean;
+  /** What a leader outside the majority has on its disk. Default: the member itself leads. */
+  readonly leaderStoredAt?: ((step: number) => number) | undefined;
 }
 
 /** Checks L7 for one member whose leader serves only after all steps. */
-function checkMajority({ lastIndex, storedAt, appliedAt = () => 0, groupCommit = true }: SlowMember): void {
+function checkMajority({
+  lastIndex,
+  storedAt,
+  appliedAt = () => 0,
+  groupCommit = true,
+  leaderStoredAt,
+}: SlowMember): void {
   const last = { term: 1, index: storedAt(0) };
   const status = { lastIndex, configuration: { voters: [], outgoing: [], learners: [] } };
+  const member = { id: 'a', member: { id: 'a' }, status, disk: { log: { last } } };
   const time = { now: 0 };
   const up: unknown[] = [];
   const onApplied: ((member: string, entry: object) => void)[] = [];
@@ -45,7 +54,12 @@ function checkMajority({ lastIndex, storedAt, appliedAt = () => 0, groupCommit =
     time,
     up,
     conditions: { seed: 1, electionTimeout: 1_000, disk: { groupCommit } },
-    processes: new Map([['a', { id: 'a', member: { id: 'a' }, status, disk: { log: { last } } }]]),
+    processes: new Map([['a', member]]),
+    get leader() {
+      return leaderStoredAt === undefined
+        ? member
+        : { status, disk: { log: { last: { index: leaderStoredAt(step) } } } };
+    },
     onApplied,
     checker: { count: () => undefined },
     runUntil: (at: number) => {
@@ -68,11 +82,19 @@ it.each([
   expect(() => checkMajority({ lastIndex, storedAt: (step) => (step === 0 ? onDisk : step) })).not.toThrow();
 });
 
-it('L7 takes commits for progress only if they shorten the backlog of a disk without group commit', () => {
-  const backlog = { lastIndex: steps, storedAt: () => steps, appliedAt: (step: number) => step, groupCommit: false };
+it('L7 takes commits for progress only while a leader outside the majority writes its backlog without group commit', () => {
+  const backlog = {
+    lastIndex: steps,
+    storedAt: () => steps,
+    appliedAt: (step: number) => step,
+    leaderStoredAt: (step: number) => step,
+    groupCommit: false,
+  };
 
   expect(() => checkMajority(backlog)).not.toThrow();
   expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
+  expect(() => checkMajority({ ...backlog, leaderStoredAt: () => steps })).toThrow('L7');
+  expect(() => checkMajority({ ...backlog, leaderStoredAt: undefined, storedAt: () => 1 })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: () => 1 })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: (step) => steps + step })).toThrow('L7');
 });
