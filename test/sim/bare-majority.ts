@@ -65,7 +65,7 @@ export class BareMajority {
     let truncations = 0;
     while (this.#served < writesServed) {
       this.#healMajorities(order);
-      if (this.#waitsForLeaderDisk(end)) this.#backlogIndex = Math.min(end, this.#appliedIndex);
+      if (this.#waitsForLeaderDisk(end)) this.#backlogIndex = this.#appliedIndex;
       const progress = this.#progress(end);
       // A member has dropped entries that were never committed, and has to fetch others. Each may need that once.
       if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
@@ -134,7 +134,8 @@ export class BareMajority {
   #waitsForLeaderDisk(end: number): boolean {
     const { conditions, leader } = this.#simulation;
     if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return false;
-    return leader.disk.log.last.index < Math.min(end, leader.status.lastIndex);
+    const stored = leader.disk.log.last.index;
+    return stored === this.#appliedIndex && stored < Math.min(end, leader.status.lastIndex);
   }
 
   /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader commits them. */

@@ -93,7 +93,8 @@ it('L7 takes commits for progress only while a leader outside the majority write
 
   expect(() => checkMajority(backlog)).not.toThrow();
   expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
-  expect(() => checkMajority({ ...backlog, leaderStoredAt: () => steps })).toThrow('L7');
+  for (const stored of [1, steps - 1, steps])
+    expect(() => checkMajority({ ...backlog, leaderStoredAt: () => stored })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, leaderStoredAt: undefined, storedAt: () => 1 })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: () => 1 })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: (step) => steps + step })).toThrow('L7');
