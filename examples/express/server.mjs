@@ -42,6 +42,6 @@ async function stop() {
   server.maxRequestsPerSocket = 1; // keeps no connection alive
   setInterval(() => server.closeIdleConnections(), 100).unref();
   await new Promise((resolve) => server.close(resolve)); // the requests finish first
-  await holdfast.close({ gracePeriod, signal }); // then other work under a lock, and the node hands over
+  await holdfast.close({ gracePeriod, signal }); // then other work under a lock, and the node stops
 }
 process.once('SIGTERM', stop).once('SIGINT', stop);
