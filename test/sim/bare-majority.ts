@@ -135,7 +135,7 @@ export class BareMajority {
     const { conditions, leader } = this.#simulation;
     if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return false;
     const stored = leader.disk.log.last.index;
-    return stored === this.#appliedIndex && stored < Math.min(end, leader.status.lastIndex);
+    return leader.disk.isWriting && stored === this.#appliedIndex && stored < Math.min(end, leader.status.lastIndex);
   }
 
   /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader commits them. */

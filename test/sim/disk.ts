@@ -60,6 +60,10 @@ export class Disk {
     return this.#table;
   }
 
+  get isWriting(): boolean {
+    return this.#isWriting;
+  }
+
   get restored(): Restored {
     return { ...this.#log.restored, checkpoint: this.#table.head };
   }

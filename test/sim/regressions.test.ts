@@ -33,6 +33,8 @@ interface SlowMember {
   readonly groupCommit?: boolean;
   /** What a leader outside the majority has on its disk. Default: the member itself leads. */
   readonly leaderStoredAt?: ((step: number) => number) | undefined;
+  readonly leaderLastAt?: (step: number) => number;
+  readonly isWriting?: boolean;
 }
 
 /** Checks L7 for one member whose leader serves only after all steps. */
@@ -42,10 +44,12 @@ function checkMajority({
   appliedAt = () => 0,
   groupCommit = true,
   leaderStoredAt,
+  leaderLastAt = () => lastIndex,
+  isWriting = true,
 }: SlowMember): void {
   const last = { term: 1, index: storedAt(0) };
   const status = { lastIndex, configuration: { voters: [], outgoing: [], learners: [] } };
-  const member = { id: 'a', member: { id: 'a' }, status, disk: { log: { last } } };
+  const member = { id: 'a', member: { id: 'a' }, status, disk: { isWriting, log: { last } } };
   const time = { now: 0 };
   const up: unknown[] = [];
   const onApplied: ((member: string, entry: object) => void)[] = [];
@@ -56,9 +60,9 @@ function checkMajority({
     conditions: { seed: 1, electionTimeout: 1_000, disk: { groupCommit } },
     processes: new Map([['a', member]]),
     get leader() {
-      return leaderStoredAt === undefined
-        ? member
-        : { status, disk: { log: { last: { index: leaderStoredAt(step) } } } };
+      if (leaderStoredAt === undefined) return member;
+      const disk = { isWriting, log: { last: { index: leaderStoredAt(step) } } };
+      return { status: { lastIndex: leaderLastAt(step) }, disk };
     },
     onApplied,
     checker: { count: () => undefined },
@@ -95,9 +99,18 @@ it('L7 takes commits for progress only while a leader outside the majority write
   expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
   for (const stored of [1, steps - 1, steps])
     expect(() => checkMajority({ ...backlog, leaderStoredAt: () => stored })).toThrow('L7');
-  expect(() => checkMajority({ ...backlog, leaderStoredAt: undefined, storedAt: () => 1 })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: () => 1 })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: (step) => steps + step })).toThrow('L7');
+  expect(() => checkMajority({ ...backlog, isWriting: false })).toThrow('L7');
+  expect(() => checkMajority({ ...backlog, leaderLastAt: (step) => step })).toThrow('L7');
+
+  const newEntryAt = (step: number) => steps + step;
+  const newEntries = { appliedAt: newEntryAt, leaderStoredAt: newEntryAt, leaderLastAt: () => 3 * steps };
+  expect(() => checkMajority({ ...backlog, ...newEntries })).toThrow('L7');
+
+  // Its writes are 200 steps apart, and a commit halfway between them must not count.
+  const healedLeader = { leaderStoredAt: undefined, storedAt: (step: number) => (step < 200 ? 100 : 300) };
+  expect(() => checkMajority({ ...backlog, ...healedLeader })).toThrow('L7');
 });
 
 it('the simulated disk acknowledges nothing that a later term has overwritten in the same write', () => {
