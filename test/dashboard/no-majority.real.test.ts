@@ -8,8 +8,12 @@ afterAll(closeAll);
 
 const polling = { timeout: pollMsMax, interval: 50 };
 
-it('a cluster without a quorum is shown in its last known state, with the time if known, until it recovers', async () => {
+it.each([
+  ['follower', 'a'],
+  ['leader', 'b'],
+])('a %s without a quorum shows its last known state, with the time if known, until it recovers', async (_, leader) => {
   const cluster = await startCluster();
+  await cluster.node('b').transferLeader(leader);
   const base = await serve(uiHandler(cluster.node('b')));
   await cluster.node('b').acquireLock('ledger');
   await ask<Overview>(base, 'overview');
@@ -24,6 +28,8 @@ it('a cluster without a quorum is shown in its last known state, with the time i
       level: 'bad',
       sentence: 'a and c do not answer: cannot tell whether locks are granted.',
     });
+    // A leader reports its silent followers before it steps down.
+    expect(overview.asOf.staleSince).not.toBeNull();
     return overview;
   }, polling);
   expect(asOf.staleSince).toBeGreaterThan(before - 6_000);
