@@ -7,7 +7,7 @@ import { resetDataDir } from '../../src/host/embedded/index.ts';
 import { backupOfStoppedNode } from '../../src/host/embedded/stopped-node.ts';
 import { Holdfast } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
-import { DirectoriesCopy, recorded, releases } from '../formats/golden.ts';
+import { DirectoriesCopy, levelOf, recorded, releases } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { quick } from '../support/quick.ts';
 
@@ -51,7 +51,7 @@ describe('a backup from disk', () => {
 
     const { clusterId, page } = await backupOfStoppedNode(copy.of(nodeId), join(directory.path, 'file'));
 
-    expect([clusterId, page.level]).toEqual([state?.clusterId, release === '0.5.0' ? 6 : 2]);
+    expect([clusterId, page.level]).toEqual([state?.clusterId, levelOf[release] === 6 ? 6 : 2]);
     expect(page.facts.length).toBeGreaterThan(1);
   });
 

@@ -17,6 +17,7 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.3.0': '431b6f62',
   '0.4.0': '96d0409b',
   '0.5.0': 'd7e52cc7',
+  '0.6.0': '8c3a49f3',
 };
 
 /** The URL of the main entry of a build, by default that of this repository. */

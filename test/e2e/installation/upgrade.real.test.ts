@@ -31,7 +31,7 @@ async function install(shop: Installation, commit: string, build: string): Promi
   await shop.type('npx holdfast cert client holder --dir production');
 }
 
-it.for(releases.slice(-2))(
+it.for(releases.slice(releases.indexOf('0.4.0')))(
   'a quiet installation of %s is upgraded, rolled back, upgraded and raised by the manual, and keeps a lock and its backup job',
   { timeout: 600_000 },
   async (release, context) => {

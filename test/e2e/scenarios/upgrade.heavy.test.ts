@@ -155,27 +155,30 @@ it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an
   await expect(untilHolding(cluster.restart('c', { release }))).rejects.toThrow(`feature level ${knownLevels.max}`);
 });
 
-it('a cluster of 0.5.0 is upgraded, rolled back and upgraded under load, and keeps its leases and extended holds', async (context) => {
-  const running = await startRelease(context, '0.5.0');
-  const { client, formerClient } = running;
-  await formerClient.raiseLevel();
-  const ttl = 600_000;
-  const term = await formerClient.createLease('leased', 'order/7').tryAcquire({ ttl });
-  const limited = await formerClient.acquireLock('limited', { maxHold: ttl });
-  const extendBoth = async (): Promise<void> => {
-    const extended = await client.createLease('leased', 'order/7').extend({ ttl });
-    expect(extended).toMatchObject({ fencingToken: term?.fencingToken });
-    await limited.extend(ttl);
-  };
+it.for(['0.5.0', '0.6.0'] as const)(
+  'a cluster of %s is upgraded, rolled back and upgraded under load, and keeps its leases and extended holds',
+  async (version, context) => {
+    const running = await startRelease(context, version);
+    const { client, formerClient } = running;
+    await formerClient.raiseLevel();
+    const ttl = 600_000;
+    const term = await formerClient.createLease('leased', 'order/7').tryAcquire({ ttl });
+    const limited = await formerClient.acquireLock('limited', { maxHold: ttl });
+    const extendBoth = async (): Promise<void> => {
+      const extended = await client.createLease('leased', 'order/7').extend({ ttl });
+      expect(extended).toMatchObject({ fencingToken: term?.fencingToken });
+      await limited.extend(ttl);
+    };
 
-  await expectUpgrades(running, extendBoth);
-  await extendBoth();
+    await expectUpgrades(running, extendBoth);
+    await extendBoth();
 
-  expect((await client.status()).level).toBe(6);
-  expect(await client.verify(limited)).toBe(true);
-  expect(await formerClient.createLease('leased', 'order/7').release()).toBe(true);
-  await expectEqualTables(running);
-});
+    expect((await client.status()).level).toBe(6);
+    expect(await client.verify(limited)).toBe(true);
+    expect(await formerClient.createLease('leased', 'order/7').release()).toBe(true);
+    await expectEqualTables(running);
+  },
+);
 
 it('a fleet of 0.2.0 is upgraded, rolled back and upgraded under load, and keeps its voters', async (context) => {
   const running = await startRelease(context, '0.2.0', ['d']);

@@ -25,6 +25,7 @@ const recorded = (): readonly (readonly string[])[] => [
   backupOf('0.3.0'),
   backupOf('0.4.0'),
   backupOf('0.5.0'),
+  backupOf('0.6.0'),
 ];
 
 export const backups: Target = {
