@@ -14,6 +14,7 @@ const programs = [
   'test/chaos/child/main',
   'test/chaos/child/thread/main',
   'test/last-release/main',
+  'test/side-by-side/main',
   'test/fuzz/main',
   'test/fuzz/worker/main',
   'bench/main',
