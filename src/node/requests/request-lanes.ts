@@ -1,6 +1,7 @@
 import { ChurnMap } from '../../commands/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import { BurstWindow } from './burst-window.ts';
+import { CommitPace } from './commit-pace.ts';
 
 export interface RequestLanesDeps<T> {
   readonly clock: Clock;
@@ -58,6 +59,9 @@ const activeMs = 1_000;
 /** Many lanes with a backlog each get at least this part of the fixed bound. */
 const sharesMax = 16;
 
+/** While commits are slow, the lanes with a backlog share this many times the higher fixed bound. */
+const slowCommitsFactor = 4;
+
 /**
  * Keeps a burst of one sender from delaying the others.
  *
@@ -74,7 +78,7 @@ const sharesMax = 16;
  * - A request that waits for a lock has had its first answer, and does not count. Heartbeats and queries use no lane.
  * - A lane does not depend on answers. After three seconds, a request is sent in any case, and does not count. So a slow cluster
  *   does not multiply the time of a burst, and a release gets past acquires that a leader with a full disk refuses.
- * - Larger batches are cheaper, so the fixed bound is higher while nobody else uses the cluster.
+ * - Larger batches are cheaper, so the fixed bound is higher while nobody else uses the cluster, and while commits are slow.
  *
  * Nothing is refused here. The limits on open requests bound the memory.
  */
@@ -89,6 +93,7 @@ export class RequestLanes<T> {
   /** When the table last answered a sender other than `#served`. */
   #otherServedAt = Number.NEGATIVE_INFINITY;
   readonly #window: BurstWindow;
+  readonly #pace = new CommitPace();
   /** The last request that was sent since `advance`. */
   #lastSent: T | undefined;
   #probe: Probe<T> | undefined;
@@ -127,6 +132,7 @@ export class RequestLanes<T> {
     if (lane !== this.#served) this.#otherServedAt = this.#servedAt;
     this.#served = lane;
     this.#servedAt = this.#deps.clock.now();
+    this.#pace.answered(this.#servedAt);
     const probe = this.#probe;
     if (probe === undefined) return;
     if (lane !== probe.bursts[0]) probe.othersAnswers += 1;
@@ -153,6 +159,7 @@ export class RequestLanes<T> {
 
   /** Sends the waiting requests for which there is room, and the overdue ones. Call it in each turn. */
   advance(): void {
+    if (this.#probe !== undefined || this.#backlogged.size > 0) this.#pace.waiting(this.#deps.clock.now());
     const bursts = [...this.#backlogged.values()];
     const burstWeight = bursts.length === 0 ? 0 : this.#fillAll();
     if (this.#lastSent !== undefined) this.#offerProbe(this.#lastSent, bursts, burstWeight);
@@ -173,7 +180,8 @@ export class RequestLanes<T> {
     const { clock, inProgressMax, aloneInProgressMax } = this.#deps;
     const now = clock.now();
     const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size + 1, sharesMax));
-    const windowShare = Math.floor(this.#window.size / this.#backlogged.size);
+    const windowMin = this.#pace.isSlow(now) ? slowCommitsFactor * aloneInProgressMax : 0;
+    const windowShare = Math.floor(Math.max(windowMin, this.#window.size) / this.#backlogged.size);
     let weight = 0;
     for (const [state, lane] of this.#backlogged) {
       const otherServedAt = lane === this.#served ? this.#otherServedAt : this.#servedAt;

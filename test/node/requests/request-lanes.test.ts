@@ -122,6 +122,26 @@ describe('the requests of one connection', () => {
     expect([early, overdue, node.turn()]).toEqual([[], ['1.2', '1.3', '1.4'], ['1.5']]);
   });
 
+  it.each([
+    ['a higher bound after two slow commits in a row', [400, 400], 50, 8],
+    ['the same bound after a single one', [50, 400], 50, 2],
+    ['the same bound if the node was busy during slow commits', [400, 400], 400, 2],
+  ])('have %s', (_, commitsMs, turnMs, expected) => {
+    const node = new Node(2, 2);
+    node.acquire(1, 1, 20);
+
+    for (const [round, commitMs] of commitsMs.entries()) {
+      node.turn();
+      for (let ms = 0; ms < commitMs; ms += turnMs) {
+        node.clock.pass(turnMs);
+        node.turn();
+      }
+      node.answer(1, [2 * round + 1, 2 * round + 2]);
+    }
+
+    expect(node.turn()).toHaveLength(expected);
+  });
+
   it('are not sent ahead of their turn to a new leader', () => {
     const node = new Node(1);
     node.acquire(1, 1, 3);
