@@ -77,3 +77,9 @@ export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'sessi
 
 /** The failure of a query whose answer nobody waits for any more. */
 export const withdrawnQuery: Failure = { code: 'CONNECTION', text: 'the query was withdrawn' };
+
+/** The refusal of new work at `limits.openRequests`. */
+export const nodeFull = (openRequestsMax: number): Failure => ({
+  code: 'OVERLOADED',
+  text: `${openRequestsMax} requests of this node wait for their answers already`,
+});

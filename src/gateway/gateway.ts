@@ -38,6 +38,8 @@ export interface Gateway {
    * moves to another cluster, which ends all its sessions. Submit an `abandon` only from `abandonLevel` on.
    */
   readonly level: number;
+  /** `limits.openRequests` of the node in this process. Absent for a client, whose node lets further requests wait. */
+  readonly openRequestsMax?: number | undefined;
   /** Whether a request would reach the cluster now. Absent if that is not known. */
   readonly route?: Route | undefined;
   /** Calls `changed` when `route` has changed, and when requests take another way: to another node, or another leader. */

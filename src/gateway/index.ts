@@ -60,6 +60,7 @@ export {
   mayBeCutOff,
   openFailures,
   withdrawnQuery,
+  nodeFull,
 } from './failure.ts';
 export {
   admissionNeedsLeader,

@@ -12,7 +12,7 @@ export interface AcquireMessage {
   readonly kind: AcquiredKind;
   /** When the request began to wait in a queue, in milliseconds since 1970. Undefined if it did not. */
   queuedAt: number | undefined;
-  /** The handle or the term of a lease, or null if the lock was busy and the call did not wait. */
+  /** Check `kind` first: it is a `LeaseTerm` for `lease`, and otherwise a handle. Null if the lock was busy and the call did not wait. */
   result?: unknown;
   error?: unknown;
 }

@@ -16,6 +16,7 @@ import {
   type AdminOutcome,
   type AdminRequest,
   diskLow,
+  nodeFull,
   type EventsQuery,
   type Failure,
   fullLeader,
@@ -326,12 +327,14 @@ export class Runtime implements Gateway {
     this.#pendingRequests.forgetOpening(nonce, listener);
   }
 
+  get openRequestsMax(): number {
+    return this.#options.limits.openRequestsMax;
+  }
+
+  /** A full disk comes first, because it also refuses work that has begun. */
   refusal(): Failure | undefined {
-    if (!this.#pendingRequests.hasRoom) {
-      const text = `${this.#options.limits.openRequestsMax} requests of this node wait for their answers already`;
-      return { code: 'OVERLOADED', text };
-    }
-    return this.isDiskLow ? diskLow(this.#options.nodeId) : undefined;
+    if (this.isDiskLow) return diskLow(this.#options.nodeId);
+    return this.#pendingRequests.hasRoom ? undefined : nodeFull(this.openRequestsMax);
   }
 
   /** `sender`: stands for the connection of the request, or by default for this process. Senders take turns. */

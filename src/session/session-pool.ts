@@ -1,11 +1,5 @@
 import type { RequestBody, SessionId } from '../commands/index.ts';
-import {
-  type LockError,
-  type LockOutcome,
-  OverloadedError,
-  SessionExpiredError,
-  ShuttingDownError,
-} from '../errors.ts';
+import { type LockError, type LockOutcome, SessionExpiredError, ShuttingDownError } from '../errors.ts';
 import {
   errorFor,
   type Failure,
@@ -13,6 +7,7 @@ import {
   type OutageSource,
   sealedCluster,
   waitingFleet,
+  withOutage,
 } from '../gateway/index.ts';
 import { LockMetrics } from '../metrics/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
@@ -21,6 +16,7 @@ import { LeftoverWarning } from './acquire/leftover-warning.ts';
 import { WaitSurveys } from './acquire/wait-survey.ts';
 import { Countdowns } from './countdown.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
+import type { Grant } from './holds/grant.ts';
 import type { HoldView } from './holds/hold-view.ts';
 import { canRaiseTtl } from './losses/diagnosis.ts';
 import { LossLog } from './losses/loss-log.ts';
@@ -31,6 +27,7 @@ import { afterDeliveries } from './requests/after-deliveries.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
 import type { PendingCall, TerminationCause } from './requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from './requests/request-session.ts';
+import { openCallsMax, RequestLimits } from './sending/request-limits.ts';
 import { SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
 import { marginOf } from './session-liveness.ts';
@@ -48,9 +45,6 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
   /** Logs losses, and that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
 }
-
-/** The most requests of one process without a final outcome. More are refused with `OVERLOADED`. */
-const openRequestsMax = 32_768;
 
 /**
  * While a request is open, such as a long wait, the cluster keeps its answers to all later requests of the same
@@ -74,6 +68,7 @@ export class SessionPool implements OutageSource {
   readonly leftovers: LeftoverWarning | undefined;
   readonly #options: SessionPoolOptions;
   readonly #sends: SendQueue<RequestSession>;
+  readonly #limits: RequestLimits;
   /** Sessions that may still exist in the cluster. */
   readonly #known = new Set<Session>();
   #current: Session | undefined;
@@ -109,11 +104,11 @@ export class SessionPool implements OutageSource {
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
     this.#losses = new LossLog({ clock, changes, logger, label });
-    const sessionFor = ({ body }: { readonly body: RequestBody }): Session | undefined =>
+    const sessionFor = ({ body }: { readonly body: RequestBody }): RequestSession | undefined =>
       this.#openOrNone(this.#sessionFor(body));
     const hasSession = (): boolean => this.#current?.isOpen === true;
     const emptied = (): void => this.#retireIdle();
-    const sends = new SendQueue<RequestSession>({ clock, changes, gateway, sessionFor, hasSession, emptied });
+    const sends = new SendQueue<RequestSession>({ clock, ttlMs, changes, gateway, sessionFor, hasSession, emptied });
     this.#sends = sends;
     const surveys = new WaitSurveys({ clock, gateway, sends });
     this.surveys = surveys;
@@ -133,14 +128,17 @@ export class SessionPool implements OutageSource {
     };
     const again: AcquisitionDeps['again'] = (acquisition, clusterId) => this.#restart(acquisition, clusterId);
     const isHolder = (owner: string): boolean => [...this.#known].some(({ grants }) => grants.isAnyHeldBy(owner));
-    this.#acquiring = { clock, gateway, changes, metrics, sends, surveys, isHolder, again };
+    const enteredBy = (body: RequestBody): Grant | undefined => this.#enteredBy(body);
+    this.#acquiring = { clock, gateway, changes, metrics, sends, surveys, isHolder, enteredBy, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
       clock,
       metrics,
-      waitersMax: openRequestsMax,
+      waitersMax: openCallsMax,
       acquire: (params, done) => this.#start(params, unmeasured, 0, done),
     });
+    const [requests, sharingCallers] = [() => this.#requests, () => this.#local.waiting];
+    this.#limits = new RequestLimits({ clock, gateway, requests, sharingCallers });
     if (logger === undefined || outage === undefined) return;
     if (options.isShared === true) this.leftovers = new LeftoverWarning(options, logger);
     this.#outage = new OutageWatch({
@@ -210,9 +208,14 @@ export class SessionPool implements OutageSource {
     return canRaiseTtl({ ttlMs: this.ttlMs, fleetTtlMs: this.#options.gateway.fleetTtlMs });
   }
 
-  /** Requests without a final answer. Counts all sessions: retired ones may have many waiters. */
+  /** Requests without a final answer, and the callers that wait to share a hold. */
   get openRequests(): number {
-    let open = this.#sends.size + this.#local.waiting;
+    return this.#requests + this.#local.waiting;
+  }
+
+  /** Counts all sessions: retired ones may have many waiters. */
+  get #requests(): number {
+    let open = this.#sends.size;
     for (const session of this.#known) if (session.isOpen) open += session.requests.open;
     return open;
   }
@@ -323,12 +326,14 @@ export class SessionPool implements OutageSource {
   }
 
   /** A reentrant acquire must use the session that has the owner's hold, even if new requests use another one. */
-  #enteredBy(body: RequestBody): Session | undefined {
+  #enteredBy(body: RequestBody): Grant | undefined {
     const request = body.kind === 'guarded' ? body.request : body;
     if (request.kind !== 'acquire-all' || !request.reenters || request.owner === undefined) return undefined;
-    const { owner } = request;
-    const name = nameOf(request);
-    return [...this.#known].find((session) => session.isOpen && session.grants.isHeldBy(owner, name));
+    for (const { isOpen, grants } of this.#known) {
+      const grant = isOpen ? grants.heldBy(request.owner, nameOf(request)) : undefined;
+      if (grant !== undefined) return grant;
+    }
+    return undefined;
   }
 
   /** The requests of a lapsed session go back to the front of the queue, the newest first, so that they keep their order. */
@@ -344,25 +349,27 @@ export class SessionPool implements OutageSource {
   #admit(waiter: Acquisition | ImmediateRequest, isFirst = false): void {
     this.#outage?.begin();
     const session = this.#sessionFor(waiter.body);
-    const refusal = this.#options.gateway.refusal();
-    if (this.#refusal !== undefined) waiter.refuse(this.#refusal);
-    else if (refusal !== undefined) waiter.refuse((outcome) => errorFor(refusal, { outcome }));
-    else if (this.openRequests >= openRequestsMax) {
-      const text = `more than ${openRequestsMax} requests of this process are open`;
-      waiter.refuse((outcome) => new OverloadedError(text, { outcome }));
-    } else {
-      const open = this.#openOrNone(session);
-      if (isFirst) this.#sends.addFirst(waiter);
-      else this.#sends.add(waiter, open);
-    }
+    if (this.#refusal !== undefined) return waiter.refuse(this.#refusal);
+    const refusal = this.#limits.refusalOf(waiter.body);
+    if (refusal !== undefined) return this.#refuseSoon(waiter, refusal);
+    const open = this.#openOrNone(session);
+    if (isFirst) this.#sends.addFirst(waiter);
+    else this.#sends.add(waiter, open);
   }
 
-  #sessionFor(body: RequestBody): Session | undefined {
-    return this.#enteredBy(body) ?? this.#usable();
+  /** The caller may retry at once. If the event loop did not run in between, nothing could end the cause of the refusal. */
+  #refuseSoon(waiter: Acquisition | ImmediateRequest, refusal: Failure): void {
+    const failure =
+      refusal.code === 'OVERLOADED' ? { ...refusal, text: withOutage(refusal.text, this.outage) } : refusal;
+    this.#options.clock.soon(() => waiter.refuse((outcome) => errorFor(failure, { outcome })));
+  }
+
+  #sessionFor(body: RequestBody): RequestSession | undefined {
+    return this.#enteredBy(body)?.session ?? this.#usable();
   }
 
   /** Returns the session if it is open. Without one, it opens one. */
-  #openOrNone(session: Session | undefined): Session | undefined {
+  #openOrNone(session: RequestSession | undefined): RequestSession | undefined {
     if (session === undefined) this.#open();
     return session?.isOpen === true ? session : undefined;
   }

@@ -173,7 +173,7 @@ export class Session implements AcquiringSession {
 
   ask(body: RequestBody, handler?: ReplyHandler, owner?: string): void {
     const { sends } = this.deps;
-    if (this.#termination !== undefined || !sends.isAnyAhead(body, owner)) return void this.send(body, handler);
+    if (this.#termination !== undefined || !sends.isAnyAhead({ body, owner })) return void this.send(body, handler);
     this.#unsent += 1;
     const begin = (): void => {
       this.#unsent -= 1;

@@ -236,7 +236,7 @@ export class GatewayRelay {
   #changedFacts(): GatewayFacts | undefined {
     if (this.#relayed === undefined) return undefined;
     const { gateway, stoppedBy } = this.#relayed;
-    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, route } = gateway;
+    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, openRequestsMax, route } = gateway;
     const former = this.#facts;
     let outage = former?.outage;
     if (this.#isOutageDue) {
@@ -249,6 +249,7 @@ export class GatewayRelay {
       isCrowded,
       isSealed,
       level,
+      openRequestsMax,
       route,
       refusal: gateway.refusal(),
       stoppedBy,

@@ -51,6 +51,7 @@ const noFacts: GatewayFacts = {
   isCrowded: undefined,
   isSealed: undefined,
   level: firstLevel,
+  openRequestsMax: undefined,
   route: undefined,
   refusal: undefined,
   stoppedBy: undefined,
@@ -114,6 +115,10 @@ export class ThreadGateway implements Gateway {
 
   get level(): number {
     return this.#facts.level;
+  }
+
+  get openRequestsMax(): number | undefined {
+    return this.#facts.openRequestsMax;
   }
 
   get route(): Route | undefined {

@@ -2,6 +2,7 @@ import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts
 import { mayShareErrorOf } from './flights.ts';
 import { checkSettled } from './leftovers.ts';
 import type { Process } from './process.ts';
+import { mayBeForced } from './hold-rules.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
 
 /** How to make a call, and what to do with its result. */
@@ -112,7 +113,9 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   const isSessionOver = mayCloseUnanswered(world, call) || world.mayLoseSession(call.process);
   const isUnconfirmed = isSessionOver && failure.message.includes('was not confirmed before its session ended');
   if (isUnconfirmed) journal.count('release that its session leaves unconfirmed');
-  if (!hasReason(world, call, code, isTimeUp || isUnconfirmed) && !world.calls.some(isShared)) {
+  const isMissed = hasMissedItsHold(world, call, failure);
+  if (isMissed) journal.count('reentry that misses its hold');
+  if (!isMissed && !hasReason(world, call, code, isTimeUp || isUnconfirmed) && !world.calls.some(isShared)) {
     journal.violate('wrong-error', `${call.name} (${call.kind}) has no reason to fail with ${code}`);
   }
   if (outcome === 'not-applied' && call.hasWorked && ['use', 'tick', 'flight'].includes(call.kind)) {
@@ -178,6 +181,17 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
     default:
       return false;
   }
+}
+
+/** Whether a reentry has failed because the hold that its error names is lost, or was released by all its handles. */
+function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
+  const token = /token (\d+)\)? was (?:lost before its|released before this) reentry/.exec(message)?.[1];
+  const handles = world.holds.filter((hold) => hold.process === call.process && String(hold.token) === token);
+  if (!call.terms.reentrant || handles.length === 0) return false;
+  const isOver = handles.every(({ isInUse }) => !isInUse);
+  return code === 'NOT_HELD'
+    ? isOver
+    : code === 'LOCK_LOST' && (isOver || handles.some((hold) => mayBeForced(world, hold)));
 }
 
 /** Whether the cluster can rightly count another hold or request for the owner of this call. A lost hold is none. */

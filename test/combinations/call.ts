@@ -59,6 +59,8 @@ export class Call {
   continuesWork = false;
   /** The hold that it upgrades or downgrades. */
   converted: { readonly isEnding: boolean } | undefined;
+  /** The hold that its owner was using when this reentrant acquire was called. */
+  enters: { readonly token: number } | undefined;
   readonly #journal: Journal;
   readonly #abort = new AbortController();
   #due: { readonly atMs: number; readonly rule: string } | undefined;

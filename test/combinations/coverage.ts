@@ -55,6 +55,7 @@ export const coverage: Coverage = {
     'thread ends in a block',
     'grant of several locks',
     'further turn',
+    'reentry that misses its hold',
     'downgrade',
     'slot was done',
     'result of another caller',

@@ -20,6 +20,8 @@ export function checkGrant(world: ScenarioWorld, hold: Hold, call: Call): void {
       `${hold.name} has no higher token than ${newer.hold.name}, which came before its call`,
     );
   }
+  if (call.enters !== undefined && call.enters.token !== hold.token)
+    journal.violate('stray-entry', `${hold.name} is a new hold, but was to enter that with token ${call.enters.token}`);
   grants.push(grant);
   world.leases.resolved(
     world.leases.begin({ kind: 'lock', name: hold.lock, id: undefined, from: world.now }),

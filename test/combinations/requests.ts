@@ -4,6 +4,7 @@ import type { CompositeHandle, LockHandle, LockProvider, LockRequest, ReentrantO
 import { type Call, failureOf } from './call.ts';
 import { abortCall, checkFailure, makeCall } from './call-rules.ts';
 import { close } from './closing.ts';
+import type { Hold } from './hold.ts';
 import { permitsMax } from './hold-rules.ts';
 import { keep, type LossReaction, Work } from './holder.ts';
 import type { Process } from './process.ts';
@@ -38,6 +39,7 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
     text: `${way} ${target} ${JSON.stringify(terms)}`,
     limitMs: way === 'try' || terms.timeout === 0 ? terms.timeout || world.ttlMs : terms.timeout,
     start: (started) => {
+      if (terms.reentrant) started.enters = world.holds.findLast((hold) => mayEnter(started, hold));
       const start = (): Promise<Outcome> => ways[way]({ world, call: started, target, work, onLost });
       return terms.isScoped && terms.owner !== undefined ? process.provider.withOwner(terms.owner, start) : start();
     },
@@ -49,6 +51,9 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
   });
   if (terms.endsWithHold) guard?.signal.addEventListener('abort', () => abortCall(world, call));
 }
+
+const mayEnter = ({ process, names, terms }: Call, hold: Hold): boolean =>
+  hold.process === process && hold.isInUse && hold.lock === names[0] && hold.call.terms.owner === terms.owner;
 
 /** The options of the step that its way and target allow. */
 function termsOf(step: Request, process: Process): Call['terms'] {

@@ -128,6 +128,7 @@ describe('a session with a request that stays open', () => {
     clock.pass(10);
 
     const next = a.acquire('other');
+    clock.pass(0);
 
     expect(next.summary).toBe('failed:OVERLOADED');
   });

@@ -45,6 +45,22 @@ describe.each(['client', 'node'])('a %s', (mode) => {
   });
 
   it.each([
+    { locks: 1, timeout: 500 },
+    { locks: 1, timeout: 0 },
+    { locks: 100, timeout: 500 },
+  ])('names the holder in 300 timeouts of $timeout ms at $locks locks', async ({ locks, timeout }) => {
+    const cluster = await start();
+    const [holder, provider] = [cluster.client('holder'), providerOf(cluster)];
+    await cluster.settle(Promise.all(Array.from({ length: locks }, (_, at) => holder.acquireLock(`x${at}`))));
+
+    const calls = Array.from({ length: 300 }, (_, at) => errorOf(provider.acquireLock(`x${at % locks}`, { timeout })));
+
+    expect(await cluster.settle(Promise.all(calls))).toMatchObject(
+      calls.map(() => ({ holders: [{ label: 'holder' }] })),
+    );
+  });
+
+  it.each([
     { networkDelay: 0, leftMs: 1 },
     { networkDelay: 1, leftMs: 100 },
   ])('that queued during a failover gets a lock $leftMs ms before its deadline', async ({ networkDelay, leftMs }) => {

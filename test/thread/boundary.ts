@@ -15,6 +15,8 @@ export const ttlMs = 10_000;
 export class ScriptedGateway implements Gateway {
   readonly level: number = firstLevel;
   fleetTtlMs: number | undefined;
+  openRequestsMax: number | undefined;
+  refused: ReturnType<Gateway['refusal']>;
   clusterId = 'first';
   route: Route = 'open';
   readonly queries: Query[] = [];
@@ -90,7 +92,10 @@ export class ScriptedGateway implements Gateway {
     this.queries.push(query);
   }
 
-  refusal(): undefined {}
+  refusal(): ReturnType<Gateway['refusal']> {
+    return this.refused;
+  }
+
   forget(): void {}
   watchHold(): void {}
   unwatchHold(): void {}

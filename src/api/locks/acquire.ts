@@ -94,23 +94,20 @@ export function acquireHandle<H>(
     (handle) => {
       if (handle !== null) return handle;
       const text = `${target.shown()} is held or waited for by others, and no time was given to wait`;
-      return refuseWithHolders(holdersOf(context, target, false), text);
+      return refuseWithHolders(holdersOf(context, target), text);
     },
     (error: unknown) => {
       // A caller that has waited behind others of this process has no request of its own that would know the holder.
       const isUnexplained =
         error instanceof TimeoutError && error.outcome === 'not-applied' && error.cause === undefined;
-      const report = isUnexplained && error.holders.length === 0 ? holdersOf(context, target, true) : undefined;
+      const report = isUnexplained && error.holders.length === 0 ? holdersOf(context, target) : undefined;
       return isUnexplained && report !== undefined ? refuseWithHolders(report, error.message) : rethrow(error);
     },
   );
 }
 
-const holdersOf = <H>(
-  { pool }: LockContext,
-  { name, parts }: AcquireTarget<H>,
-  hasTimedOut: boolean,
-): Promise<WaitReport> | undefined => pool.surveys.holdersOf(parts?.map((part) => part.name) ?? [name], hasTimedOut);
+const holdersOf = <H>({ pool }: LockContext, { name, parts }: AcquireTarget<H>): Promise<WaitReport> | undefined =>
+  pool.surveys.holdersOf(parts?.map((part) => part.name) ?? [name]);
 
 async function refuseWithHolders(report: Promise<WaitReport> | undefined, why: string): Promise<never> {
   const { text, holders } = accountOf(await report);

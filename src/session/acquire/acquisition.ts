@@ -1,5 +1,5 @@
-import type { Answer, HoldName, RequestBody, Sequence } from '../../commands/index.ts';
-import type { LockError } from '../../errors.ts';
+import { type Answer, answers, type HoldName, type RequestBody, type Sequence } from '../../commands/index.ts';
+import { type LockError, LockLostError, NotHeldError } from '../../errors.ts';
 import { type AcquiredKind, type AcquireEnd, heldKinds, type LockMetrics } from '../../metrics/index.ts';
 import type { Grant } from '../holds/grant.ts';
 import { GrantRequest } from '../holds/grant-request.ts';
@@ -7,9 +7,10 @@ import type { Grants, GrantTerms, OpenRequest } from '../holds/grants.ts';
 import type { Hold } from '../holds/hold.ts';
 import { HoldView } from '../holds/hold-view.ts';
 import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf } from '../requests/acquire-request.ts';
-import { errorForAnswer } from '../requests/answer-errors.ts';
+import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
+import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
 import type { WaitSurveys } from './wait-survey.ts';
 
 export interface AcquireParams {
@@ -41,6 +42,8 @@ export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' |
   readonly metrics: LockMetrics | undefined;
   /** Whether this owner holds a lock in this process. */
   readonly isHolder: (owner: string) => boolean;
+  /** The hold of this process that the request would enter again. */
+  readonly enteredBy: (request: AcquireRequest) => Grant | undefined;
   /** The request needs another session. It was sent in this cluster. */
   readonly again: (acquisition: Acquisition, clusterId: string | undefined) => void;
 }
@@ -53,10 +56,21 @@ interface Reentry {
 
 let calls = 0;
 
-/** One acquire of one or several locks, a steal or a take-over. */
+/**
+ * One acquire of one or several locks, a steal or a take-over.
+ *
+ * A reentrant acquire that is called while its owner holds the lock enters that hold, or fails. Otherwise:
+ *
+ *   1. The holder reads a value, and calls a function that enters the lock again to write it.
+ *   2. The hold is lost, and another process changes the value.
+ *   3. The request is granted as a new hold. Its token is the highest, so the stale write passes every fence.
+ */
 export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSession> implements OpenRequest {
   readonly request: AcquireRequest;
   readonly body: RequestBody;
+  /** The hold that it must enter, and the session of that hold. */
+  readonly enters: Grant | undefined;
+  readonly session: RequestSession | undefined;
   /** Higher for a later call. */
   readonly number: number = ++calls;
   readonly #params: AcquireParams;
@@ -81,6 +95,9 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     this.#deps = deps;
     this.#startedAt = startedAt;
     this.#done = done;
+    this.enters = deps.enteredBy(request);
+    this.session = this.enters?.session;
+    if (this.enters !== undefined) this.enters.entering = (this.enters.entering ?? new Set()).add(this);
   }
 
   get names(): readonly string[] {
@@ -104,7 +121,16 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return !this.continuesWork;
   }
 
+  /** The hold that it was to enter has ended. If that hold guards it, the cluster refuses it once it is sent. */
+  missedHold(): void {
+    const { enters } = this;
+    this.#deps.changes.tell(() => {
+      if (enters !== undefined && (this.isUnsent || !this.#isGuardedByItsHold)) this.fail(this.#missedError(enters));
+    });
+  }
+
   override queued(): void {
+    if (this.enters !== undefined) return this.missedHold();
     const { sent } = this;
     const { onQueued } = this.#params;
     if (sent !== undefined && !this.wasQueued) this.#deps.metrics?.queued();
@@ -118,8 +144,16 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   override over(over: SessionTermination): void {
-    if (over.hasLapsed && isRepeatable(this.request) && this.restart()) this.#deps.again(this, over.clusterId);
+    if (this.isUnsent && this.#isGuardedByItsHold && over.reason !== 'closed' && over.reason !== 'failed') {
+      return this.refuse(() => this.errorFor(answers.fenced(0)));
+    }
+    const mayRepeat = over.hasLapsed && this.enters === undefined && isRepeatable(this.request);
+    if (mayRepeat && this.restart()) this.#deps.again(this, over.clusterId);
     else super.over(over);
+  }
+
+  protected override settled(): void {
+    this.enters?.entering?.delete(this);
   }
 
   protected override prepare({ grants }: AcquiringSession): void {
@@ -147,15 +181,19 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
    * A reentry of a hold whose maximum hold time has passed in this process is of no use:
    *
    *   1. The deadline of caller A passes, and its handle is lost.
-   *   2. Before the cluster ends the hold, caller B of the same owner enters it.
+   *   2. Before the cluster ends the hold, caller B of the same owner calls, and enters it.
    *
    * B puts its reentry back, and asks again after the next heartbeat. Callers that asked again at once could keep the hold
    * alive by entering it in turns.
    */
   protected claim(session: AcquiringSession): AcquireOutcome<HoldView> | 'wait' | 'retry' {
-    const { request } = this;
+    const { request, enters } = this;
     if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
     for (const { grant } of this.#reentries) grant.checkDeadline();
+    if (enters !== undefined && (this.#reentries[0]?.grant !== enters || enters.cause !== undefined)) {
+      this.putBack();
+      return { kind: 'failed', error: this.#missedError(enters) };
+    }
     if (this.#reentries.some(isOverdue)) {
       this.putBack();
       return request.kind === 'acquire-all' && request.waits ? 'retry' : { kind: 'busy' };
@@ -207,6 +245,27 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   /** A request that has waited in the queue starts a hold of its own. */
   get #mayReenter(): boolean {
     return this.request.kind === 'acquire-all' && this.request.reenters && !this.wasQueued;
+  }
+
+  get #isGuardedByItsHold(): boolean {
+    return this.enters !== undefined && this.#params.guard?.token === this.enters.token;
+  }
+
+  #missedError(hold: Grant): LockError {
+    const outcome = this.isUnsent ? 'not-applied' : 'unknown';
+    if (this.isUnsent && this.#isGuardedByItsHold) return this.errorFor(answers.fenced(0));
+    if (hold.cause === undefined && !hold.hasHolders) {
+      return new NotHeldError(
+        `${shownHold(hold)} was released before this reentry arrived. Await a reentry before the release`,
+        { outcome },
+      );
+    }
+    const { reason, text, by } = hold.cause ?? unknownHold;
+    return new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), {
+      reason,
+      by,
+      outcome,
+    });
   }
 
   #enter(grants: Grants, hold: HoldName, terms: GrantTerms): Reentry {

@@ -1,4 +1,4 @@
-import type { Gateway } from '../../gateway/index.ts';
+import { ChurnMap } from '../../commands/index.ts';
 import { RecentAmounts } from '../../platform/index.ts';
 import type { AskPosition, WaitReport } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
@@ -9,14 +9,29 @@ const locksMax = 8;
 /** How long a refused call waits to learn who holds the lock, in milliseconds. */
 const answerMs = 10;
 
-/** The most open queries of a process, and the most timeouts within one to two seconds that do not count as load. */
-const quietMax = 64;
+/** The most locks that a process asks for at a time. Without answers, the queries would pile up. */
+const openMax = 1_024;
 
-/** Finds out what calls have waited for. That only adds to their errors, so nothing is asked under load. */
+/** A position costs a query of its own and a scan of the queue. So only this many timeouts get one within one to two seconds. */
+const positionsMax = 64;
+
+/** What has not arrived yet is missing. */
+interface Survey extends WaitReport {
+  readonly locks: unknown[];
+  position: number | undefined;
+}
+
+type LockListener = (locks: readonly unknown[]) => void;
+
+/**
+ * Finds out what calls have waited for. That only adds to their errors, so nothing is asked in an overload. Calls for one lock share
+ * the query that is under way.
+ */
 export class WaitSurveys {
   readonly #deps: Pick<SessionDeps, 'gateway' | 'clock' | 'sends'>;
   readonly #timeouts: RecentAmounts;
-  #open = 0;
+  /** By name of the lock. */
+  readonly #open = new ChurnMap<string, LockListener[]>();
 
   constructor(deps: Pick<SessionDeps, 'gateway' | 'clock' | 'sends'>) {
     this.#deps = deps;
@@ -25,67 +40,56 @@ export class WaitSurveys {
 
   /** For a request that is about to be withdrawn. */
   atTimeout(names: readonly string[], askPosition: AskPosition): WaitReport | undefined {
-    return this.#areTimeoutsRare() ? this.#survey(names, askPosition) : undefined;
+    this.#timeouts.add(1);
+    if (this.#deps.sends.isBackedUp) return undefined;
+    const survey: Survey = { locks: [], position: undefined };
+    if (this.#timeouts.sum <= positionsMax) {
+      askPosition((outcome) => {
+        if (outcome.ok && typeof outcome.value === 'number') survey.position = outcome.value;
+      });
+    }
+    this.#addLocks(survey, names);
+    return survey;
   }
 
-  /** Asks who holds these locks. Resolves after 10 ms at the latest. `hasTimedOut`: otherwise the call was not to wait. */
-  holdersOf(names: readonly string[], hasTimedOut: boolean): Promise<WaitReport> | undefined {
-    if (hasTimedOut && !this.#areTimeoutsRare()) return undefined;
-    let done = (): void => undefined;
-    const survey = this.#survey(names, undefined, () => done());
-    if (survey === undefined) return undefined;
+  /** Asks who holds these locks. Resolves after 10 ms at the latest. */
+  holdersOf(names: readonly string[]): Promise<WaitReport> | undefined {
+    if (this.#deps.sends.isBackedUp) return undefined;
     return new Promise((resolve) => {
+      const survey: Survey = { locks: [], position: undefined };
       const timer = this.#deps.clock.after(answerMs, () => resolve(survey));
-      done = (): void => {
+      this.#addLocks(survey, names, () => {
         timer.cancel();
         resolve(survey);
-      };
+      });
     });
   }
 
-  /** Counts a timeout. */
-  #areTimeoutsRare(): boolean {
-    this.#timeouts.add(1);
-    return this.#timeouts.sum <= quietMax;
-  }
-
-  #survey(names: readonly string[], askPosition: AskPosition | undefined, done?: () => void): WaitSurvey | undefined {
-    const { gateway, sends } = this.#deps;
+  /** Calls `done` when all locks are answered. */
+  #addLocks(survey: Survey, names: readonly string[], done?: () => void): void {
     const asked = names.slice(0, locksMax);
-    if (sends.isBackedUp || this.#open + asked.length > quietMax) return undefined;
-    this.#open += asked.length;
-    return new WaitSurvey(gateway, asked, askPosition, () => {
-      this.#open -= asked.length;
-      done?.();
-    });
-  }
-}
-
-/** Asks the node who holds the locks of a request, and for its queue position. What has not arrived yet is missing. */
-class WaitSurvey implements WaitReport {
-  readonly #locks: unknown[] = [];
-  #position: unknown;
-
-  /** `askPosition`: absent for a request that is not in a queue. Calls `done` when all locks are answered. */
-  constructor(gateway: Gateway, names: readonly string[], askPosition: AskPosition | undefined, done: () => void) {
-    let missing = names.length;
-    askPosition?.((outcome) => {
-      if (outcome.ok) this.#position = outcome.value;
-    });
-    for (const name of names) {
-      gateway.query({ kind: 'list', prefix: name, limit: 0, after: undefined, consistency: 'local' }, (outcome) => {
-        if (outcome.ok && Array.isArray(outcome.value)) this.#locks.push(...outcome.value);
+    let missing = asked.length;
+    for (const name of asked) {
+      this.#ask(name, (locks) => {
+        survey.locks.push(...locks);
         missing -= 1;
-        if (missing === 0) done();
+        if (missing === 0) done?.();
       });
     }
   }
 
-  get locks(): readonly unknown[] {
-    return this.#locks;
-  }
-
-  get position(): number | undefined {
-    return typeof this.#position === 'number' ? this.#position : undefined;
+  #ask(name: string, listener: LockListener): void {
+    const sharing = this.#open.get(name);
+    if (sharing !== undefined) return void sharing.push(listener);
+    if (this.#open.size >= openMax) return listener([]);
+    const listeners = [listener];
+    this.#open.set(name, listeners);
+    this.#deps.gateway.query(
+      { kind: 'list', prefix: name, limit: 0, after: undefined, consistency: 'local' },
+      (outcome) => {
+        this.#open.delete(name);
+        for (const each of listeners) each(outcome.ok && Array.isArray(outcome.value) ? outcome.value : []);
+      },
+    );
   }
 }

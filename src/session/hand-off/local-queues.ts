@@ -28,21 +28,24 @@ export class LocalQueues {
     return this.#waiting;
   }
 
-  /** Starts an acquire. `done` is called once; within this call only if the request is refused. */
+  /** Starts an acquire. `done` is called once; within this call only if the provider is closed. */
   acquire(params: AcquireParams, done: (outcome: AcquireOutcome) => void, startedAt: number): LocalWaiter {
     const { clock, metrics, waitersMax } = this.#deps;
+    const isRefused = this.#waiting >= waitersMax;
     const waiter = new LocalWaiter(params, {
       clock,
       metrics,
       startedAt,
       done: (outcome) => {
         this.#waiting -= 1;
-        done(outcome);
+        // The event loop must run before the caller can retry.
+        if (isRefused) clock.soon(() => done(outcome));
+        else done(outcome);
       },
       leave: (leaver, why) => this.#queueOf(params.request).leave(leaver, why),
     });
     this.#waiting += 1;
-    if (this.#waiting <= waitersMax) this.#queueOf(params.request).join(waiter);
+    if (!isRefused) this.#queueOf(params.request).join(waiter);
     else {
       const error = new OverloadedError(`more than ${waitersMax} callers of this process wait for shared holds`);
       waiter.settle({ kind: 'failed', error });

@@ -13,7 +13,7 @@ import type {
   WaitReport,
 } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
-import type { Ticketed } from '../sending/send-queue.ts';
+import type { Sendable } from '../sending/send-queue.ts';
 import { uptimeEveryMsAtGrant } from '../session-liveness.ts';
 import type { StateChanges } from '../state-changes.ts';
 
@@ -70,7 +70,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
 {
   /** Whether the cluster has said that the request waits, since it was last sent. */
   protected wasQueued = false;
-  ticket: Ticketed['ticket'];
+  inFlight: Sendable['inFlight'];
   /** When the request is given up, on the monotonic clock. */
   readonly deadline: number | undefined;
   readonly #deps: Pick<SessionDeps, 'clock' | 'sends'>;
@@ -132,7 +132,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   get unsent(): Failure | undefined {
-    return this.isUnsent && this.#ungranted === 'not-applied' ? this.#deps.sends.delay : undefined;
+    return this.isUnsent && this.#ungranted === 'not-applied' ? this.#deps.sends.delayOf(this) : undefined;
   }
 
   /** Sends the request, unless it was given up. */
@@ -153,11 +153,11 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   giveUp(why: AbandonReason): void {
     this.#changes.make(() => {
       const stage = this.#stage;
-      const { sends } = this.#deps;
-      sends.givenUp(this);
+      const delay = this.unsent;
+      this.#deps.sends.givenUp(this);
       if (stage.kind === 'sent') return this.#cancel(stage, why);
       if (stage.kind === 'unsent') {
-        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, unsent: this.unsent });
+        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, unsent: delay });
       }
       if (stage.kind !== 'granted' && stage.kind !== 'retrying' && stage.kind !== 'withdrawn') return;
       stage.session.unpark(this);

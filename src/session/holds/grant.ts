@@ -55,6 +55,8 @@ export class Grant implements ConvertedGrant {
   /** As the holder may use it. */
   mode: Mode = 'X';
   conversions: Conversions | undefined;
+  /** The reentrant acquires that were called while it was held, and have no outcome yet. */
+  entering: Set<{ missedHold(): void }> | undefined;
   readonly #registry: GrantRegistry;
   #token: number;
   #owner: string | undefined;
@@ -242,6 +244,8 @@ export class Grant implements ConvertedGrant {
     this.#unused = 0;
     for (const view of lost) this.remove(view);
     for (const view of lost) view.lose(cause, by);
+    // A session ends its requests itself.
+    if (by !== 'session') for (const each of this.entering ?? []) each.missedHold();
     if (by === 'holder') return this.#giveUp(reentries);
     this.#setUnreported(false);
     this.#leave(reentries);

@@ -50,8 +50,10 @@ export class Grants implements GrantRegistry {
     return this.#byToken.get(token);
   }
 
-  isHeldBy(owner: string, name: string): boolean {
-    return this.#enterable.get(name)?.owner === owner;
+  /** The grant that a reentrant acquire of this owner would enter. */
+  heldBy(owner: string, name: string): Grant | undefined {
+    const grant = this.#enterable.get(name);
+    return grant?.owner === owner ? grant : undefined;
   }
 
   isAnyHeldBy(owner: string): boolean {

@@ -5,7 +5,7 @@ import { afterEffect } from '../requests/after-effect.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { ReplyHandler, SessionTermination } from '../requests/reply-handler.ts';
 import type { RequestSession } from '../requests/request-session.ts';
-import type { Ticketed } from '../sending/send-queue.ts';
+import type { Sendable } from '../sending/send-queue.ts';
 import type { Grant } from './grant.ts';
 
 /** The outcome of `proclaim`: undefined once the cluster has confirmed the value, or an error. */
@@ -36,7 +36,7 @@ interface Caller {
  * enter the log before an earlier one. Of the values that arrive meanwhile, only the last is sent.
  */
 export class Proclamations implements ReplyHandler {
-  ticket: Ticketed['ticket'];
+  inFlight: Sendable['inFlight'];
   /** A hold has only one such request at a time. */
   readonly isPatient = true;
   readonly #hold: ProclaimingHold;
@@ -62,8 +62,9 @@ export class Proclamations implements ReplyHandler {
     const { changes, sends, outage } = this.session.deps;
     const withdraw = (): Failure | undefined => {
       if (!this.#unsent.delete(caller)) return undefined;
+      const delay = sends.delayOf(this);
       if (this.#unsent.size === 0 && this.#underWay === undefined) changes.make(() => sends.givenUp(this));
-      return outage?.() ?? sends.delay;
+      return outage?.() ?? delay;
     };
     const settle = changes.firstOutcome(done, limitMs, () => {
       const text = `the value of ${shownHold(this.#hold.grant)} was not confirmed within ${limitMs} ms`;

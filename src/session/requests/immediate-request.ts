@@ -2,7 +2,7 @@ import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.
 import type { LockError, LockOutcome } from '../../errors.ts';
 import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
 import { type Timer, withoutStack } from '../../platform/index.ts';
-import type { Ticketed } from '../sending/send-queue.ts';
+import type { Sendable } from '../sending/send-queue.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
 import type { RequestSession, SessionDeps } from './request-session.ts';
 
@@ -49,7 +49,7 @@ export class ImmediateRequest implements ReplyHandler {
   readonly body: RequestBody;
   readonly deadline: number;
   readonly isPatient: boolean | undefined;
-  ticket: Ticketed['ticket'];
+  inFlight: Sendable['inFlight'];
   readonly #deps: SessionDeps;
   readonly #timer: Timer;
   readonly #isOutdated: ImmediateRequestParams['isOutdated'];
@@ -84,10 +84,11 @@ export class ImmediateRequest implements ReplyHandler {
   /** Drops the request if it has not left this process, and returns why it has not. One that was sent goes on. */
   withdraw(): Failure | undefined {
     const { changes, sends, outage } = this.#deps;
+    const delay = this.#isSent ? undefined : sends.delayOf(this);
     changes.make(() => sends.givenUp(this));
-    if (this.#isSent) return undefined;
+    if (delay === undefined) return undefined;
     this.#timer.cancel();
-    return outage?.() ?? sends.delay;
+    return outage?.() ?? delay;
   }
 
   refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void {

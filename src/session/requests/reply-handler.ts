@@ -1,7 +1,7 @@
 import type { Answer, Attribution } from '../../commands/index.ts';
 import type { LockError, LockLostError, LockOutcome, LossReason } from '../../errors.ts';
 import type { Failure, QueryOutcome } from '../../gateway/index.ts';
-import type { Ticketed } from '../sending/send-queue.ts';
+import type { Sendable } from '../sending/send-queue.ts';
 
 /** Why a hold or a session has ended. */
 export interface TerminationCause {
@@ -35,7 +35,7 @@ export interface SessionWait {
 }
 
 /** Receives the answers to one request. */
-export interface ReplyHandler extends SessionWait, Ticketed {
+export interface ReplyHandler extends SessionWait, Sendable {
   /** A token is not enough for it: it needs the terms of the hold, which only its own answer has. */
   readonly needsTerms?: boolean;
   /** If this process ends the session, it still waits for its answer, until the cluster has ended the session too. */

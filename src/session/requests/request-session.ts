@@ -58,8 +58,8 @@ export interface RequestSession {
    */
   send(body: RequestBody, handler?: ReplyHandler): Sequence;
   /**
-   * Sends a request about a hold that must not be dropped, such as its release. It waits only for earlier requests with the same
-   * name, or with `owner`, which is that of the hold.
+   * Sends a request about a hold that must not be dropped, such as its release. It waits only for earlier requests that
+   * depend on that hold. Later acquires of its lock or its `owner` stay behind it.
    */
   ask(body: RequestBody, handler?: ReplyHandler, owner?: string): void;
   /** Withdraws a request. Its handler still gets a final answer, which can be a grant. */

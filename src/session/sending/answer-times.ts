@@ -37,9 +37,8 @@ export class AnswerTimes {
     return Math.min(this.#medianMs ?? 0, samples.at(-1) ?? 0);
   }
 
-  /** What a request needs to be answered in all likelihood: the typical time, with the part that is spent in queues doubled. */
-  get neededMs(): number {
-    return 2 * this.typicalMs - Math.min(this.typicalMs, this.shortestMs);
+  get reroutedAt(): number {
+    return this.#reroutedAt;
   }
 
   rerouted(now: number): void {

@@ -3,8 +3,11 @@ import type { PlainBody, RequestBody, WriteBody } from '../../commands/index.ts'
 const kindOf = (body: RequestBody): (PlainBody | WriteBody)['kind'] =>
   body.kind === 'guarded' ? body.request.kind : body.kind;
 
-/** Whether the request keeps, completes or ends something that is held, and so must not wait behind new work. */
-export function isUrgent(body: RequestBody): boolean {
+/**
+ * Requests of one priority do not wait behind those of another. `urgent`: it keeps, completes or ends something that is held.
+ * `write`: a holder stores a value. Writes can be many, so they are kept apart from urgent requests too.
+ */
+export function priorityOf(body: RequestBody): 'urgent' | 'write' | 'new-work' {
   switch (kindOf(body)) {
     case 'extend-lease':
     case 'release-lease':
@@ -12,9 +15,12 @@ export function isUrgent(body: RequestBody): boolean {
     case 'force-release':
     case 'request-revoke':
     case 'end-session':
-      return true;
+      return 'urgent';
+    case 'write':
+    case 'proclaim':
+      return 'write';
     default:
-      return false;
+      return 'new-work';
   }
 }
 

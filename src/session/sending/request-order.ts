@@ -1,67 +1,173 @@
-import { ChurnMap, type Linked, LinkedQueue, type RequestBody, type WriteBody } from '../../commands/index.ts';
+import {
+  ChurnMap,
+  type HoldName,
+  type Linked,
+  LinkedQueue,
+  type RequestBody,
+  type WriteBody,
+} from '../../commands/index.ts';
+
+/** What decides the order of a request. */
+export interface OrderedRequest {
+  readonly body: RequestBody;
+  /** The owner of the hold that it is about. */
+  readonly owner?: string | undefined;
+  /** The hold that it enters again. */
+  readonly enters?: HoldName | undefined;
+}
+
+/** Where a waiting request stands among the others. */
+export interface Position<T> {
+  /** Lower for a request that comes earlier. */
+  readonly rank: number;
+  readonly places: readonly Place<T>[];
+  /** It must not overtake a request that has one of these keys. */
+  readonly follows: readonly string[];
+}
 
 /** The place of a request among those with one key. */
-export interface Place<T> extends Linked<Place<T>> {
-  readonly request: T;
+interface Place<T> extends Linked<Place<T>> {
+  readonly waiting: T;
   readonly key: string;
   readonly queue: LinkedQueue<Place<T>>;
 }
 
-/** Keeps the order of waiting requests that have a name, a guard or an owner in common. */
-export class RequestOrder<T extends { readonly places: readonly Place<T>[] }> {
-  readonly #queues = new ChurnMap<string, LinkedQueue<Place<T>>>();
+export const noPosition: Position<never> = { rank: 0, places: [], follows: [] };
 
-  /** Whether a request with one of these keys waits. */
-  hasAny(keys: readonly string[]): boolean {
-    return keys.some((key) => this.#queues.has(key));
+/**
+ * Keeps the order of waiting requests that depend on each other. Each request has *keys* for what it touches: its locks, its
+ * owner, its hold and its register. It follows the earlier requests with which it shares a key.
+ *
+ * The exception is a holder's request, such as a release or a write. It follows only those about the same hold or register, and
+ * those that concern all holds of its lock. So the release of a permit passes the acquires of other permits, but a later acquire
+ * does not pass that release.
+ */
+export class RequestOrder<T extends { readonly position: Position<T> }> {
+  readonly #queues = new ChurnMap<string, LinkedQueue<Place<T>>>();
+  #added = 0;
+
+  /** Whether a request waits that this new one must not overtake. */
+  isAnyAhead(request: OrderedRequest): boolean {
+    return (keysFollowedByHolder(request.body) ?? keysOf(request)).some((key) => this.#queues.has(key));
   }
 
-  add(request: T, keys: readonly string[], how: 'push' | 'unshift'): readonly Place<T>[] {
-    return keys.map((key) => {
+  add(waiting: T, request: OrderedRequest, how: 'push' | 'unshift'): Position<T> {
+    const keys = keysOf(request);
+    const places = keys.map((key) => {
       const queue = this.#queues.get(key) ?? new LinkedQueue<Place<T>>();
       if (queue.length === 0) this.#queues.set(key, queue);
-      const place = { request, key, queue, ahead: undefined, behind: undefined };
+      const place = { waiting, key, queue, ahead: undefined, behind: undefined };
       queue[how](place);
       return place;
     });
+    this.#added += 1;
+    const rank = how === 'push' ? this.#added : -this.#added;
+    return { rank, places, follows: keysFollowedByHolder(request.body) ?? keys };
   }
 
-  remove({ places }: T): void {
-    for (const place of places) {
-      place.queue.remove(place);
-      if (place.queue.length === 0) this.#queues.delete(place.key);
+  /** Returns the requests that may have waited only for this one. */
+  remove({ position }: T): readonly T[] {
+    const next: T[] = [];
+    for (const place of position.places) {
+      const { queue, key } = place;
+      if (isLockWide(key) && queue.head === place) this.#collectFollowers(place, next);
+      queue.remove(place);
+      if (queue.head === undefined) this.#queues.delete(key);
+      else next.push(queue.head.waiting);
     }
+    return next;
   }
 
   /** The request itself if it may leave now. Otherwise one that may, and that must leave before it. */
-  firstFor(request: T): T {
-    let first = request;
-    for (let ahead = aheadOf(first); ahead !== undefined; ahead = aheadOf(first)) first = ahead;
+  firstFor(waiting: T): T {
+    let first = waiting;
+    for (let ahead = this.#aheadOf(first); ahead !== undefined; ahead = this.#aheadOf(first)) first = ahead;
     return first;
+  }
+
+  #aheadOf({ position }: T): T | undefined {
+    for (const key of position.follows) {
+      const head = this.#queues.get(key)?.head?.waiting;
+      if (head !== undefined && head.position.rank < position.rank) return head;
+    }
+    return undefined;
+  }
+
+  /** Holders' requests follow a lock-wide key without having it. So they are found by name, up to the next request with that key. */
+  #collectFollowers({ waiting, key, behind }: Place<T>, followers: T[]): void {
+    const name = key.slice(0, key.indexOf('\n'));
+    let place = waiting.position.places.find((each) => each.key === name)?.behind;
+    for (; place !== undefined && place.waiting !== behind?.waiting; place = place.behind)
+      followers.push(place.waiting);
   }
 }
 
-function aheadOf<T extends { readonly places: readonly Place<T>[] }>(request: T): T | undefined {
-  for (const { queue } of request.places) if (queue.head?.request !== request) return queue.head?.request;
-  return undefined;
+// The key of a lock is its name. Names have no control characters, so no two kinds of keys are ever equal.
+const ownerKey = (owner: string): string => `\nowner ${owner}`;
+const registerKey = (register: string): string => `\nregister ${register}`;
+const holdKey = ({ name, token }: HoldName): string => `${name}\n${token}`;
+/** Of a request that can change any hold of the lock, such as a forced release. */
+const anyHoldKey = (name: string): string => `${name}\n*`;
+/** The requests of a lease do not name its token, which can be the guard of a write. */
+const leaseKey = (name: string): string => `${name}\nlease*`;
+
+const isLockWide = (key: string): boolean => key.endsWith('*') && key.indexOf('\n') > 0;
+
+function keysOf({ body, owner, enters }: OrderedRequest): readonly string[] {
+  const keys = keysOfBody(body);
+  if (owner !== undefined) keys.push(ownerKey(owner));
+  if (enters !== undefined) keys.push(holdKey(enters));
+  return keys;
 }
 
-/** `owner`: that of the hold which the request is about. Names have no control characters, so an owner equals no name. */
-export function keysOf(body: RequestBody | WriteBody, owner?: string): readonly string[] {
-  if (owner !== undefined) return [...keysOf(body), `\n${owner}`];
+/** A lock-wide key comes before the name, because `remove` needs the place of the name to find its followers. */
+function keysOfBody(body: RequestBody | WriteBody): string[] {
   switch (body.kind) {
     case 'guarded':
-      return [body.guard.name, ...keysOf(body.request)];
+      return [...keysOfBody(body.request), body.guard.name, holdKey(body.guard)];
+    case 'acquire':
+      return [body.name];
     case 'acquire-all': {
       const names = body.parts.map(({ name }) => name);
-      return body.owner === undefined ? names : [...names, `\n${body.owner}`];
+      return body.owner === undefined ? names : [...names, ownerKey(body.owner)];
     }
     case 'write':
-      return [body.register];
+      return [registerKey(body.register), body.register];
+    case 'take-lease':
+    case 'extend-lease':
+    case 'release-lease':
+      return [leaseKey(body.name), body.name];
+    case 'steal':
+    case 'take-over':
+    case 'force-release':
+    case 'request-revoke':
+    case 'limit':
+      return [anyHoldKey(body.name), body.name];
     case 'cancel':
     case 'end-session':
       return [];
     default:
-      return [body.name];
+      return [body.name, holdKey(body)];
+  }
+}
+
+/** Undefined unless this is a holder's request. */
+function keysFollowedByHolder(body: RequestBody): readonly string[] | undefined {
+  switch (body.kind) {
+    case 'release':
+    case 'abandon':
+    case 'extend':
+    case 'downgrade':
+    case 'begun':
+    case 'proclaim':
+    case 'publish':
+      return [holdKey(body), anyHoldKey(body.name)];
+    case 'guarded': {
+      const { guard, request } = body;
+      if (request.kind !== 'write') return undefined;
+      return [holdKey(guard), anyHoldKey(guard.name), leaseKey(guard.name), registerKey(request.register)];
+    }
+    default:
+      return undefined;
   }
 }

@@ -1,11 +1,11 @@
 import { type Linked, LinkedQueue } from '../../commands/index.ts';
-import { AnswerTimes } from './answer-times.ts';
+import type { AnswerTimes } from './answer-times.ts';
 
 /** A request that was sent and has had no answer yet. */
 export interface Unanswered extends Linked<Unanswered> {
   readonly sentAt: number;
-  /** When its caller gives up; infinite if that is not known. */
-  readonly deadline: number;
+  /** How long its caller waits in all; infinite while that is not known. */
+  patienceMs: number;
   /** How many requests were unanswered when it was sent, with this one. */
   readonly count: number;
   /** False once it takes no room. */
@@ -13,44 +13,59 @@ export interface Unanswered extends Linked<Unanswered> {
   isGivenUp: boolean;
 }
 
-/** Only callers that give up bring the window below this size. So few requests hardly delay each other. */
-const sizeMin = 16;
+/** So few requests hardly delay each other. Their latency is that of the cluster itself. */
+const few = 4;
 
 /**
- * An answer is timely within this many times the time of one in the smallest window, or within `timelyMsMin`. With more,
- * releases wait longer behind a burst. With less, the cluster runs out of work between two answers, or after a garbage collection.
+ * An answer is timely within this many times the base latency, or within `timelyMsMin`. With more, releases wait longer behind
+ * a burst. With less, the cluster runs out of work between two answers, or after a garbage collection.
  */
 const slowdownMax = 3;
 const timelyMsMin = 250;
 
-/** A signal has no known deadline, so no caller is expected to have more milliseconds than this. */
-const patienceMsMax = 1_000;
+/** Sending stops while callers have given up this part of the unanswered requests. With less, one slow write would stop it. */
+const givenUpShareMax = 0.25;
 
-/** Up to this many times the time in the smallest window, a smaller window would not help. */
-const jitterMax = 1.25;
+/** The window grows only while answers take less than this part of a caller's patience, and of the TTL that heartbeats have. */
+const latencyShareMax = { ofPatience: 0.75, ofTtl: 0.2 };
 
 /** A burst begins with so many requests: `perMs` for each millisecond that an answer takes, so that distance does not slow it. */
 const first = { min: 256, perMs: 50 };
 
 /**
- * How many unanswered requests a process may have: as many as the cluster answers in time.
+ * An adaptive concurrency limit: how many unanswered requests a process may have.
+ *
+ * A long wait alone does not show an overload. A ferry that leaves once an hour is slow, but takes everybody who waits. It is
+ * overloaded only if passengers watch several ferries leave without them. A slow disk is such a ferry: the cluster is silent
+ * during a write, and then answers all its requests together. So a silence raises the *base latency*, and any faster answer
+ * lowers it. An answer that takes several times as long has queued behind other requests.
  *
  * Say that 250 ms are timely. If 1,000 requests were unanswered and one took 125 ms, the window grows to 2,000. If it took
- * 500 ms, the window shrinks to 500. If answers are still slow in the smallest window, the cluster is slow whatever this process
- * sends. More time then counts as timely, and the window grows again.
+ * 500 ms, the window shrinks to 500.
  *
- * Even the smallest window is too much if hundreds of processes share the cluster. Their callers then give up before the answer. Each such caller
- * halves the window, down to one request, and each late answer that is still awaited adds one.
+ * A process cannot see a queue if it has few requests in it, or if the cluster has stalled. The second sign of harm is therefore
+ * that callers give up before their answers. That halves the window, and nothing is sent until those requests are answered.
  */
 export class RequestWindow {
   readonly #times: AnswerTimes;
+  readonly #ttlMs: number;
   readonly #unanswered = new LinkedQueue<Unanswered>();
-  /** Of the requests that had no more than the smallest window beside them, and of those that were far faster still. */
-  readonly #baseTimes = new AnswerTimes();
+  /** How many of them are given up. */
+  #givenUp = 0;
   #size = first.min;
+  /** Until then, a burst may exceed the size, because its first answers cannot have raised it yet. */
+  #burstUntil = Number.NEGATIVE_INFINITY;
+  #baseMs = 0;
   #wasTimely = true;
+  /** Whether an answer was late since calls began to wait. */
+  #hasQueued = false;
+  #answeredAt = Number.NEGATIVE_INFINITY;
+  #halvedAt = Number.NEGATIVE_INFINITY;
+  /** The last silence that was too long to be timely. */
+  #stall = { from: Number.NEGATIVE_INFINITY, to: Number.NEGATIVE_INFINITY };
 
-  constructor(times: AnswerTimes) {
+  constructor(times: AnswerTimes, ttlMs: number) {
+    this.#ttlMs = ttlMs;
     this.#times = times;
   }
 
@@ -60,36 +75,63 @@ export class RequestWindow {
 
   /** It does not wait for a late answer to shrink it, because the backlog would go on growing until then. */
   isFull(now: number): boolean {
-    const count = this.#unanswered.length;
-    if (count >= this.#size) return true;
-    const oldest = this.#unanswered.head;
-    return count >= sizeMin && oldest !== undefined && now - oldest.sentAt > this.#timelyMsOf(oldest);
+    const { length, head } = this.#unanswered;
+    const burstSize = now < this.#burstUntil ? first.perMs * this.#times.shortestMs : 0;
+    if (length >= Math.max(this.#size, burstSize) || this.#areManyGivenUp) return true;
+    return length > few && head !== undefined && now - head.sentAt > timelyMsFor(this.#baseMsAt(now));
   }
 
-  /** For how long the oldest request has been unanswered; 0 without one. */
-  longestWaitMs(now: number): number {
-    return now - (this.#unanswered.head?.sentAt ?? now);
+  /** Whether requests are under way, and the last sign was that they are too many. */
+  get isCongested(): boolean {
+    return !this.#wasTimely && !this.isEmpty;
   }
 
-  /** The same for the newest. */
+  /**
+   * The time that a request must have left to be worth sending: the typical latency, with the part that is spent in queues doubled.
+   * `patienceMs` is given if a newer request would take its room. It must then have time for any timely answer.
+   */
+  neededMs(patienceMs = 0): number {
+    const { typicalMs } = this.#times;
+    const likelyMs = this.isEmpty ? 0 : 2 * typicalMs - Math.min(typicalMs, this.#baseMs);
+    return Math.max(likelyMs, Math.min(slowdownMax * typicalMs, latencyShareMax.ofPatience * patienceMs));
+  }
+
+  /** For how long the newest request has been unanswered; 0 without one. */
   shortestWaitMs(now: number): number {
     return now - (this.#unanswered.tail?.sentAt ?? now);
   }
 
-  /** Whether the answer to this request is late, by default that to the oldest one. */
-  isLate(now: number, request: Unanswered | undefined = this.#unanswered.head): boolean {
-    return request !== undefined && now - request.sentAt > timelyMsFor(this.#times.shortestMs);
+  isLate({ sentAt }: Unanswered, now: number): boolean {
+    return now - sentAt > this.#timelyMs;
+  }
+
+  /** Whether the cluster owed an answer and gave none for most of the time from `since` on. */
+  wasMostlySilent(since: number, now: number): boolean {
+    const isStalled = this.#areManyGivenUp || now - this.#silentSince(now) > timelyMsMin;
+    const presentMs = isStalled ? now - Math.max(since, this.#silentSince(now)) : 0;
+    const pastMs = Math.max(0, this.#stall.to - Math.max(since, this.#stall.from));
+    return (isStalled || pastMs > 0) && presentMs + pastMs >= (now - since) / 2;
   }
 
   /** Call it while no request waits. If few are unanswered too, a burst may begin. */
-  restart(): void {
-    if (!this.#wasTimely || this.#unanswered.length >= sizeMin) return;
-    this.#size = Math.max(first.min, first.perMs * this.#times.shortestMs);
+  restart(now: number): void {
+    if (this.#wasTimely) this.#hasQueued = false;
+    if (!this.#wasTimely || this.#unanswered.length >= few) return;
+    this.#size = first.min;
+    this.#burstUntil = now + timelyMsFor(this.#times.shortestMs);
   }
 
-  add(sentAt: number, deadline: number): Unanswered {
+  add(sentAt: number, patienceMs: number): Unanswered {
     const count = this.#unanswered.length + 1;
-    const request = { sentAt, deadline, count, isCounted: true, isGivenUp: false, ahead: undefined, behind: undefined };
+    const request = {
+      sentAt,
+      patienceMs,
+      count,
+      isCounted: true,
+      isGivenUp: false,
+      ahead: undefined,
+      behind: undefined,
+    };
     this.#unanswered.push(request);
     return request;
   }
@@ -98,52 +140,84 @@ export class RequestWindow {
   answered(request: Unanswered, now: number): void {
     if (!request.isCounted) return;
     const count = Math.max(request.count, this.#unanswered.length);
+    const tookMs = now - request.sentAt;
+    const silentMs = now - this.#silentSince(now);
+    const endsStall = silentMs > this.#timelyMs;
+    if (endsStall) this.#stall = { from: now - silentMs, to: now };
+    this.#baseMs = count <= few ? tookMs : Math.min(tookMs, this.#baseMsAt(now));
+    this.#answeredAt = now;
     while (request.ahead !== undefined) this.remove(request.ahead);
     this.remove(request);
     this.#times.answered(request.sentAt, now);
-    const isBase = count <= sizeMin || now - request.sentAt < this.#baseTimes.typicalMs / 2;
-    if (isBase) this.#baseTimes.answered(request.sentAt, now);
-    if (!request.isGivenUp) this.#resize(request, count, now);
+    // An answer says nothing about requests that were sent after it, unless they have all waited through the same silence.
+    if (tookMs <= this.#timelyMs) return this.#grow(endsStall ? count : request.count, tookMs, request.patienceMs);
+    this.#hasQueued = true;
+    this.#shrink(Math.max(few, Math.floor((request.count * this.#timelyMs) / tookMs)));
   }
 
-  /** A caller that leaves sooner than any answer could come says nothing about the cluster. */
-  givenUp(request: Unanswered, now: number): void {
-    if (!request.isCounted || request.isGivenUp || now - request.sentAt <= this.#times.shortestMs) return;
+  /**
+   * A caller says nothing about the cluster if it leaves sooner than any answer could come, or if its request was sent late because
+   * its time limit was not known.
+   *
+   * Requests that were under way together halve the window only once, because they may have met a single stall. If the next ones
+   * fare no better, the window starts again from a few.
+   */
+  givenUp(request: Unanswered, waitedMs: number, now: number): void {
+    if (!request.isCounted || request.isGivenUp) return;
+    const fairMs = Number.isFinite(request.patienceMs) ? 0 : latencyShareMax.ofPatience * waitedMs;
+    request.patienceMs = waitedMs;
+    if (now - request.sentAt <= Math.max(this.#times.shortestMs, fairMs)) return;
     request.isGivenUp = true;
-    this.#wasTimely = false;
-    this.#size = Math.max(1, Math.min(this.#size, this.#unanswered.length) / 2);
+    this.#givenUp += 1;
+    if (!this.#areManyGivenUp || request.sentAt < this.#halvedAt) return;
+    this.#halvedAt = now;
+    const half = Math.max(1, Math.min(this.#size, this.#unanswered.length) / 2);
+    this.#shrink(this.#wasTimely ? half : Math.min(half, few));
   }
 
   /** The request takes no room any more, although the cluster has not answered it. */
   remove(request: Unanswered): void {
-    if (request.isCounted) this.#unanswered.remove(request);
+    if (!request.isCounted) return;
     request.isCounted = false;
+    this.#unanswered.remove(request);
+    if (request.isGivenUp) this.#givenUp -= 1;
   }
 
   clear(): void {
     while (this.#unanswered.head !== undefined) this.remove(this.#unanswered.head);
   }
 
-  /** In an overload even the smallest window is slow. So a timely answer must also leave its caller half of its time. */
-  #timelyMsOf({ sentAt, deadline }: Unanswered): number {
-    const { shortestMs } = this.#times;
-    // A window that callers have shrunk is restored only when the cluster is really fast again.
-    const baseMs = this.#size < sizeMin ? shortestMs : Math.max(shortestMs, this.#baseTimes.typicalMs);
-    const affordableMs = Math.min(deadline - sentAt, patienceMsMax) / 2;
-    return Math.min(timelyMsFor(baseMs), Math.max(affordableMs, jitterMax * baseMs));
+  get #timelyMs(): number {
+    return timelyMsFor(this.#baseMs);
   }
 
-  /**
-   * `count`: as many were unanswered at its sending or now, whichever is more. The window grows only by the former, because
-   * the answer says nothing about requests that were sent after it.
-   */
-  #resize(request: Unanswered, count: number, now: number): void {
-    const timelyMs = this.#timelyMsOf(request);
-    const tookMs = now - request.sentAt;
-    const factor = tookMs * slowdownMax > timelyMs ? timelyMs / tookMs : slowdownMax;
-    this.#wasTimely = tookMs <= timelyMs;
-    if (this.#wasTimely) this.#size = Math.max(this.#size, sizeMin, Math.floor(request.count * factor));
-    else this.#size = Math.min(this.#size + 1, Math.max(sizeMin, Math.floor(count * factor)));
+  /** Once a queue has shown, a silence is more likely the time that a large batch takes. Excusing it would make batches larger still. */
+  #baseMsAt(now: number): number {
+    return this.#hasQueued ? this.#baseMs : Math.max(this.#baseMs, now - this.#silentSince(now));
+  }
+
+  get #areManyGivenUp(): boolean {
+    return this.#givenUp > givenUpShareMax * this.#unanswered.length;
+  }
+
+  #silentSince(now: number): number {
+    return Math.max(this.#answeredAt, this.#unanswered.head?.sentAt ?? now);
+  }
+
+  /** The cluster has answered `count` requests in `tookMs`, without a queue. */
+  #grow(count: number, tookMs: number, patienceMs: number): void {
+    if (tookMs >= patienceMs) return;
+    const { ofPatience, ofTtl } = latencyShareMax;
+    const targetMs = Math.min(this.#timelyMs, ofPatience * patienceMs, ofTtl * this.#ttlMs);
+    const factor = tookMs * slowdownMax > targetMs ? targetMs / tookMs : slowdownMax;
+    this.#wasTimely = true;
+    this.#size = Math.max(this.#size, count + 1, Math.floor(count * factor));
+  }
+
+  #shrink(size: number): void {
+    this.#burstUntil = Number.NEGATIVE_INFINITY;
+    this.#wasTimely = false;
+    this.#size = Math.min(this.#size, size);
   }
 }
 

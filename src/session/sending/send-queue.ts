@@ -1,20 +1,20 @@
-import { ChurnMap, type Linked, LinkedQueue, type RequestBody } from '../../commands/index.ts';
+import { ChurnMap, type Linked, LinkedQueue } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { StateChanges } from '../state-changes.ts';
 import { AnswerTimes } from './answer-times.ts';
-import { asksForHold, isUrgent } from './request-kinds.ts';
-import { keysOf, type Place, RequestOrder } from './request-order.ts';
+import { asksForHold, priorityOf } from './request-kinds.ts';
+import { noPosition, type OrderedRequest, type Position, RequestOrder } from './request-order.ts';
 import { RequestWindow, type Unanswered } from './request-window.ts';
 
 /** A request that can take room in a window. */
-export interface Ticketed {
+export interface Sendable {
   /** Set from the sending until the first answer. Only the queue uses it. */
-  ticket?: Ticket | undefined;
+  inFlight?: InFlight | undefined;
 }
 
-interface Ticket {
+interface InFlight {
   /** When the request came to the queue. */
   readonly since: number;
   readonly window: RequestWindow;
@@ -22,12 +22,9 @@ interface Ticket {
 }
 
 /** A request that has no sequence number yet. */
-export interface Outgoing<Session> extends Ticketed {
-  readonly body: RequestBody;
+export interface Outgoing<Session> extends Sendable, OrderedRequest {
   /** The session that it must use. Absent if any will do. */
   readonly session?: Session | undefined;
-  /** The owner of the hold that it is about. */
-  readonly owner?: string | undefined;
   /** When its caller gives up, on the monotonic clock. Absent if that is not known. */
   readonly deadline?: number | undefined;
   /** It is never dropped, and waits only for the requests that it must not overtake. */
@@ -49,16 +46,19 @@ interface Waiting<Session> extends Linked<Waiting<Session>> {
   readonly since: number;
   /** Undefined once it has too little time left to be sent. */
   line: Line<Session> | undefined;
-  places: readonly Place<Waiting<Session>>[];
+  position: Position<Waiting<Session>>;
 }
 
 interface Line<Session> {
   readonly waiting: LinkedQueue<Waiting<Session>>;
   readonly window: RequestWindow;
+  /** The longest wait after which a caller has given up, since requests began to wait here. */
+  patienceMs: number | undefined;
 }
 
 export interface SendQueueDeps<Session> {
   readonly clock: Clock;
+  readonly ttlMs: number;
   readonly changes: StateChanges;
   readonly gateway: Pick<Gateway, 'route' | 'watchRoute' | 'thread' | 'inbox'>;
   /** The open session for a request that has none of its own. If there is none, one is opened, and then `wake` is called. */
@@ -72,33 +72,42 @@ export interface SendQueueDeps<Session> {
 const probeAfterMs = 1_000;
 
 /**
- * Holds the requests of a process until the cluster can take them. A caller that gives up meanwhile costs the cluster nothing,
- * so a backlog ends with its cause. See docs/internals/overload.md.
+ * Admission control: holds the requests of a process until the cluster can take them. A caller that gives up meanwhile costs the
+ * cluster nothing, so a backlog ends with its cause. See docs/internals/overload.md.
  *
- * When it is a request's turn, those that it must not overtake leave first, and take room in its window. There are three lines,
- * each with its own `RequestWindow`: one for new work, one for urgent requests, and one for those that must take new work along.
- * Clean-up waits only in the last one, and takes no room itself.
+ * Each priority has a line, with an adaptive concurrency limit (`RequestWindow`) and adaptive LIFO (`nextIn`). When it is a
+ * request's turn, those that it must not overtake leave first, and take room in its window. So work that has begun waits in a
+ * further line while it depends on a request of another priority. Clean-up waits only there, and takes no room itself.
  */
 export class SendQueue<Session> {
   readonly times: AnswerTimes = new AnswerTimes();
   readonly #deps: SendQueueDeps<Session>;
-  readonly #work: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
-  readonly #urgent: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
-  readonly #blocked: Line<Session> = { waiting: new LinkedQueue(), window: new RequestWindow(this.times) };
-  readonly #lines = [this.#blocked, this.#urgent, this.#work];
+  readonly #urgent: Line<Session>;
+  readonly #dependent: Line<Session>;
+  readonly #writes: Line<Session>;
+  readonly #work: Line<Session>;
+  readonly #lines: readonly Line<Session>[];
   /** Clean-up that has nothing ahead of it any more. */
   readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
   /** In the order of their calls. */
-  readonly #all = new ChurnMap<Ticketed, Waiting<Session>>();
-  /** The longest wait after which a caller has given up, since new work began to wait. */
-  #patienceMs: number | undefined;
+  readonly #all = new ChurnMap<Sendable, Waiting<Session>>();
   #isDue = false;
   /** See `#leftAtOnce`. */
   #isTurnOpen = false;
 
   constructor(deps: SendQueueDeps<Session>) {
     this.#deps = deps;
+    const emptyLine = (): Line<Session> => ({
+      waiting: new LinkedQueue(),
+      window: new RequestWindow(this.times, deps.ttlMs),
+      patienceMs: undefined,
+    });
+    this.#urgent = emptyLine();
+    this.#dependent = emptyLine();
+    this.#writes = emptyLine();
+    this.#work = emptyLine();
+    this.#lines = [this.#urgent, this.#dependent, this.#writes, this.#work];
     deps.gateway.watchRoute?.(() => {
       this.times.rerouted(deps.clock.now());
       this.wake();
@@ -116,25 +125,31 @@ export class SendQueue<Session> {
 
   /** Whether this process has more requests than the cluster answers in time. */
   get isBackedUp(): boolean {
-    return this.#work.waiting.length > 0 || this.#work.window.isLate(this.#deps.clock.now());
+    return this.#work.patienceMs !== undefined || this.#work.window.isCongested;
   }
 
   /** Whether the first answer to this request is late. Later ones may have been answered, if an overloaded node has put it off. */
-  isLate({ ticket }: Ticketed): boolean {
-    return ticket?.window.isLate(this.#deps.clock.now(), ticket.unanswered) === true;
+  isLate({ inFlight }: Sendable): boolean {
+    return inFlight?.window.isLate(inFlight.unanswered, this.#deps.clock.now()) === true;
   }
 
-  /** Why requests wait, unless the host knows of an outage. */
-  get delay(): Failure {
-    if (!this.#deps.hasSession()) return noSession;
-    return this.#deps.gateway.route === 'down' ? noRoute : backlog;
+  /** Why the request has waited, unless the host knows of an outage. Ask before it is given up. */
+  delayOf(request: Outgoing<Session>): Failure {
+    const { hasSession, gateway, clock } = this.#deps;
+    if (!hasSession()) return noSession;
+    if (gateway.route === 'down') return noRoute;
+    const now = clock.now();
+    const since = this.#all.get(request)?.since ?? now;
+    const isOutage =
+      this.times.reroutedAt > since || this.#lines.some(({ window }) => window.wasMostlySilent(since, now));
+    return isOutage ? noAnswer : backlog;
   }
 
   /** Sends the request now or in its turn. `session`: the open one that it would use now, if there is one. */
   add(request: Outgoing<Session>, session: Session | undefined): void {
     const now = this.#deps.clock.now();
     const line = this.#lineOf(request);
-    if (line.waiting.length === 0) line.window.restart();
+    if (line.waiting.length === 0) line.window.restart(now);
     if (session !== undefined && this.#mayLeave(request, line, now)) {
       this.#leftAtOnce();
       return this.#send(request, session, line, now, now);
@@ -151,36 +166,36 @@ export class SendQueue<Session> {
   }
 
   /** Whether a request waits that this one must not overtake. */
-  isAnyAhead(body: RequestBody, owner: string | undefined): boolean {
-    return this.#all.size > 0 && this.#order.hasAny(keysOf(body, owner));
+  isAnyAhead(request: OrderedRequest): boolean {
+    return this.#all.size > 0 && this.#order.isAnyAhead(request);
   }
 
   /** The request has its first answer from the cluster. */
-  answered(request: Ticketed): void {
-    const { ticket } = request;
-    if (ticket === undefined) return;
-    request.ticket = undefined;
-    ticket.window.answered(ticket.unanswered, this.#deps.clock.now());
+  answered(request: Sendable): void {
+    const { inFlight } = request;
+    if (inFlight === undefined) return;
+    request.inFlight = undefined;
+    inFlight.window.answered(inFlight.unanswered, this.#deps.clock.now());
     this.wake();
   }
 
   /** The caller has given up. A request that waits is never sent. */
-  givenUp(request: Ticketed): void {
-    const { ticket } = request;
-    const since = (ticket ?? this.#all.get(request))?.since;
+  givenUp(request: Outgoing<Session>): void {
+    const { inFlight } = request;
+    const since = (inFlight ?? this.#all.get(request))?.since;
     const now = this.#deps.clock.now();
-    if (since !== undefined) this.#notePatience(now - since);
-    if (ticket === undefined) this.remove(request);
-    else ticket.window.givenUp(ticket.unanswered, now);
+    if (since !== undefined) notePatience(this.#lineOf(request), now - since);
+    if (inFlight === undefined) this.remove(request);
+    else inFlight.window.givenUp(inFlight.unanswered, now - inFlight.since, now);
   }
 
   /** The request is not sent, or gets no answer from the cluster. */
-  remove(request: Ticketed): void {
-    const { ticket } = request;
+  remove(request: Sendable): void {
+    const { inFlight } = request;
     const waiting = this.#all.size === 0 ? undefined : this.#all.get(request);
-    if (ticket !== undefined) {
-      request.ticket = undefined;
-      ticket.window.remove(ticket.unanswered);
+    if (inFlight !== undefined) {
+      request.inFlight = undefined;
+      inFlight.window.remove(inFlight.unanswered);
     } else if (waiting === undefined) return;
     else this.#takeOut(waiting);
     this.wake();
@@ -210,7 +225,7 @@ export class SendQueue<Session> {
   /** The opening tells how far away the cluster is, before the first request leaves. */
   sessionOpened(askedAt: number): void {
     this.times.opened(askedAt, this.#deps.clock.now());
-    this.#work.window.restart();
+    this.#work.window.restart(this.#deps.clock.now());
   }
 
   /** The session is about to end. Its clean-up goes first, and its other requests fail afterwards. */
@@ -248,7 +263,7 @@ export class SendQueue<Session> {
   /** Sends the requests whose turn it is. */
   sendDue(): void {
     do this.#sendFreed();
-    while (this.#advance(this.#urgent) || this.#advance(this.#blocked) || this.#advance(this.#work));
+    while (this.#lines.some((line) => this.#advance(line)));
   }
 
   #sendFreed(): void {
@@ -260,24 +275,33 @@ export class SendQueue<Session> {
   }
 
   #lineOf({ isCleanUp, body }: Outgoing<Session>): Line<Session> {
-    if (isCleanUp === true) return this.#blocked;
-    return isUrgent(body) ? this.#urgent : this.#work;
+    if (isCleanUp === true) return this.#dependent;
+    const priority = priorityOf(body);
+    if (priority === 'new-work') return this.#work;
+    return priority === 'write' ? this.#writes : this.#urgent;
   }
 
   #enqueue(request: Outgoing<Session>, how: 'push' | 'unshift'): Waiting<Session> {
     const [line, since] = [this.#lineOf(request), this.#deps.clock.now()];
-    const waiting: Waiting<Session> = { request, since, line, places: [], ahead: undefined, behind: undefined };
-    waiting.places = this.#order.add(waiting, keysOf(request.body, request.owner), how);
-    waiting.line = line === this.#urgent && this.#order.firstFor(waiting).line === this.#work ? this.#blocked : line;
+    const waiting: Waiting<Session> = {
+      request,
+      since,
+      line,
+      position: noPosition,
+      ahead: undefined,
+      behind: undefined,
+    };
+    waiting.position = this.#order.add(waiting, request, how);
+    waiting.line = line !== this.#work && this.#order.firstFor(waiting).line !== line ? this.#dependent : line;
     waiting.line.waiting[how](waiting);
     this.#all.set(request, waiting);
     return waiting;
   }
 
   #mayLeave(request: Outgoing<Session>, line: Line<Session>, now: number): boolean {
-    if (line.waiting.length > 0 || this.isAnyAhead(request.body, request.owner)) return false;
+    if (line.waiting.length > 0 || this.isAnyAhead(request)) return false;
     if (this.#deps.gateway.route === 'down') return false;
-    return this.#isTurnOpen || (this.#hasRoom(line, now) && !isOverdueFor(request, line, now));
+    return this.#isTurnOpen || this.#hasRoom(line, now);
   }
 
   /** A leader with a full disk leaves requests unanswered that need space. They must not keep others from it. */
@@ -291,17 +315,17 @@ export class SendQueue<Session> {
     if (line.waiting.length === 0) return false;
     const now = this.#deps.clock.now();
     if (!(this.#hasRoom(line, now) || isProbe) || this.#deps.gateway.route === 'down') return false;
-    const turn = this.#nextIn(line, now);
+    const turn = nextIn(line, now);
     if (turn === undefined) return false;
     const next = this.#order.firstFor(turn);
     const { request } = next;
     const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
-    if (leftMs < (line.window.isEmpty ? 0 : this.times.neededMs)) {
+    const patienceMs = now + leftMs - next.since;
+    if (leftMs < line.window.neededMs(next === turn || line.patienceMs === undefined ? 0 : patienceMs)) {
       this.#leaveLine(next);
-      this.#notePatience(now + leftMs - next.since);
+      notePatience(this.#lineOf(request), patienceMs);
       return true;
     }
-    if (!isProbe && isOverdueFor(turn.request, line, now)) return false;
     const session = request.session ?? this.#deps.sessionFor(request) ?? turn.request.session;
     // The search for a session can end one, and the requests with it.
     if (next.line === undefined || turn.line === undefined) return true;
@@ -313,20 +337,6 @@ export class SendQueue<Session> {
     return true;
   }
 
-  /**
-   * The oldest request goes first. But once a caller has given up, the line is longer than callers wait, and the oldest is the
-   * next to give up. The newest then goes first, unless the oldest has proved to be far more patient.
-   */
-  #nextIn({ waiting }: Line<Session>, now: number): Waiting<Session> | undefined {
-    const { head, tail } = waiting;
-    if (head === undefined || waiting !== this.#work.waiting || this.#patienceMs === undefined) return head;
-    return now - head.since >= 2 * this.#patienceMs ? head : tail;
-  }
-
-  #notePatience(waitedMs: number): void {
-    if (this.#work.waiting.length > 0) this.#patienceMs = Math.max(this.#patienceMs ?? 0, waitedMs);
-  }
-
   #takeOut(waiting: Waiting<Session>): void {
     this.#leaveLine(waiting);
     this.#freed.delete(waiting);
@@ -336,21 +346,17 @@ export class SendQueue<Session> {
 
   #leaveLine(waiting: Waiting<Session>): void {
     if (waiting.line === undefined) return;
-    waiting.line.waiting.remove(waiting);
-    waiting.line = undefined;
-    this.#order.remove(waiting);
-    for (const { queue } of waiting.places) {
-      const next = queue.head?.request;
-      if (next?.line !== this.#blocked || this.#order.firstFor(next) !== next) continue;
+    leave(waiting);
+    for (const next of this.#order.remove(waiting)) {
+      if (next.line !== this.#dependent || this.#order.firstFor(next) !== next) continue;
       if (next.request.isCleanUp === true) this.#freed.add(next);
-      else moveToEnd(next, this.#urgent);
+      else moveToEnd(next, this.#lineOf(next.request));
     }
-    if (this.#work.waiting.length === 0) this.#patienceMs = undefined;
   }
 
   #send(request: Outgoing<Session>, session: Session, { window }: Line<Session>, since: number, now: number): void {
     const { isCleanUp, deadline = Number.POSITIVE_INFINITY } = request;
-    if (isCleanUp !== true) request.ticket = { since, window, unanswered: window.add(now, deadline) };
+    if (isCleanUp !== true) request.inFlight = { since, window, unanswered: window.add(now, deadline - since) };
     request.begin(session);
   }
 
@@ -389,12 +395,27 @@ export class SendQueue<Session> {
   }
 }
 
-/** Whether an earlier request has been unanswered for longer than this one has left. */
-const isOverdueFor = <S>({ deadline }: Outgoing<S>, { window }: Line<S>, now: number): boolean =>
-  deadline !== undefined && !window.isEmpty && window.longestWaitMs(now) > deadline - now;
+/**
+ * The oldest request goes first. But once a caller has given up, the line is longer than callers wait, and the oldest is the
+ * next to give up. The newest then goes first, unless the oldest has proved to be far more patient.
+ */
+function nextIn<S>({ waiting: { head, tail }, patienceMs }: Line<S>, now: number): Waiting<S> | undefined {
+  return head === undefined || patienceMs === undefined || now - head.since >= 2 * patienceMs ? head : tail;
+}
+
+function notePatience<S>(line: Line<S>, waitedMs: number): void {
+  if (line.waiting.length > 0) line.patienceMs = Math.max(line.patienceMs ?? 0, waitedMs);
+}
+
+function leave<S>(waiting: Waiting<S>): void {
+  const { line } = waiting;
+  line?.waiting.remove(waiting);
+  if (line?.waiting.length === 0) line.patienceMs = undefined;
+  waiting.line = undefined;
+}
 
 function moveToEnd<S>(waiting: Waiting<S>, line: Line<S>): void {
-  waiting.line?.waiting.remove(waiting);
+  leave(waiting);
   waiting.line = line;
   line.waiting.push(waiting);
 }
@@ -402,6 +423,8 @@ function moveToEnd<S>(waiting: Waiting<S>, line: Line<S>): void {
 const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
 
 const noRoute: Failure = { code: 'CONNECTION', text: 'this process has no connection to a leader' };
+
+const noAnswer: Failure = { code: 'CONNECTION', text: 'the cluster had stopped answering this process' };
 
 const backlog: Failure = {
   code: 'OVERLOADED',

@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const queue = { tests: ['test/session/sending/send-queue.long.test.ts'] };
+const reentry = { tests: ['test/session/reentry.test.ts'] };
 const lead = { tests: ['test/session/sending/early-withdrawal.test.ts'] };
 
 /** Bugs of requests that wait in their process, or are withdrawn early. */
@@ -9,8 +10,8 @@ export const sendingMutants: readonly Mutant[] = [
     id: 'unsent-request-stays',
     guard: 'a request that is given up in its process is never sent',
     in: 'SendQueue',
-    find: 'if (ticket === undefined) this.remove(request);',
-    plant: 'if (ticket === undefined) this.wake();',
+    find: 'if (inFlight === undefined) this.remove(request);',
+    plant: 'if (inFlight === undefined) this.wake();',
     killer: queue,
   },
   {
@@ -25,17 +26,41 @@ export const sendingMutants: readonly Mutant[] = [
     id: 'release-overtakes-write',
     guard: 'a release does not overtake a write under its guard',
     in: 'Session',
-    find: 'this.#termination !== undefined || !sends.isAnyAhead(body, owner)',
+    find: 'this.#termination !== undefined || !sends.isAnyAhead({ body, owner })',
     plant: 'sends.size >= 0',
     killer: queue,
   },
   {
     id: 'guard-has-no-order',
-    guard: 'a guarded request is ordered by the name of its guard',
-    in: 'keysOf',
-    find: '[body.guard.name, ...keysOf(body.request)]',
-    plant: 'keysOf(body.request)',
+    guard: 'a guarded request is ordered by the hold of its guard',
+    in: 'keysOfBody',
+    find: ', holdKey(body.guard)]',
+    plant: ']',
     killer: queue,
+  },
+  {
+    id: 'release-overtakes-reentry',
+    guard: 'a release does not overtake a reentry of its hold',
+    in: 'keysOf',
+    find: 'if (enters !== undefined) keys.push(holdKey(enters));',
+    plant: '',
+    killer: queue,
+  },
+  {
+    id: 'reentry-takes-new-hold',
+    guard: 'a reentry gives back a grant that is not its hold',
+    in: 'Acquisition',
+    find: 'this.#reentries[0]?.grant !== enters || ',
+    plant: '',
+    killer: reentry,
+  },
+  {
+    id: 'reentry-changes-session',
+    guard: 'a reentry ends with the session of its hold',
+    in: 'Acquisition',
+    find: 'this.session = this.enters?.session;',
+    plant: '',
+    killer: reentry,
   },
   {
     id: 'waiting-release-dropped',

@@ -125,9 +125,9 @@ describe('a request that is withdrawn early', () => {
 });
 
 describe('the queries for the holder and the position', () => {
-  it('are left out while answers are late', () => {
+  it('are left out while callers give up before their answers', () => {
     const { p } = waiting();
-    p.acquire('unanswered');
+    p.acquire('unanswered', { limitMs: 500 });
 
     p.clock.pass(1_000);
 
@@ -146,7 +146,7 @@ describe('the queries for the holder and the position', () => {
     expect([p.sent, p.gateway.queries]).toEqual([['cancel'], []]);
   });
 
-  it('end when timeouts keep coming, although each is answered', () => {
+  it('leave out only the position when timeouts keep coming', () => {
     const p = new ScriptedProcess();
     p.gateway.query = (query, done) => {
       p.gateway.queries.push(query);
@@ -160,6 +160,17 @@ describe('the queries for the holder and the position', () => {
       p.answer(p.take(), { kind: 'cancelled' });
     }
 
-    expect(p.gateway.queries).toHaveLength(2 * 64);
+    expect(p.gateway.queries.filter(({ kind }) => kind === 'position')).toHaveLength(64);
+    expect(p.gateway.queries.filter(({ kind }) => kind === 'list')).toHaveLength(1_000);
+  });
+
+  it('ask once for a lock at which many calls time out together', () => {
+    const p = new ScriptedProcess();
+    for (let at = 0; at < 200; at += 1) p.acquire('x', { limitMs: 5 });
+    p.answer(p.take(), { kind: 'queued' });
+
+    p.clock.pass(5);
+
+    expect(p.gateway.queries.filter(({ kind }) => kind === 'list')).toHaveLength(1);
   });
 });

@@ -58,7 +58,7 @@ describe('a request that waits in its process', () => {
 
   it('is sent by close if it writes, and refused if it asks for a hold', () => {
     const p = new ScriptedProcess();
-    p.fill();
+    p.gateway.reroute('down');
     const [acquire, lease] = [p.acquire('x'), p.run(takeLease)];
     p.write('r');
     expect(p.sent).toEqual([]);
@@ -73,7 +73,7 @@ describe('a request that waits in its process', () => {
   it('is not sent by close after a later one has passed it for lack of time', () => {
     const p = new ScriptedProcess();
     p.moveAway(10);
-    p.burst('filler', 500);
+    for (let at = 0; at < 500; at += 1) p.write('filler');
     const fillers = p.take();
     p.write('r', 15);
     p.write('r');
@@ -114,6 +114,21 @@ describe('a request that waits in its process', () => {
     expect(outcomes).toMatchObject([{ unsent: { code: 'OVERLOADED' } }, { unsent: { code: 'OVERLOADED' } }]);
   });
 
+  it.each([
+    ['goes on', 1_000],
+    ['has ended too late for it', 990],
+  ])('blames an outage that nobody has noticed and that %s, and not the number of calls', (_, outageMs) => {
+    const p = new ScriptedProcess();
+    const fillers = p.fill();
+    const last = p.burst('x', 2_000, { limitMs: 1_000 }).at(-1);
+
+    p.clock.pass(outageMs);
+    p.answer(fillers.slice(0, 1), queued);
+    p.clock.pass(10);
+
+    expect(last?.outcome).toMatchObject({ unsent: { code: 'CONNECTION' } });
+  });
+
   it('is withdrawn if it is a proclamation that times out', () => {
     const p = new ScriptedProcess();
     const errors: unknown[] = [];
@@ -143,10 +158,19 @@ describe('the order', () => {
   });
 
   it.each([
-    ['name', (p: ScriptedProcess) => p.acquire('held'), 'acquire held'],
-    ['guard', (p: ScriptedProcess) => p.write('r'), 'write r'],
-    ['owner', (p: ScriptedProcess) => p.acquire('y', ofOwner('y', 'ann')), 'acquire y'],
-  ])('takes an earlier request with the same %s along with a release', (_, call, expected) => {
+    [
+      'reentry',
+      (p: ScriptedProcess) => p.acquire('held', { ...ofOwner('held', 'ann'), reenters: true }),
+      'acquire held',
+    ],
+    ['guarded acquire', (p: ScriptedProcess) => p.acquire('y', { guard: p.hold }), 'acquire y'],
+    [
+      'upgrade',
+      (p: ScriptedProcess) => p.run({ kind: 'upgrade', name: 'held', token: 1, waits: true }),
+      'upgrade held',
+    ],
+    ['steal', (p: ScriptedProcess) => p.acquire('held', { steals: { actor: 'a', reason: '' } }), 'steal held'],
+  ])('takes an earlier %s along with a release', (_, call, expected) => {
     const p = new ScriptedProcess();
     p.fill();
     p.acquire('other');
@@ -155,6 +179,33 @@ describe('the order', () => {
     p.hold.release(() => undefined);
 
     expect(p.sent).toEqual([expected, 'release held']);
+  });
+
+  it('lets a write, a proclamation and a release pass acquires with the same name or owner', () => {
+    const p = new ScriptedProcess();
+    p.fill();
+    p.acquire('held');
+    p.acquire('y', ofOwner('y', 'ann'));
+
+    p.write('held');
+    p.hold.proclaim({ value: 'v', limitMs: 100 }, () => undefined);
+    p.hold.release(() => undefined);
+
+    expect(p.sent).toEqual(['write held', 'proclaim held', 'release held']);
+  });
+
+  it('lets a release go without a route as soon as the forced release ahead of it is given up', () => {
+    const p = new ScriptedProcess();
+    p.gateway.reroute('down');
+    p.acquire('held');
+    p.run({ kind: 'force-release', name: 'held', token: undefined, actor: 'a', reason: '' }, 100);
+    p.acquire('held');
+    p.hold.release(() => undefined);
+    expect(p.sent).toEqual([]);
+
+    p.clock.pass(100);
+
+    expect(p.sent).toEqual(['release held']);
   });
 
   it('lets neither a release wait for a backlog of leases, nor a lease for what a release takes along', () => {
@@ -229,8 +280,9 @@ describe('the order', () => {
   it('sends a release that waits before the end of its session', () => {
     const p = new ScriptedProcess();
     p.gateway.reroute('down');
-    p.acquire('held');
+    p.write('r');
     p.hold.release(() => undefined);
+    expect(p.sent).toEqual([]);
 
     p.pool.fail({ code: 'BACKEND', text: 'it failed' });
 
@@ -353,52 +405,64 @@ describe('the window', () => {
     expect(rounds.flat()).toHaveLength(5_000);
   });
 
-  it('shrinks when answers are late, grows again if that does not help, and follows a cluster that recovers', () => {
+  it('grows while slow answers come together, as from a slow disk', () => {
     const p = new ScriptedProcess();
     p.measure(1);
-    const sizesAt = (...times: number[]) =>
-      times.map((ms) => {
-        p.burst('x', 2_000 - p.pool.unsentRequests);
-        const round = p.take();
-        p.clock.pass(ms);
-        p.answer(round, { kind: 'busy' });
-        return round.length;
-      });
+    p.burst('x', 4_000);
 
-    const slow = sizesAt(...Array(24).fill(800));
-    const recovered = sizesAt(10, 800, 800, 800);
+    const sizes = [400, 400, 400].map((ms) => {
+      const round = p.take();
+      p.clock.pass(ms);
+      p.answer(round, { kind: 'busy' });
+      return round.length;
+    });
 
-    expect([slow[0], Math.min(...slow)]).toEqual([256, 16]);
-    expect(slow.at(-1)).toBeGreaterThan(256);
-    expect(recovered.at(-1)).toBeLessThan((recovered[1] ?? 0) / 4);
+    expect(sizes).toEqual([256, 768, 2_304]);
   });
 
-  it('shrinks to one request when callers give up, and grows again after a timely answer', () => {
+  it('shrinks to what is answered in 250 ms while slow answers come one by one, as from a queue', () => {
     const p = new ScriptedProcess();
-    const calls = p.burst('x', 10);
-    const first = p.take();
-    p.clock.pass(500);
-    for (const call of calls) call.giveUp(abort);
-    p.take();
-    p.burst('y', 100);
-    p.answer(first, { kind: 'cancelled' });
-    expect(p.sent).toEqual(['acquire y0']);
+    p.burst('x', 2_000);
 
+    for (let at = 0; at < 1_000; at += 1) {
+      p.clock.pass(5);
+      p.answer(p.gateway.submitted.splice(0, 1), { kind: 'busy' });
+    }
+
+    expect(p.sent.length).toBeGreaterThan(45);
+    expect(p.sent.length).toBeLessThan(55);
+  });
+
+  it('is halved when callers give up, falls to one request if they go on, and grows again after a timely answer', () => {
+    const p = new ScriptedProcess();
+    const sizes = Array.from({ length: 5 }, () => {
+      const calls = p.burst('x', 100);
+      const round = p.take();
+      p.clock.pass(500);
+      for (const call of calls) call.giveUp(abort);
+      p.take();
+      p.answer(round, { kind: 'cancelled' });
+      return round.length;
+    });
+    p.burst('y', 100);
     p.grantAll();
 
-    expect(p.sent).toHaveLength(16);
+    expect([...sizes, p.sent.length]).toEqual([100, 50, 4, 2, 1, 3]);
   });
 
-  it('holds a call back that has less time than an earlier request has waited, but never in an idle process', () => {
+  it.each([
+    [2, ['acquire next']],
+    [3, []],
+  ])('with %i of ten unanswered requests given up, sends %j', (count, expected) => {
     const p = new ScriptedProcess();
-    p.moveAway(20);
-    p.acquire('idle', { limitMs: 1 });
-    p.clock.pass(300);
+    const calls = p.burst('x', 10);
+    p.clock.pass(500);
+    for (const call of calls.slice(0, count)) call.giveUp(abort);
+    p.take();
 
-    p.acquire('patient', { limitMs: 400 });
-    p.acquire('hopeless', { limitMs: 200 });
+    p.acquire('next');
 
-    expect(p.sent).toEqual(['acquire idle', 'cancel', 'acquire patient']);
+    expect(p.sent).toEqual(expected);
   });
 });
 
@@ -429,18 +493,19 @@ describe('with maxEventLoopBlock', () => {
     expect(boundary.inner.submitted.slice(length)).toMatchObject([{ name: 'z' }]);
   });
 
-  it('a release takes an earlier request along although the route is down', () => {
+  it('a release takes along only what its hold guards, although the route is down', () => {
     const boundary = new Boundary();
     const hold = boundary.hold();
     boundary.inner.reroute('down');
     boundary.time.advance(1);
     boundary.block();
 
+    boundary.acquire({ name: 'y', guard: { name: 'x', token: hold.token } });
     boundary.acquire();
     hold.release(() => undefined);
     boundary.time.advance(1);
 
-    expect(boundary.inner.submitted.map(({ kind }) => kind)).toEqual(['acquire', 'acquire', 'release']);
+    expect(boundary.inner.submitted.map(({ kind }) => kind)).toEqual(['acquire', 'guarded', 'release']);
   });
 
   it('a call during a block learns that the route is back', () => {

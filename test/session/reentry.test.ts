@@ -1,0 +1,83 @@
+import { describe, expect, it } from 'vitest';
+import { codeOf, start } from '../testing/start.ts';
+import { ScriptedProcess } from './sending/scripted-process.ts';
+
+const again = { parts: [{ name: 'held', mode: 'X', permits: 1, limit: 0 }], owner: 'ann', reenters: true } as const;
+
+const losses = {
+  session: (p: ScriptedProcess) => p.gateway.listener.ended('expired'),
+  force: (p: ScriptedProcess) => p.gateway.revoke(p.hold),
+};
+
+describe('a reentry that is called while its hold is held', () => {
+  it.each([
+    { loss: 'session', isGuarded: false, code: 'SESSION_EXPIRED' },
+    { loss: 'force', isGuarded: false, code: 'LOCK_LOST' },
+    { loss: 'session', isGuarded: true, code: 'FENCED' },
+    { loss: 'force', isGuarded: true, code: 'FENCED' },
+  ] as const)('is never sent after a loss by $loss, and fails with $code', ({ loss, isGuarded, code }) => {
+    const p = new ScriptedProcess();
+    p.gateway.reroute('down');
+    const call = p.acquire('held', { ...again, guard: isGuarded ? p.hold : undefined });
+
+    losses[loss](p);
+    p.gateway.reroute('open');
+    p.clock.pass(0);
+
+    expect(call.outcome).toMatchObject({ error: { code, outcome: 'not-applied' } });
+    expect(p.sent).not.toContain('acquire held');
+  });
+
+  it('releases a new hold that arrives before the news of the loss', () => {
+    const p = new ScriptedProcess();
+    const call = p.acquire('held', again);
+
+    p.grantAll();
+
+    expect(call.outcome).toMatchObject({ error: { code: 'LOCK_LOST', outcome: 'unknown' } });
+    expect(p.take()).toMatchObject([{ kind: 'release', token: p.hold.token + 1 }]);
+  });
+
+  it('leaves the queue of the lock, and releases a grant that crosses its cancel', () => {
+    const p = new ScriptedProcess();
+    const call = p.acquire('held', again);
+    const request = p.take();
+
+    p.answer(request, { kind: 'queued' });
+    expect(call.outcome).toMatchObject({ error: { code: 'LOCK_LOST' } });
+    p.grantAll(request);
+
+    expect(p.sent).toEqual(['cancel', 'release held']);
+  });
+
+  it.each([
+    ['enters it although its last handle is released meanwhile', 0, { kind: 'granted' }],
+    ['fails if the cluster has executed that release first', 1, { error: { code: 'NOT_HELD' } }],
+  ])('%s', (_, later, expected) => {
+    const p = new ScriptedProcess();
+    const call = p.acquire('held', again);
+    const request = p.take();
+    p.hold.release(() => undefined);
+    p.answer(p.take(), { kind: 'released' });
+
+    p.answer(request, { kind: 'granted', token: p.hold.token + later, grantedAt: 0 });
+
+    expect(call.outcome).toMatchObject(expected);
+  });
+
+  it('fails at the maxHold of that hold and leaves the lock free, while a later call gets a new hold', async () => {
+    const cluster = await start({ nodes: 1 });
+    const [client, options] = [cluster.client('app'), { owner: 'ann', reentrant: true }];
+    const outer = await cluster.settle(client.acquireLock('x', { ...options, maxHold: 2_000 }));
+    await cluster.advance(10);
+    cluster.isolate('app');
+
+    expect(await cluster.settle(codeOf(client.acquireLock('x', options)), 2_000)).toBe('LOCK_LOST');
+    await cluster.advance(1_000);
+    cluster.heal();
+    await cluster.advance(3_000);
+
+    expect((await cluster.settle(client.inspect('x'))).holders).toEqual([]);
+    expect((await cluster.settle(client.acquireLock('x', options))).fencingToken).toBeGreaterThan(outer.fencingToken);
+  });
+});
