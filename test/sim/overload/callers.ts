@@ -6,7 +6,10 @@ import { popularLock } from './table-watch.ts';
 
 /** For each kind of caller: its part of the arrivals, and how many commands and queries it needs if all goes well. */
 export const callerKinds = {
-  'own lock': { share: 0.4, work: 2 },
+  'own lock': { share: 0.18, work: 2 },
+  'busy semaphore': { share: 0.08, work: 2 },
+  'read lock': { share: 0.08, work: 2 },
+  job: { share: 0.06, work: 3 },
   'popular lock': { share: 0.08, work: 2 },
   semaphore: { share: 0.05, work: 2 },
   'reader or writer': { share: 0.05, work: 2 },
@@ -64,6 +67,16 @@ export class Attempt {
     switch (kind) {
       case 'own lock':
         return this.#hold([{ name: id, share: 1 }], 0, (limit) => provider.acquireLock(id, limit));
+      case 'busy semaphore':
+        return this.#hold([{ name: kind, share: 1e-3 }], 50, (limit) =>
+          provider.acquireSemaphore(kind, 1_000, { ...this.#withTimeout(limit), owner }),
+        );
+      case 'read lock':
+        return this.#hold([{ name: kind, share: 1e-6 }], 5, (limit) =>
+          provider.acquireReadLock(kind, { ...this.#withTimeout(limit), owner }),
+        );
+      case 'job':
+        return this.#job();
       case 'popular lock':
         return this.#usePopular(popularMs);
       case 'semaphore':
@@ -128,6 +141,19 @@ export class Attempt {
     await Promise.all([write, this.#keep(guard, guard.fencingToken, [{ name: id, share: 1 }], 0)]);
   }
 
+  /** It works for long, so its write and release can meet an overload that its acquire has not. */
+  async #job(): Promise<void> {
+    const [provider, id] = [this.#provider, this.#id];
+    const guard = await this.#call(id, this.#limit(), (limit) => provider.acquireLock(id, limit));
+    const register = provider.createRegister(id);
+    try {
+      await this.#pause(this.#world.conditions.timeoutMs / 2);
+      await this.#call(`write of ${id}`, {}, () => register.set('done', { guard }));
+    } finally {
+      await this.#call(`release of ${id}`, {}, () => guard.release());
+    }
+  }
+
   async #lease(): Promise<void> {
     const [id, ttl] = [this.#id, 5_000];
     const lease = this.#provider.createLease(id, 'caller');
@@ -166,8 +192,11 @@ export class Attempt {
   async #follow<T>(call: Call, promise: Promise<T>): Promise<T> {
     const { oracle, callers } = this.#world;
     if (callers.includes(this.#application)) oracle.began(call);
+    const succeeded = this.#world.spikes.called(call.id);
     try {
-      return await promise;
+      const result = await promise;
+      succeeded();
+      return result;
     } catch (error) {
       if (error instanceof LockError) oracle.rejected(call, error);
       throw error;
@@ -179,6 +208,11 @@ export class Attempt {
   #limit(): Limit {
     const { signalShare, timeoutMs } = this.#world.conditions;
     return this.#stream.chance(signalShare) ? { signal: this.#signal() } : { timeout: timeoutMs };
+  }
+
+  /** Calls for one lock leave their process in order. Only a `timeout` lets it skip those that are about to give up. */
+  #withTimeout(limit: Limit): Limit {
+    return { ...limit, timeout: this.#world.conditions.timeoutMs };
   }
 
   /** Like `AbortSignal.timeout`, in virtual time. */

@@ -8,6 +8,7 @@ import { Threads } from '../world/threads.ts';
 import type { OverloadConditions } from './conditions.ts';
 import { OverloadOracle } from './oracle.ts';
 import { Processor } from './processor.ts';
+import { SpikeOracle } from './spike-oracle.ts';
 import { TableWatch } from './table-watch.ts';
 
 export const ttlMs = 10_000;
@@ -27,6 +28,7 @@ export interface CallingProcess {
 export class OverloadWorld extends ProviderWorld {
   readonly conditions: OverloadConditions;
   readonly oracle: OverloadOracle = new OverloadOracle(this);
+  readonly spikes: SpikeOracle = new SpikeOracle(this);
   readonly watch: TableWatch = new TableWatch(this.oracle);
   readonly clientNames: readonly string[];
   /** By node. */

@@ -25,6 +25,7 @@ const coverage: Coverage = {
   rare: [
     ...overloadFaults,
     ...populations,
+    ...['own lock', 'busy semaphore', 'read lock', 'write of job'].map((kind) => `judged in a spike: ${kind}`),
     ...['nodes', 'clients'].flatMap((hosts) => [`${hosts} with a thread`, `${hosts} without a thread`]),
     'locks lost in a long outage',
   ],
@@ -49,6 +50,7 @@ async function run(world: OverloadWorld): Promise<void> {
   workload.start();
   await awaitCalm(world, 'the start', 0);
   for (const [round, fault] of conditions.faults.entries()) {
+    const beganAt = world.time.now;
     world.count(fault, 'begin');
     if (fault === 'long-outages') workload.expectLossesOfClients();
     inject(world, world.stream(`fault ${round}`), dosesOf(world, workload)[fault]);
@@ -59,7 +61,9 @@ async function run(world: OverloadWorld): Promise<void> {
     assertRule(hasEnded, 'R8', () => 'a node has not started');
     journal.note(`${fault}: end`);
     world.spawn(() => workload.keepLocks());
+    const endedAt = world.time.now;
     await awaitCalm(world, fault, recoveryMs);
+    if (fault === 'spikes') world.spikes.judge(beganAt, endedAt);
   }
   workload.stop();
   await world.expectNone('R8', 2 * ttlMs, () => [...oracle.openCalls.slice(0, 10), ...world.watch.locksInUse]);

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { SpikeOracle } from './spike-oracle.ts';
+
+/** Makes a hundred calls of each kind, of which so many succeed after this time. Returns the violated rules. */
+function judge(kinds: Record<string, [successes: number, tookMs: number]>): readonly string[] {
+  const time = { now: 0 };
+  const rules: string[] = [];
+  const oracle = new SpikeOracle({
+    time,
+    journal: { violate: (rule) => void rules.push(rule) },
+    count: () => undefined,
+  });
+  for (const [kind, [successes, tookMs]] of Object.entries(kinds)) {
+    time.now = 0;
+    const calls = Array.from({ length: 100 }, (_, at) => oracle.called(`${kind} ${at}`));
+    time.now = tookMs;
+    for (const succeeded of calls.slice(0, successes)) succeeded();
+  }
+  oracle.judge(0, 1);
+  return rules;
+}
+
+it('no kind of call may starve in a spike', () => {
+  expect(judge({ 'own lock': [60, 1], 'busy semaphore': [21, 1], lease: [1, 1] })).toEqual([]);
+  expect(judge({ 'own lock': [60, 1], 'busy semaphore': [19, 1] })).toEqual(['R9']);
+  expect(judge({ 'own lock': [60, 1], lease: [0, 1] })).toEqual(['R9']);
+});
+
+it('the writes and releases of holders must succeed in a spike, and not take far longer than a plain release', () => {
+  expect(judge({ 'release of own lock': [100, 300], 'write of job': [100, 1_099] })).toEqual([]);
+  expect(judge({ 'release of own lock': [100, 300], 'write of job': [100, 1_100] })).toEqual(['R10']);
+  expect(judge({ 'release of own lock': [99, 300] })).toEqual(['R10']);
+});

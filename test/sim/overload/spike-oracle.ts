@@ -1,0 +1,76 @@
+/** Fewer calls of a kind say nothing about its share of successes. */
+const callsMin = 50;
+
+/** These need one answer and never wait at their lock, so they must fare alike. */
+const uncontended: readonly string[] = ['own lock', 'busy semaphore', 'read lock', 'job'];
+
+interface CallRecord {
+  readonly kind: string;
+  readonly at: number;
+  /** Infinite unless it has succeeded. */
+  tookMs: number;
+}
+
+export interface SpikeOracleDeps {
+  readonly time: { readonly now: number };
+  readonly journal: { violate(rule: string, text: string): void };
+  count(event: string): void;
+}
+
+/** Judges each kind of call while more callers arrive than the cluster can serve. */
+export class SpikeOracle {
+  readonly #deps: SpikeOracleDeps;
+  readonly #calls: CallRecord[] = [];
+
+  constructor(deps: SpikeOracleDeps) {
+    this.#deps = deps;
+  }
+
+  /** `id`: the kind of the call and a number, such as `write of job 7`. Returns a function to call if it succeeds. */
+  called(id: string): () => void {
+    const { time } = this.#deps;
+    const call = { kind: id.replace(/ \d+$/, ''), at: time.now, tookMs: Number.POSITIVE_INFINITY };
+    this.#calls.push(call);
+    return () => {
+      call.tookMs = time.now - call.at;
+    };
+  }
+
+  /** Judges the calls that began in this time. Call it when they have ended. */
+  judge(from: number, to: number): void {
+    const calls = this.#calls.splice(0).filter(({ at }) => at >= from && at < to);
+    this.#judgeShares(calls);
+    this.#judgeHolders(calls);
+  }
+
+  #judgeShares(calls: readonly CallRecord[]): void {
+    const shares = new Map<string, number>();
+    for (const kind of new Set(calls.map((call) => call.kind))) {
+      const own = calls.filter((call) => call.kind === kind);
+      // The popular lock can be held for most of a spike.
+      if (own.length < callsMin || kind === 'popular lock') continue;
+      shares.set(kind, own.filter(({ tookMs }) => Number.isFinite(tookMs)).length / own.length);
+    }
+    const best = Math.max(...uncontended.map((kind) => shares.get(kind) ?? 0));
+    for (const [kind, share] of shares) {
+      this.#deps.count(`judged in a spike: ${kind}`);
+      if (share > (uncontended.includes(kind) ? best / 3 : 0)) continue;
+      const text = `${percent(share)} of the calls "${kind}" succeed in a spike, and ${percent(best)} of the best kind`;
+      this.#deps.journal.violate('R9', text);
+    }
+  }
+
+  /** The release of an own lock leaves its process at once, so it shows how long the cluster takes. */
+  #judgeHolders(calls: readonly CallRecord[]): void {
+    const slowestMs = (kind: string): number =>
+      Math.max(0, ...calls.filter((call) => call.kind === kind).map(({ tookMs }) => tookMs));
+    const limitMs = 2 * slowestMs('release of own lock') + 500;
+    for (const kind of ['write of job', ...uncontended.map((each) => `release of ${each}`)]) {
+      const ms = slowestMs(kind);
+      if (ms >= limitMs)
+        this.#deps.journal.violate('R10', `a "${kind}" takes ${ms.toFixed(0)} ms in a spike, of ${limitMs.toFixed(0)}`);
+    }
+  }
+}
+
+const percent = (share: number): string => `${Math.round(100 * share)} %`;
