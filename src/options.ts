@@ -206,7 +206,7 @@ export interface ClientTlsOptions {
  * nodes must apply each log entry with the same result.
  */
 export interface LimitOptions {
-  /** Unanswered requests of all sessions of this node, 1 to 1,000,000. Default 50,000. */
+  /** Unanswered requests of this node, sent or not, at which it refuses new work: 1 to 1,000,000. Default 50,000. */
   readonly openRequests?: number | undefined;
   /**
    * Minimum of free bytes on the disk of `dataDir`. Below it, the node accepts no new locks and sessions. Default 64

@@ -350,7 +350,7 @@ export class SessionPool implements OutageSource {
     this.#outage?.begin();
     const session = this.#sessionFor(waiter.body);
     if (this.#refusal !== undefined) return waiter.refuse(this.#refusal);
-    const refusal = this.#limits.refusalOf(waiter.body);
+    const refusal = this.#limits.refusalOf(waiter);
     if (refusal !== undefined) return this.#refuseSoon(waiter, refusal);
     const open = this.#openOrNone(session);
     if (isFirst) this.#sends.addFirst(waiter);

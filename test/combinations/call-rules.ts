@@ -183,15 +183,15 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
   }
 }
 
-/** Whether a reentry has failed because the hold that its error names is lost, or was released by all its handles. */
-function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
-  const token = /token (\d+)\)? was (?:lost before its|released before this) reentry/.exec(message)?.[1];
-  const handles = world.holds.filter((hold) => hold.process === call.process && String(hold.token) === token);
-  if (!call.terms.reentrant || handles.length === 0) return false;
-  const isOver = handles.every(({ isInUse }) => !isInUse);
-  return code === 'NOT_HELD'
-    ? isOver
-    : code === 'LOCK_LOST' && (isOver || handles.some((hold) => mayBeForced(world, hold)));
+/** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */
+function hasMissedItsHold(world: ScenarioWorld, call: Call, { code }: Failure): boolean {
+  const handles = world.holds.filter((hold) => hold.process === call.process && hold.token === call.enters?.token);
+  if (handles.length === 0) return false;
+  if (handles.some(({ signal }) => signal.reason?.code === 'LOCK_LOST')) return code === 'LOCK_LOST';
+  // The answer to the reentry can come before the news of the loss, or after the last release.
+  const mayBeEnded = handles.some((hold) => mayBeForced(world, hold) || hold.call.terms.maxHold !== undefined);
+  if (code === 'LOCK_LOST') return mayBeEnded;
+  return code === 'NOT_HELD' && handles.every(({ isEnding }) => isEnding) && (mayBeEnded || world.wasDisturbed);
 }
 
 /** Whether the cluster can rightly count another hold or request for the owner of this call. A lost hold is none. */

@@ -39,7 +39,7 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
     text: `${way} ${target} ${JSON.stringify(terms)}`,
     limitMs: way === 'try' || terms.timeout === 0 ? terms.timeout || world.ttlMs : terms.timeout,
     start: (started) => {
-      if (terms.reentrant) started.enters = world.holds.findLast((hold) => mayEnter(started, hold));
+      if (terms.reentrant) started.enters = enteredBy(world, started);
       const start = (): Promise<Outcome> => ways[way]({ world, call: started, target, work, onLost });
       return terms.isScoped && terms.owner !== undefined ? process.provider.withOwner(terms.owner, start) : start();
     },
@@ -52,8 +52,12 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
   if (terms.endsWithHold) guard?.signal.addEventListener('abort', () => abortCall(world, call));
 }
 
-const mayEnter = ({ process, names, terms }: Call, hold: Hold): boolean =>
-  hold.process === process && hold.isInUse && hold.lock === names[0] && hold.call.terms.owner === terms.owner;
+/** A listener for `lost` can call before the other handles of that hold have been told. */
+function enteredBy({ holds }: ScenarioWorld, { process, names, terms }: Call): Hold | undefined {
+  const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
+  const lost = own.filter(({ signal }) => signal.reason?.code === 'LOCK_LOST').map(({ token }) => token);
+  return own.findLast((hold) => hold.isInUse && hold.call.terms.owner === terms.owner && !lost.includes(hold.token));
+}
 
 /** The options of the step that its way and target allow. */
 function termsOf(step: Request, process: Process): Call['terms'] {

@@ -28,6 +28,16 @@ describe('a reentry that is called while its hold is held', () => {
     expect(p.sent).not.toContain('acquire held');
   });
 
+  it('is cancelled by the signal of that hold when the session ends', async () => {
+    const cluster = await start({ nodes: 1 });
+    const [client, options] = [cluster.client('app'), { owner: 'ann', reentrant: true }];
+    const { signal } = await cluster.settle(client.acquireLock('x', options));
+    cluster.isolate('app');
+    await cluster.advance(5_000);
+
+    expect(await cluster.settle(codeOf(client.acquireLock('x', { ...options, signal })))).toBe('CANCELLED');
+  });
+
   it('releases a new hold that arrives before the news of the loss', () => {
     const p = new ScriptedProcess();
     const call = p.acquire('held', again);

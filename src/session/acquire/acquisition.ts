@@ -130,7 +130,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   override queued(): void {
-    if (this.enters !== undefined) return this.missedHold();
+    if (this.enters !== undefined) return this.fail(this.#missedError(this.enters));
     const { sent } = this;
     const { onQueued } = this.#params;
     if (sent !== undefined && !this.wasQueued) this.#deps.metrics?.queued();
@@ -144,8 +144,12 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   override over(over: SessionTermination): void {
-    if (this.isUnsent && this.#isGuardedByItsHold && over.reason !== 'closed' && over.reason !== 'failed') {
-      return this.refuse(() => this.errorFor(answers.fenced(0)));
+    if (this.isUnsent && this.enters !== undefined) {
+      const isFenced = this.#isGuardedByItsHold && over.reason !== 'closed' && over.reason !== 'failed';
+      // The loss is told first, because the signal of the lost hold may be that of this call.
+      return this.#deps.changes.tell(() =>
+        this.refuse(isFenced ? () => this.errorFor(answers.fenced(0)) : over.refuse),
+      );
     }
     const mayRepeat = over.hasLapsed && this.enters === undefined && isRepeatable(this.request);
     if (mayRepeat && this.restart()) this.#deps.again(this, over.clusterId);
@@ -190,7 +194,8 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     const { request, enters } = this;
     if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
     for (const { grant } of this.#reentries) grant.checkDeadline();
-    if (enters !== undefined && (this.#reentries[0]?.grant !== enters || enters.cause !== undefined)) {
+    const isLost = enters?.cause !== undefined && !this.#isGuardedByItsHold;
+    if (enters !== undefined && (this.#reentries[0]?.grant !== enters || isLost)) {
       this.putBack();
       return { kind: 'failed', error: this.#missedError(enters) };
     }

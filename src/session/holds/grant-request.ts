@@ -171,6 +171,8 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   fail(error: LockError): void {
     this.#changes.make(() => {
       if (this.#stage.kind !== 'cancelling') this.#settle({ kind: 'failed', error }, this.#stage);
+      // Its caller has not run out of time, so this is not a sign of an overload.
+      this.#deps.sends.remove(this);
       this.giveUp({ kind: 'abort', reason: error });
     });
   }

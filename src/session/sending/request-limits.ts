@@ -1,7 +1,7 @@
-import type { RequestBody } from '../../commands/index.ts';
 import { type Failure, type Gateway, nodeFull } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import { priorityOf } from './request-kinds.ts';
+import type { OrderedRequest } from './request-order.ts';
 
 /** With this many open calls, a process refuses new work. With twice as many, it refuses all but the clean-up of handles. */
 export const openCallsMax = 32_768;
@@ -24,9 +24,9 @@ export class RequestLimits {
     this.#deps = deps;
   }
 
-  refusalOf(body: RequestBody): Failure | undefined {
+  refusalOf({ body, enters }: OrderedRequest): Failure | undefined {
     const { gateway } = this.#deps;
-    const isNew = priorityOf(body) === 'new-work';
+    const isNew = priorityOf(body) === 'new-work' && enters === undefined;
     const refusal = gateway.refusal();
     if (refusal !== undefined && (isNew || refusal.code !== 'OVERLOADED')) return refusal;
     const requests = this.#deps.requests();

@@ -108,7 +108,7 @@ const registerKey = (register: string): string => `\nregister ${register}`;
 const holdKey = ({ name, token }: HoldName): string => `${name}\n${token}`;
 /** Of a request that can change any hold of the lock, such as a forced release. */
 const anyHoldKey = (name: string): string => `${name}\n*`;
-/** The requests of a lease do not name its token, which can be the guard of a write. */
+/** The extension and the release of a lease do not name its token, which can be the guard of a write. */
 const leaseKey = (name: string): string => `${name}\nlease*`;
 
 const isLockWide = (key: string): boolean => key.endsWith('*') && key.indexOf('\n') > 0;
@@ -126,6 +126,7 @@ function keysOfBody(body: RequestBody | WriteBody): string[] {
     case 'guarded':
       return [...keysOfBody(body.request), body.guard.name, holdKey(body.guard)];
     case 'acquire':
+    case 'take-lease':
       return [body.name];
     case 'acquire-all': {
       const names = body.parts.map(({ name }) => name);
@@ -133,7 +134,6 @@ function keysOfBody(body: RequestBody | WriteBody): string[] {
     }
     case 'write':
       return [registerKey(body.register), body.register];
-    case 'take-lease':
     case 'extend-lease':
     case 'release-lease':
       return [leaseKey(body.name), body.name];

@@ -73,6 +73,11 @@ export class RequestWindow {
     return this.#unanswered.length === 0;
   }
 
+  /** How many more requests its size allows. */
+  get room(): number {
+    return this.#size - this.#unanswered.length;
+  }
+
   /** It does not wait for a late answer to shrink it, because the backlog would go on growing until then. */
   isFull(now: number): boolean {
     const { length, head } = this.#unanswered;
@@ -88,9 +93,9 @@ export class RequestWindow {
 
   /**
    * The time that a request must have left to be worth sending: the typical latency, with the part that is spent in queues doubled.
-   * `patienceMs` is given if a newer request would take its room. It must then have time for any timely answer.
+   * `patienceMs`: 0, or the caller's whole time if a newer request would take its room. It must then have time for any timely answer.
    */
-  neededMs(patienceMs = 0): number {
+  neededMs(patienceMs: number): number {
     const { typicalMs } = this.#times;
     const likelyMs = this.isEmpty ? 0 : 2 * typicalMs - Math.min(typicalMs, this.#baseMs);
     return Math.max(likelyMs, Math.min(slowdownMax * typicalMs, latencyShareMax.ofPatience * patienceMs));

@@ -321,7 +321,8 @@ export class SendQueue<Session> {
     const { request } = next;
     const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
     const patienceMs = now + leftMs - next.since;
-    if (leftMs < line.window.neededMs(next === turn || line.patienceMs === undefined ? 0 : patienceMs)) {
+    const displacesNewer = next !== turn && line.patienceMs !== undefined && line.waiting.length > line.window.room;
+    if (leftMs < line.window.neededMs(displacesNewer ? patienceMs : 0)) {
       this.#leaveLine(next);
       notePatience(this.#lineOf(request), patienceMs);
       return true;

@@ -29,9 +29,10 @@ describe('limits.openRequests', () => {
 
     for (const kind of ['take-lease', 'extend-lease'] as const) p.run({ kind, name: 'l', id: 'a', ttlMs: 1_000 });
     p.write('r');
+    p.acquire('held', { parts: [{ name: 'held', mode: 'X', permits: 1, limit: 0 }], owner: 'ann', reenters: true });
     p.hold.release(() => undefined);
 
-    expect(p.sent).toEqual(['acquire first', 'extend-lease l', 'write r', 'release held']);
+    expect(p.sent).toEqual(['acquire first', 'extend-lease l', 'write r', 'acquire held', 'release held']);
   });
 
   it('with a thread accepts the burst of one iteration of the loop, and refuses in the next', () => {

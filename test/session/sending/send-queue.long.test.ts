@@ -185,6 +185,7 @@ describe('the order', () => {
     const p = new ScriptedProcess();
     p.fill();
     p.acquire('held');
+    p.run({ ...takeLease, name: 'held' });
     p.acquire('y', ofOwner('y', 'ann'));
 
     p.write('held');
@@ -305,6 +306,19 @@ describe('the order', () => {
     p.gateway.reroute('open');
 
     expect(p.sent).toEqual([...expected].map((name) => `acquire ${name}`));
+  });
+
+  it('skips no older call for a lock while the window has room for all', () => {
+    const p = new ScriptedProcess();
+    p.moveAway(500);
+    p.gateway.reroute('down');
+    for (let at = 0; at < 100; at += 1) p.acquire('x', { limitMs: 2_000 });
+    p.acquire('impatient', { limitMs: 500 });
+    p.clock.pass(800);
+
+    p.gateway.reroute('open');
+
+    expect(p.sent).toHaveLength(100);
   });
 
   it('holds for random calls with common names and owners, and each call that stays is sent', () => {
