@@ -11,6 +11,8 @@ export interface Clock {
   wall(): number;
   /** Seconds since boot, including suspended time. Used to detect that the machine was suspended. */
   uptime(): number;
+  /** For how many milliseconds the event loop has had nothing to do so far. Undefined if that is not known. */
+  idleMs?(): number | undefined;
   /**
    * Calls `fire` once, after at least `ms` milliseconds. Delays up to 2^53 are allowed. A timer does not keep the
    * process running.

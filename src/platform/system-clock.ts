@@ -1,5 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { uptime } from 'node:os';
+import { performance } from 'node:perf_hooks';
 import { outsideCallers } from './async-context.ts';
 import type { Clock, Random, Timer } from './clock.ts';
 import { type Timers, unpatchedTimers } from './unpatched-timers.ts';
@@ -9,6 +10,8 @@ import { type Timers, unpatchedTimers } from './unpatched-timers.ts';
  * are split.
  */
 const timerMsMax = 2 ** 31 - 1;
+
+const loopTiming: { readonly idleTime?: number } | undefined = performance.nodeTiming;
 
 class SystemTimer implements Timer {
   readonly #timers: Timers;
@@ -44,6 +47,11 @@ export const clockOf = (timers: Timers): Clock => ({
   now: timers.performanceNow,
   wall: timers.dateNow,
   uptime: () => uptime(),
+  // Runtimes that do not measure it report a constant of 0 or 1.
+  idleMs: () => {
+    const ms = loopTiming?.idleTime ?? 0;
+    return ms > 1 ? ms : undefined;
+  },
   after: (ms, fire) => outsideCallers(() => new SystemTimer(timers, ms, fire)),
   soon: (run) => void outsideCallers(() => timers.setImmediate(run)),
 });

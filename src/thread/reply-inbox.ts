@@ -26,6 +26,7 @@ export class ReplyInbox implements Inbox {
       now: () => clock.now(),
       wall: () => clock.wall(),
       uptime: () => clock.uptime(),
+      idleMs: () => clock.idleMs?.(),
       soon: (run) => clock.soon(run),
       after: (ms, fire) => this.#after(clock, ms, fire),
     };

@@ -1,4 +1,5 @@
 import { type Linked, LinkedQueue } from '../../commands/index.ts';
+import type { Clock } from '../../platform/index.ts';
 import type { AnswerTimes } from './answer-times.ts';
 
 /** A request that was sent and has had no answer yet. */
@@ -26,8 +27,14 @@ const timelyMsMin = 250;
 /** Sending stops while callers have given up this part of the unanswered requests. With less, one slow write would stop it. */
 const givenUpShareMax = 0.25;
 
-/** The window grows only while answers take less than this part of a caller's patience, and of the TTL that heartbeats have. */
-const latencyShareMax = { ofPatience: 0.75, ofTtl: 0.2 };
+/** The window grows only while answers leave their callers this many milliseconds for a pause of the cluster, or half of their time. */
+const reserveMs = 500;
+
+/** It also grows only while answers take less than this part of the session TTL, because heartbeats can wait behind them. */
+const ttlShareMax = 0.2;
+
+/** A request has had a fair chance if this part of its caller's time was left when it was sent. */
+const fairShare = 0.75;
 
 /** A burst begins with so many requests: `perMs` for each millisecond that an answer takes, so that distance does not slow it. */
 const first = { min: 256, perMs: 50 };
@@ -48,6 +55,7 @@ const first = { min: 256, perMs: 50 };
  */
 export class RequestWindow {
   readonly #times: AnswerTimes;
+  readonly #clock: Clock;
   readonly #ttlMs: number;
   readonly #unanswered = new LinkedQueue<Unanswered>();
   /** How many of them are given up. */
@@ -60,11 +68,14 @@ export class RequestWindow {
   /** Whether an answer was late since calls began to wait. */
   #hasQueued = false;
   #answeredAt = Number.NEGATIVE_INFINITY;
+  /** The idle time of the event loop when the present silence began. */
+  #idleMsBefore = 0;
   #halvedAt = Number.NEGATIVE_INFINITY;
   /** The last silence that was too long to be timely. */
   #stall = { from: Number.NEGATIVE_INFINITY, to: Number.NEGATIVE_INFINITY };
 
-  constructor(times: AnswerTimes, ttlMs: number) {
+  constructor(times: AnswerTimes, { clock, ttlMs }: { readonly clock: Clock; readonly ttlMs: number }) {
+    this.#clock = clock;
     this.#ttlMs = ttlMs;
     this.#times = times;
   }
@@ -98,10 +109,15 @@ export class RequestWindow {
   neededMs(patienceMs: number): number {
     const { typicalMs } = this.#times;
     const likelyMs = this.isEmpty ? 0 : 2 * typicalMs - Math.min(typicalMs, this.#baseMs);
-    return Math.max(likelyMs, Math.min(slowdownMax * typicalMs, latencyShareMax.ofPatience * patienceMs));
+    return Math.max(likelyMs, Math.min(slowdownMax * typicalMs, fairShare * patienceMs));
   }
 
-  /** For how long the newest request has been unanswered; 0 without one. */
+  /** For how long the oldest request has been unanswered; 0 without one. */
+  longestWaitMs(now: number): number {
+    return now - (this.#unanswered.head?.sentAt ?? now);
+  }
+
+  /** The same for the newest. */
   shortestWaitMs(now: number): number {
     return now - (this.#unanswered.tail?.sentAt ?? now);
   }
@@ -128,6 +144,7 @@ export class RequestWindow {
 
   add(sentAt: number, patienceMs: number): Unanswered {
     const count = this.#unanswered.length + 1;
+    if (count === 1) this.#idleMsBefore = this.#clock.idleMs?.() ?? 0;
     const request = {
       sentAt,
       patienceMs,
@@ -151,11 +168,13 @@ export class RequestWindow {
     if (endsStall) this.#stall = { from: now - silentMs, to: now };
     this.#baseMs = count <= few ? tookMs : Math.min(tookMs, this.#baseMsAt(now));
     this.#answeredAt = now;
+    this.#idleMsBefore = this.#clock.idleMs?.() ?? 0;
     while (request.ahead !== undefined) this.remove(request.ahead);
     this.remove(request);
     this.#times.answered(request.sentAt, now);
     // An answer says nothing about requests that were sent after it, unless they have all waited through the same silence.
-    if (tookMs <= this.#timelyMs) return this.#grow(endsStall ? count : request.count, tookMs, request.patienceMs);
+    if (tookMs <= this.#timelyMs)
+      return this.#grow(endsStall && this.#wasTimely ? count : request.count, tookMs, request.patienceMs);
     this.#hasQueued = true;
     this.#shrink(Math.max(few, Math.floor((request.count * this.#timelyMs) / tookMs)));
   }
@@ -169,7 +188,7 @@ export class RequestWindow {
    */
   givenUp(request: Unanswered, waitedMs: number, now: number): void {
     if (!request.isCounted || request.isGivenUp) return;
-    const fairMs = Number.isFinite(request.patienceMs) ? 0 : latencyShareMax.ofPatience * waitedMs;
+    const fairMs = Number.isFinite(request.patienceMs) ? 0 : fairShare * waitedMs;
     request.patienceMs = waitedMs;
     if (now - request.sentAt <= Math.max(this.#times.shortestMs, fairMs)) return;
     request.isGivenUp = true;
@@ -196,9 +215,15 @@ export class RequestWindow {
     return timelyMsFor(this.#baseMs);
   }
 
-  /** Once a queue has shown, a silence is more likely the time that a large batch takes. Excusing it would make batches larger still. */
+  /**
+   * A silence can also be the time that a large batch takes, and excusing that would make batches larger still. So it does not
+   * count once a queue has shown, and counts in full only if this process was idle for half of it.
+   */
   #baseMsAt(now: number): number {
-    return this.#hasQueued ? this.#baseMs : Math.max(this.#baseMs, now - this.#silentSince(now));
+    const silentMs = now - this.#silentSince(now);
+    if (this.#hasQueued || silentMs <= this.#baseMs) return this.#baseMs;
+    const idleMs = (this.#clock.idleMs?.() ?? Number.POSITIVE_INFINITY) - this.#idleMsBefore;
+    return Math.max(this.#baseMs, Math.min(silentMs, 2 * idleMs));
   }
 
   get #areManyGivenUp(): boolean {
@@ -212,8 +237,8 @@ export class RequestWindow {
   /** The cluster has answered `count` requests in `tookMs`, without a queue. */
   #grow(count: number, tookMs: number, patienceMs: number): void {
     if (tookMs >= patienceMs) return;
-    const { ofPatience, ofTtl } = latencyShareMax;
-    const targetMs = Math.min(this.#timelyMs, ofPatience * patienceMs, ofTtl * this.#ttlMs);
+    const affordableMs = Math.max(patienceMs / 2, patienceMs - reserveMs);
+    const targetMs = Math.min(this.#timelyMs, affordableMs, ttlShareMax * this.#ttlMs);
     const factor = tookMs * slowdownMax > targetMs ? targetMs / tookMs : slowdownMax;
     this.#wasTimely = true;
     this.#size = Math.max(this.#size, count + 1, Math.floor(count * factor));

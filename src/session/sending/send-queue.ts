@@ -100,7 +100,7 @@ export class SendQueue<Session> {
     this.#deps = deps;
     const emptyLine = (): Line<Session> => ({
       waiting: new LinkedQueue(),
-      window: new RequestWindow(this.times, deps.ttlMs),
+      window: new RequestWindow(this.times, deps),
       patienceMs: undefined,
     });
     this.#urgent = emptyLine();
@@ -327,6 +327,9 @@ export class SendQueue<Session> {
       notePatience(this.#lineOf(request), patienceMs);
       return true;
     }
+    // While a queue grows, the typical latency lags behind.
+    if (!isProbe && line.window.longestWaitMs(now) > (turn.request.deadline ?? Number.POSITIVE_INFINITY) - now)
+      return false;
     const session = request.session ?? this.#deps.sessionFor(request) ?? turn.request.session;
     // The search for a session can end one, and the requests with it.
     if (next.line === undefined || turn.line === undefined) return true;

@@ -419,8 +419,12 @@ describe('the window', () => {
     expect(rounds.flat()).toHaveLength(5_000);
   });
 
-  it('grows while slow answers come together, as from a slow disk', () => {
+  it.each([
+    ['grows while slow answers come together, as from a slow disk', 0.5, true],
+    ['shrinks if they come together because the process was too busy to read them', 0, false],
+  ])('%s', (_, idleShare, grows) => {
     const p = new ScriptedProcess();
+    Object.assign(p.clock, { idleMs: () => idleShare * p.clock.now() });
     p.measure(1);
     p.burst('x', 4_000);
 
@@ -431,7 +435,8 @@ describe('the window', () => {
       return round.length;
     });
 
-    expect(sizes).toEqual([256, 768, 2_304]);
+    if (grows) expect(sizes).toEqual([256, 768, 2_304]);
+    else expect(sizes[1]).toBeLessThan(256);
   });
 
   it('shrinks to what is answered in 250 ms while slow answers come one by one, as from a queue', () => {
