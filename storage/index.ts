@@ -8,6 +8,7 @@ export type { DirectoryLock } from './directory/directory-lock.ts';
 export { type MemberData, memberDataIn } from './directory/identity.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';
 export { resetDataDir } from './directory/quarantine.ts';
+export { realPathOf } from './directory/real-path.ts';
 export { lockDataDir } from './directory/wait-for-lock.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';
 export { ThreadFiles } from './files/thread-files.ts';

@@ -4,6 +4,7 @@ import { type After, afterByTimer } from './after.ts';
 import { removeDatabase } from './busy-files.ts';
 import { closeAll, toCallback } from './callbacks.ts';
 import type { DirectoryLock } from './directory/directory-lock.ts';
+import { DirectoryWatch } from './directory/directory-watch.ts';
 import { DiskSpace, unitByDf } from './directory/disk-space.ts';
 import { writeIdentity } from './directory/identity.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
@@ -54,7 +55,7 @@ export interface LevelDbStoreOptions {
   readonly levelMax?: number;
   /** For tests. Returns the incarnation for a new directory: 32 unique hexadecimal digits. */
   readonly random?: () => string;
-  /** Timers for the watermark and for the timeout of `open`. They must not keep the process alive. */
+  /** Timers for the watermark, the directory and the timeout of `open`. They must not keep the process alive. */
   readonly after?: After;
   /** For tests. Must be the function that the core uses, because `open` verifies the entries with it. */
   readonly chainOf?: ChainOf;
@@ -110,6 +111,7 @@ export class LevelDbStore implements Store {
   #closing: Promise<void> | undefined;
   #watch: StallWatch | undefined;
   readonly #space: DiskSpace;
+  readonly #directory: DirectoryWatch;
 
   constructor(options: LevelDbStoreOptions) {
     this.#layout = layoutOf(options.dataDir);
@@ -117,6 +119,7 @@ export class LevelDbStore implements Store {
     this.#space = new DiskSpace(this.#layout.root, { blocks: (path) => files.blocks(path), unit: unitByDf });
     this.#options = options;
     this.#after = options.after ?? afterByTimer;
+    this.#directory = new DirectoryWatch(this.#layout, files, this.#after);
     const writeBufferBytes = options.writeBufferBytes ?? defaultDatabaseOptions.writeBufferBytes;
     this.#recovery = {
       files,
@@ -217,6 +220,10 @@ export class LevelDbStore implements Store {
     return this.#space.freeInodes;
   }
 
+  watchDirectory(lost: (error: Error) => void): void {
+    if (this.#failure === undefined) this.#directory.start((error) => lost(this.#fail(error)));
+  }
+
   quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = new StorageError('CORRUPT_STORAGE', reason);
@@ -224,6 +231,7 @@ export class LevelDbStore implements Store {
   }
 
   close(done: Callback): void {
+    this.#directory.stop();
     const isSound = this.#failure === undefined;
     this.#failure ??= new StorageError('CLOSED', 'this store is closed');
     this.#closing ??= this.#close(isSound);
@@ -233,6 +241,8 @@ export class LevelDbStore implements Store {
   async #enter(take: RowConsumer): Promise<Opened> {
     const { nodeId, levelMax = 1, random = () => randomBytes(16).toString('hex') } = this.#options;
     const options = { nodeId, levelMax, random, recovery: this.#recovery, rows: take, lock: this.#options.lock };
+    // Reading the data can take long, and the directory may be replaced meanwhile.
+    if (options.lock !== undefined) await this.#directory.identify();
     const entered = await openDataDirectory(this.#layout, options);
     // Queried at this point, so that the result is available when the first lock is requested.
     this.#space.free();

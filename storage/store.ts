@@ -146,6 +146,11 @@ export interface Store {
   /** How many more files fit, measured along with `bytesFree`; undefined if unknown. Only for stores with files. */
   inodesFree?(): number | undefined;
   /**
+   * Call it once, after `open`. If the directory is gone or replaced before `close`, the store fails and calls `lost`.
+   * Only for stores with files.
+   */
+  watchDirectory?(lost: (error: Error) => void): void;
+  /**
    * Marks the data as unusable, even if its checksums are correct: every later `open` reports a quarantine with
    * `reason`. Durable when `done` reports success. From the call on, the store refuses everything except `close`.
    */

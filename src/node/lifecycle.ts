@@ -154,6 +154,7 @@ export class NodeLifecycle {
       // Only the rows of a member have been read completely and verified.
       const found = outcome.value.kind === 'member' ? newer.found : undefined;
       if (found !== undefined) return this.#refuse(new NewerFormatError(found), done);
+      this.#options.store.watchDirectory?.((error) => this.#fail(failureOf(error)));
       this.#opened(outcome.value, table, done);
     });
   }

@@ -63,7 +63,7 @@ export class DiskSpace {
       this.#unit ??= unitOf(found) ?? (await this.#unitFrom(found.blocks));
       return this.#unit === undefined ? undefined : found.bavail * this.#unit;
     } catch {
-      // A missing directory is reported by other operations. Here the number is just unknown.
+      // A missing directory is reported by `DirectoryWatch`. Here the number is just unknown.
       return undefined;
     }
   }

@@ -23,6 +23,8 @@ export interface Files {
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
   blocks(path: string): Promise<FileSystemBlocks>;
+  /** The device and inode of a file, which is not opened for that. */
+  fileId(path: string): Promise<string>;
 }
 
 /** For a write that has neither failed nor written anything. */

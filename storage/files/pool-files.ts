@@ -1,5 +1,5 @@
 import { write } from 'node:fs';
-import { type FileHandle, open, rename, rm, statfs } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm, stat, statfs } from 'node:fs/promises';
 import { syncContent, syncDirectory } from '../descriptor-sync.ts';
 import { type Files, nothingWritten, type OpenFile } from './files.ts';
 
@@ -11,6 +11,7 @@ export const poolFiles: Files = {
   remove: (path) => rm(path, { force: true }),
   syncDirectory: (path) => syncDirectory(path),
   blocks: (path) => statfs(path),
+  fileId: (path) => stat(path, { bigint: true }).then(({ dev, ino }) => `${dev}:${ino}`),
 };
 
 class PoolFile implements OpenFile {

@@ -74,6 +74,10 @@ export class ThreadFiles implements Files {
     return this.#forOthers.call('statfs', path);
   }
 
+  fileId(path: string): Promise<string> {
+    return this.#forOthers.call('stat', path);
+  }
+
   /** Resolves when neither thread can write any more. */
   async close(): Promise<void> {
     await Promise.all([this.#forSegments.close(), this.#forOthers.close()]);

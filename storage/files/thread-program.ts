@@ -14,6 +14,8 @@ export interface FileCalls {
   rename(from: string, to: string): void;
   unlink(path: string): void;
   statfs(path: string): FileSystemBlocks;
+  /** Returns only the device and inode. */
+  stat(path: string): string;
 }
 
 export type FileRequest = { [Name in keyof FileCalls]: [Name, ...Parameters<FileCalls[Name]>] }[keyof FileCalls];
@@ -55,6 +57,10 @@ function serveFileCalls(fs: typeof FileSystem, threads: typeof WorkerThreads): n
     close: fs.closeSync,
     rename: fs.renameSync,
     unlink: fs.unlinkSync,
+    stat(path) {
+      const { dev, ino } = fs.statSync(path, { bigint: true });
+      return `${dev}:${ino}`;
+    },
     statfs(path) {
       const { type, bsize, frsize = 0, blocks, bavail, files = 0, ffree = 0 }: FileSystemBlocks = fs.statfsSync(path);
       return { type, bsize, frsize, blocks, bavail, files, ffree };

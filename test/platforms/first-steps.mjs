@@ -70,12 +70,21 @@ async function loseManifestOfLock() {
   await withNode({}, (opened) => opened.acquireLock('invoices'));
 }
 
+/** A node checks its directory each second. */
+const outlastChecks = (thread) =>
+  withNode({ thread }, async (opened) => {
+    const handle = await opened.acquireLock('invoices');
+    await assert.rejects(opened.acquireLock('invoices', { timeout: 3_500 }), { code: 'TIMEOUT' });
+    assert.ok(await handle.verify());
+  });
+
 const steps = {
   'quick start, twice': () => quickStartTwice(),
   'quick start with a thread, twice': () => quickStartTwice('thread: true,'),
   demo: () => holdfast('demo'),
   'backups of a running and a stopped node, wipe and restore': () => backUpAndRestore(false),
   'the same with a thread': () => backUpAndRestore(true),
+  'a lock outlasts the checks of the data directory': () => outlastChecks(false).then(() => outlastChecks(true)),
   'a shared node changes its host': shareNode,
   'a start without the MANIFEST of the directory lock': loseManifestOfLock,
 };

@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../../storage/index.ts';
+import { chainOf, type DirectoryLock, LevelDbStore, realPathOf, ThreadFiles } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import {
@@ -56,6 +56,8 @@ interface NodeOwner extends Pick<HostListener, 'failed' | 'metrics'> {
 }
 
 interface HostParts {
+  /** The locked directory, without links in its path. */
+  readonly dataDir: string;
   readonly lock: DirectoryLock;
   /** For a node in a worker thread. */
   readonly files: ThreadFiles | undefined;
@@ -101,8 +103,8 @@ export class NodeHost implements Host {
   /** The port in `listen` must not be 0. The host closes the lock, the file threads and the trace file. */
   private constructor(settings: NodeSettings, parts: HostParts, owner: NodeOwner) {
     const { clock } = this;
-    const { listen, journal } = parts;
-    const { nodeId, dataDir, members, join, timings, logger } = settings;
+    const { dataDir, listen, journal } = parts;
+    const { nodeId, members, join, timings, logger } = settings;
     invariant(settings.thread === undefined, 'a node runs with settings whose files were read');
     this.#settings = settings;
     this.#owner = owner;
@@ -186,10 +188,11 @@ export class NodeHost implements Host {
     let host: NodeHost;
     let files: ThreadFiles | undefined;
     try {
+      const realPath = await realPathOf(settings.dataDir);
       if (settings.application !== undefined) files = ThreadFiles.start(endThread);
       const bound = await withPort(settings.listen);
       const trace = journal === undefined ? undefined : openTrace(journal, logger);
-      host = new NodeHost(settings, { lock, files, listen: bound, journal: trace }, owner);
+      host = new NodeHost(settings, { dataDir: realPath, lock, files, listen: bound, journal: trace }, owner);
     } catch (error) {
       await files?.close();
       await lock.close();

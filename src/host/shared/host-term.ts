@@ -7,7 +7,7 @@ import { LocalServer } from '../../transport/index.ts';
 import type { HostListener } from '../contract/index.ts';
 import { type HostRecord, NodeHost, readHostRecord, removeHostRecord, writeHostRecord } from '../embedded/index.ts';
 import { optionHashes } from './differing-options.ts';
-import { newSocketPath, removeOldSockets } from './socket-path.ts';
+import { newSocketPath, removeOldSockets, removeSocket } from './socket-path.ts';
 
 /**
  * The time in which this process hosts the shared node, from the lock of the directory until its end. Processes on this
@@ -39,13 +39,13 @@ export class HostTerm implements HostedNode {
     listener: Pick<HostListener, 'failed' | 'metrics'>,
   ): Promise<HostTerm> {
     const { dataDir } = settings;
-    let socket: string;
+    let socket: string | undefined;
     let lock = given;
     try {
       const last = await readHostRecord(dataDir);
       // First of all, because the other processes try to lock the directory until they see it.
       await writeHostRecord(dataDir, recordOf(settings, { isBlank: true }));
-      lock = withoutRecord(dataDir, given);
+      lock = withoutRecord(dataDir, given, () => socket);
       await removeOldSockets(dataDir, last?.socket);
       socket = await newSocketPath(dataDir);
     } catch (error) {
@@ -114,16 +114,22 @@ export class HostTerm implements HostedNode {
     this.#isOver = true;
     await this.#recordWritten.catch(() => undefined);
     await this.#server?.close();
-    await removeOldSockets(this.#settings.dataDir, this.#socket).catch(() => undefined);
+    await removeSocket(this.#socket).catch(() => undefined);
   }
 }
 
 /** Removes the record before the directory is unlocked, also if the node could not be started. */
-function withoutRecord(dataDir: string, lock: DirectoryLock): DirectoryLock {
+function withoutRecord(dataDir: string, lock: DirectoryLock, socket: () => string | undefined): DirectoryLock {
+  const removeOwn = async (): Promise<void> => {
+    // If the directory was replaced, the record at its path is that of another host.
+    const found = await readHostRecord(dataDir);
+    const isOther = found !== undefined && (found.pid !== process.pid || (found.socket ?? socket()) !== socket());
+    if (!isOther) await removeHostRecord(dataDir);
+  };
   let closing: Promise<void> | undefined;
   return {
     close: () => {
-      closing ??= removeHostRecord(dataDir)
+      closing ??= removeOwn()
         .catch(() => undefined)
         .then(() => lock.close());
       return closing;

@@ -35,10 +35,15 @@ export async function removeOldSockets(dataDir: string, last: string | undefined
   const root = resolve(dataDir);
   const left = (await readdir(root)).filter((name) => name.startsWith(prefix));
   await Promise.all(left.map((name) => rm(join(root, name), { force: true })));
-  if (last === undefined || process.platform === 'win32' || !isElsewhere(last)) return;
-  await rm(last, { force: true });
+  if (last !== undefined && isElsewhere(last)) await removeSocket(last);
+}
+
+/** Removes the socket at a path from `newSocketPath`, with the folder that was made for it. */
+export async function removeSocket(path: string): Promise<void> {
+  if (process.platform === 'win32') return;
+  await rm(path, { force: true });
   // Not recursive: the folder has nothing but the socket.
-  await rmdir(dirname(last)).catch(() => undefined);
+  if (isElsewhere(path)) await rmdir(dirname(path)).catch(() => undefined);
 }
 
 const isElsewhere = (path: string): boolean =>

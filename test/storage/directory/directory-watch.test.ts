@@ -1,0 +1,51 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { DirectoryWatch } from '../../../storage/directory/directory-watch.ts';
+import { layoutOf } from '../../../storage/directory/layout.ts';
+import { VirtualClock } from '../../api/virtual-clock.ts';
+
+type Answer = (watch: DirectoryWatch) => Promise<string>;
+
+const same: Answer = async () => '1:1';
+const other: Answer = async () => '1:2';
+const hangs: Answer = () => new Promise(() => {});
+const fails =
+  (code: string): Answer =>
+  () =>
+    Promise.reject(Object.assign(new Error(code), { code }));
+
+/** Watches for five seconds. After the given answers, the directory is the same. */
+async function watched(...answers: readonly Answer[]): Promise<{ checks: number; losses: string[] }> {
+  const clock = new VirtualClock();
+  const seen = { checks: 0, losses: [] as string[] };
+  const fileId = (): Promise<string> => (answers[seen.checks++] ?? same)(watch);
+  const watch = new DirectoryWatch(layoutOf('data'), { fileId }, (ms, fire) => clock.after(ms, fire));
+  watch.start(({ message }) => seen.losses.push(message));
+  for (let second = 0; second < 5; second += 1) {
+    await nextTurn();
+    clock.pass(1_000);
+  }
+  return seen;
+}
+
+it.each([
+  ['ENOENT', fails('ENOENT'), 'was deleted or moved'],
+  ['ENOTDIR', fails('ENOTDIR'), 'was deleted or moved'],
+  ['another inode', other, 'was replaced'],
+])('the watch of a directory reports %s once', async (_, answer, text) => {
+  expect(await watched(same, answer, answer)).toEqual({ checks: 2, losses: [expect.stringContaining(text)] });
+});
+
+it.each(['EIO', 'EACCES', 'ESTALE', 'EBUSY'])('%s is not a loss, and the checks go on each second', async (code) => {
+  expect(await watched(fails(code), same, fails(code))).toEqual({ checks: 6, losses: [] });
+});
+
+it('a check that hangs is not a loss, and no other begins beside it', async () => {
+  expect(await watched(same, hangs)).toEqual({ checks: 2, losses: [] });
+});
+
+it('an answer that arrives after the watch has stopped is ignored', async () => {
+  const late: Answer = (watch) => other(watch).finally(() => watch.stop());
+
+  expect(await watched(same, late)).toEqual({ checks: 2, losses: [] });
+});
