@@ -5,7 +5,13 @@ import { type Clock, codeOf } from '../../platform/index.ts';
 import { abandon } from '../dial/abandon.ts';
 import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
 import { cancelSoon, clientMethod, openClientStream } from '../streams/grpc.ts';
-import { avoidTransport, connectTransport, type Transport, type TransportCall } from '../streams/grpc-internals.ts';
+import {
+  avoidTransport,
+  connectTransport,
+  createCall,
+  type Transport,
+  type TransportCall,
+} from '../streams/grpc-internals.ts';
 import type { FrameSink } from '../streams/outbox.ts';
 import { CallWriter } from './call-writer.ts';
 
@@ -112,7 +118,7 @@ class DirectCall extends CallWriter {
       onReceiveStatus: ({ code, details }) =>
         terms.ended(code === status.OK ? endedText : `${code} ${status[code]}: ${details}`),
     };
-    this.#call = transport.createCall(terms.headers, authority, clientMethod, listener, {});
+    this.#call = createCall(transport, terms.headers, authority, clientMethod, listener, {});
     this.#call.startRead();
     this.write(terms.hello);
   }

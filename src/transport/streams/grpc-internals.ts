@@ -60,8 +60,19 @@ export function connectTransport(
     getCallCredentials: () => CallCredentials.createEmpty(),
     destroy: () => undefined,
   };
-  const connect = async (): Promise<Transport> => await connector.connect(noTarget, secured, options);
+  const connect = async (): Promise<Transport> =>
+    withMethods(await connector.connect(noTarget, secured, options), ['createCall', 'shutdown']);
   return { transport: connect(), cancel: () => connector.shutdown() };
+}
+
+/** Throws a `TypeError` if the call lacks a method. Some are first used at its end, where nothing could catch that. */
+export const createCall = (transport: Transport, ...args: Parameters<Transport['createCall']>): TransportCall =>
+  withMethods(transport.createCall(...args), ['startRead', 'sendMessageWithContext', 'halfClose', 'cancelWithStatus']);
+
+function withMethods<Part>(part: Part, names: readonly (keyof Part & string)[]): Part {
+  const missing = names.find((name) => typeof partOf(part, name) !== 'function');
+  if (missing !== undefined) throw new TypeError(`${missing} is not a function`);
+  return part;
 }
 
 /** The transport has other methods or arguments than expected. Later connections do without it. */

@@ -63,14 +63,20 @@ it('each missing part is named in one warning', async () => {
   ]);
 });
 
-it('TLS clients are served with one warning if the transport cannot make their call', async () => {
-  const { prototype } = Http2SubchannelConnector;
-  const { connect } = prototype;
-  vi.spyOn(prototype, 'connect').mockImplementation(async function (this: Http2SubchannelConnector, ...args) {
-    const transport = await connect.apply(this, args);
-    const hasOurSocket = Object.hasOwn(this, 'tcpConnect');
-    return hasOurSocket ? Object.assign(transport, { createCall: undefined }) : transport;
-  });
+it.each(['createCall', 'shutdown', 'startRead', 'sendMessageWithContext', 'halfClose', 'cancelWithStatus'])(
+  'TLS clients are served with one warning if the transport or its call lacks %s',
+  async (method) => {
+    const { prototype } = Http2SubchannelConnector;
+    const { connect } = prototype;
+    vi.spyOn(prototype, 'connect').mockImplementation(async function (this: Http2SubchannelConnector, ...args) {
+      const transport = await connect.apply(this, args);
+      const hasOurSocket = Object.hasOwn(this, 'tcpConnect');
+      if (!hasOurSocket) return transport;
+      const createCall = transport.createCall.bind(transport);
+      transport.createCall = (...given) => Object.assign(createCall(...given), { [method]: undefined });
+      return Object.assign(transport, { [method]: undefined });
+    });
 
-  expect(await warningsOf(serveTwoClients)).toEqual([expect.stringContaining('"transport"')]);
-});
+    expect(await warningsOf(serveTwoClients)).toEqual([expect.stringContaining('"transport"')]);
+  },
+);
