@@ -19,8 +19,8 @@ interface EndpointHistory {
 
 /** What decides how soon an attempt may follow others at the same endpoint. */
 export interface Urgency {
-  /** Whether every connection to the endpoint leads to the same node. */
-  readonly isDirect: boolean;
+  /** Whether an accepted attempt probably waits in the queue of a node, which further ones would lengthen. */
+  readonly expectsQueue: boolean;
   /** Milliseconds until the deadline of a session. */
   readonly timeLeftMs: number;
 }
@@ -35,7 +35,8 @@ export interface Urgency {
  * a pause that grows with the number of those that wait.
  *
  * A TCP connect without an answer is in no queue. An endpoint has up to two: one with a limit that grows after each
- * timeout, in case the node is distant, and one with the first limit, in case the network was down.
+ * timeout, in case the node is distant, and one with the first limit, in case the network was down. Both may be
+ * bound to a backend that is gone, so further ones follow as the deadline of a session comes near.
  */
 export class Attempts {
   readonly #clock: Clock;
@@ -69,9 +70,11 @@ export class Attempts {
     const newest = pending.at(-1);
     if (newest === undefined) return true;
     const connecting = pending.filter(isConnecting).length;
-    return (
-      connecting < 2 && this.#clock.now() - newest.startedAt >= pauseMsBehind(pending.length - connecting, urgency)
+    const pauseMs = Math.max(
+      pauseMsBehindAccepted(pending.length - connecting, urgency),
+      limitedByDeadline(connecting < 2 ? dialling.pause.minMs : Number.POSITIVE_INFINITY, urgency.timeLeftMs),
     );
+    return this.#clock.now() - newest.startedAt >= pauseMs;
   }
 
   /** The terms for a link that waits as long as this endpoint has needed, and is not among the attempts. */
@@ -150,13 +153,16 @@ export class Attempts {
   }
 }
 
+/** Shortens a pause, so that several attempts fit into the time until the deadline of a session. */
+export const limitedByDeadline = (pauseMs: number, timeLeftMs: number): number =>
+  Math.min(pauseMs, Math.max(dialling.lastPauseMs, dialling.shareOfTimeLeft * timeLeftMs));
+
 const isConnecting = ({ state }: Attempt): boolean => state === 'connecting';
 
-/** Behind one to six accepted attempts: 1, 1, 1, 2, 4 and 8 s. At a direct endpoint, it begins with 4 s. */
-function pauseMsBehind(accepted: number, { isDirect, timeLeftMs }: Urgency): number {
-  const { pause } = dialling;
-  if (accepted === 0) return pause.minMs;
-  const steps = isDirect ? accepted + 1 : accepted - 3;
+/** Behind one to six accepted attempts: 1, 1, 1, 2, 4 and 8 s. If a queue is expected, it begins with 4 s. */
+function pauseMsBehindAccepted(accepted: number, { expectsQueue, timeLeftMs }: Urgency): number {
+  if (accepted === 0) return 0;
+  const steps = expectsQueue ? accepted + 1 : accepted - 3;
   // The time left shrinks while the client waits, so this ends the pause halfway to the deadline.
-  return Math.min(backoffMs(pause, Math.max(0, steps)), Math.max(dialling.lastPauseMs, timeLeftMs));
+  return Math.min(backoffMs(dialling.pause, Math.max(0, steps)), timeLeftMs);
 }

@@ -1,7 +1,7 @@
 import { knownLevels } from '../commands/index.ts';
 import type { EndpointFailure, Failure } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
-import { Attempts, type AttemptTerms } from './attempts.ts';
+import { Attempts, type AttemptTerms, limitedByDeadline } from './attempts.ts';
 import { isElecting } from './choice/node-view.ts';
 import { dialling } from './choice/thresholds.ts';
 import type { ConnectionOptions } from './connection-options.ts';
@@ -104,7 +104,8 @@ export class NodeSearch {
 
   /** Like `run`, after a head start for the links that may answer. */
   runLater(): void {
-    this.#startWait('head-start', Math.max(headStartMs, this.#deps.crowdWaitMs()), () => {
+    const usualMs = Math.max(headStartMs, this.#deps.crowdWaitMs());
+    this.#startWait('head-start', limitedByDeadline(usualMs, this.#deps.timeLeftMs()), () => {
       if (this.#attempts.awaited.length === 0 || !this.#deps.isPatient()) this.run();
     });
   }
@@ -193,7 +194,11 @@ export class NodeSearch {
   }
 
   #hasRoomAt(endpoint: string): boolean {
-    const urgency = { isDirect: this.#endpoints.isDirect(endpoint), timeLeftMs: this.#deps.timeLeftMs() };
+    const hasManyClients = this.#deps.crowdWaitMs() >= dialling.pause.minMs;
+    // The address of a member may be that of a proxy, so it takes many clients to expect a queue there. Status probes, whose
+    // endpoint is fixed, cannot know how many there are.
+    const expectsQueue = this.#endpoints.isFixed || (this.#endpoints.isDirect(endpoint) && hasManyClients);
+    const urgency = { expectsQueue, timeLeftMs: this.#deps.timeLeftMs() };
     return !this.#isTaken(endpoint, this.#attempts.links) && this.#attempts.hasRoomAt(endpoint, urgency);
   }
 

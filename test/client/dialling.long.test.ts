@@ -83,7 +83,7 @@ describe('a node that takes one connection in each turn', () => {
   it('is still known to be no balancer after a fleet has named its endpoint again', () => {
     const cluster = singleNode();
     const { gateway, dials } = clientAt(cluster, 'client', {}, 30_000);
-    cluster.time.advance(4_000);
+    fleetAt(cluster, 100);
     cluster.acceptMs.set('a', 60_000);
     cluster.breakStreams('a');
     cluster.time.advance(200);
@@ -219,6 +219,22 @@ describe('a node that hangs', () => {
     cluster.time.advance(4_000);
 
     expect(holders(clients)).toBe(20);
+  });
+
+  it('for half a second behind a proxy at its own address serves again within another second', () => {
+    const cluster = singleNode();
+    let hangs = false;
+    const clients = fleetAt(cluster, 5, {
+      through: (dial, clock) => (options) => (hangs ? distant(dial, clock, { stepsMs: [1, 1e9] }) : dial)(options),
+    });
+
+    hangs = true;
+    cluster.breakStreams('a');
+    cluster.time.advance(500);
+    hangs = false;
+    cluster.time.advance(1_000);
+
+    expect(served(clients)).toBe(5);
   });
 
   it('delays new clients by one head start, and does not keep them without a spare connection', () => {

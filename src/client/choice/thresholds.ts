@@ -51,7 +51,7 @@ export const dialling = {
   pause: { minMs: 1_000, maxMs: 8_000 },
   /** Near the deadline of a session, that pause shrinks to this time. */
   lastPauseMs: 250,
-  /** After refusals, a client pauses for at most this share of the time until the deadline of its session. */
+  /** Unless an attempt was accepted, a client pauses for at most this share of the time until that deadline. */
   shareOfTimeLeft: 0.25,
 } as const;
 
