@@ -1,3 +1,5 @@
+/** How programs recognize our errors: classes by their names, and wrong arguments by a code. */
+
 type ErrorClass = abstract new (...args: never[]) => Error;
 
 /**
@@ -28,3 +30,18 @@ function classNamesOf(value: object): readonly unknown[] {
   const parent = Reflect.getPrototypeOf(value);
   return parent === null ? [] : [parent.constructor?.name, ...classNamesOf(parent)];
 }
+
+/** Marks the TypeErrors and RangeErrors that this package throws for wrong arguments. */
+export interface InvalidArgument {
+  readonly code: 'INVALID_ARGUMENT';
+}
+
+const invalidArgument: InvalidArgument = { code: 'INVALID_ARGUMENT' };
+
+/** Makes the error for an argument of the wrong type, an unknown option or a malformed text. */
+export const wrongType = (message: string, options?: ErrorOptions): TypeError & InvalidArgument =>
+  Object.assign(new TypeError(message, options), invalidArgument);
+
+/** Makes the error for a number out of range. */
+export const outOfRange = (message: string): RangeError & InvalidArgument =>
+  Object.assign(new RangeError(message), invalidArgument);

@@ -77,6 +77,10 @@ export abstract class LockError extends Error {
   override get name(): string {
     return this.constructor.name;
   }
+
+  override set name(value: string) {
+    Object.defineProperty(this, 'name', { value, writable: true, enumerable: true, configurable: true });
+  }
 }
 
 /** A holder of a lock that a call has waited for. */
@@ -581,17 +585,4 @@ identifyByName({
   PermissionDeniedError,
 });
 
-/** Marks the TypeErrors and RangeErrors that this package throws for wrong arguments. */
-export interface InvalidArgument {
-  readonly code: 'INVALID_ARGUMENT';
-}
-
-const invalidArgument: InvalidArgument = { code: 'INVALID_ARGUMENT' };
-
-/** Makes the error for an argument of the wrong type, an unknown option or a malformed text. */
-export const wrongType = (message: string, options?: ErrorOptions): TypeError & InvalidArgument =>
-  Object.assign(new TypeError(message, options), invalidArgument);
-
-/** Makes the error for a number out of range. */
-export const outOfRange = (message: string): RangeError & InvalidArgument =>
-  Object.assign(new RangeError(message), invalidArgument);
+export { type InvalidArgument, outOfRange, wrongType } from './error-identity.ts';

@@ -44,6 +44,10 @@ export class FencingHeaderError extends Error {
   override get name(): string {
     return 'FencingHeaderError';
   }
+
+  override set name(value: string) {
+    Object.defineProperty(this, 'name', { value, writable: true, enumerable: true, configurable: true });
+  }
 }
 
 /**

@@ -40,6 +40,10 @@ export class NotInTimeError extends Error {
   override get name(): string {
     return 'NotInTimeError';
   }
+
+  override set name(value: string) {
+    Object.defineProperty(this, 'name', { value, writable: true, enumerable: true, configurable: true });
+  }
 }
 
 /**

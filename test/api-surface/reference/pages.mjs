@@ -46,7 +46,12 @@ const topics = [
     about: 'What reads and events return',
     files: /^(api\/queries|commands|gateway)\//,
   },
-  { page: 'errors', title: 'Errors', about: 'One class for each error code', files: /^(errors|index)\./ },
+  {
+    page: 'errors',
+    title: 'Errors',
+    about: 'One class for each error code',
+    files: /^(errors|error-identity|index)\./,
+  },
 ].map((topic) => ({ ...topic, entry: 'holdfast' }));
 
 const others = {

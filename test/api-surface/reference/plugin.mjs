@@ -100,6 +100,7 @@ function showAsProperty(accessor) {
   const { type, comment } = accessor.getSignature;
   Object.assign(accessor, { kind: ReflectionKind.Property, type, comment });
   accessor.project.removeReflection(accessor.getSignature);
+  if (accessor.setSignature !== undefined) accessor.project.removeReflection(accessor.setSignature);
 }
 
 function divideIntoPages(context, declarationOf) {
