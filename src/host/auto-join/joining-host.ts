@@ -214,6 +214,9 @@ const starterOf =
     );
   };
 
+const ifDisksAreLost =
+  'If they run, and voters have lost their data, see "The majority is lost" in docs/recovery/fleet.md';
+
 /** Says what was found, and what to do next. */
 function whyNot(
   { own, founders, isFounded }: JoiningSettings,
@@ -227,7 +230,7 @@ function whyNot(
   const found = `no cluster was found at the founders (${names}) and ${lastSearch?.discovered ?? 0} discovered addresses`;
   if (isFounded) return `${found}, and ${foundingIsForbidden}`;
   if (Object.hasOwn(founders, own.nodeId)) {
-    return `${found}. A new one is founded when all founders run with empty data directories and reach each other: start them`;
+    return `${found}. A new one is founded when all founders run with empty data directories and reach each other: start them. ${ifDisksAreLost}`;
   }
-  return `${found}. Only these founders can found one, and ${own.nodeId} is none: start processes with their node ids, or correct founders`;
+  return `${found}. Only these founders can found one, and ${own.nodeId} is none: start processes with their node ids, or correct founders. ${ifDisksAreLost}`;
 }

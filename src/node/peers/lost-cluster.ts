@@ -24,6 +24,10 @@ export interface LostClusterDeps {
   readonly leaderless: (text: string) => void;
 }
 
+const ifVotersAreEmpty =
+  'If half of the voters or more have lost their data, starting them does not help: follow "The majority is lost" in ' +
+  'docs/recovery/fleet.md';
+
 /** How often the members are looked at, in milliseconds. */
 const pollMs = 500;
 
@@ -106,7 +110,10 @@ export class LostCluster {
     else this.#waitedMs = Math.max(0, this.#waitedMs + (seemsLost ? elapsedMs : -elapsedMs));
   }
 
-  /** Voters whose names never return cannot say that they have lost their disks. A person has to decide then. */
+  /**
+   * Without a leader, an empty voter starts a node only if it may found a cluster. Others cannot say that they have lost
+   * their disks, nor can those whose names never return. A person has to decide then.
+   */
   #watchLeader(): void {
     const membership = this.#deps.membership();
     const { clock, leaderless } = this.#deps;
@@ -114,7 +121,8 @@ export class LostCluster {
     if (membership === undefined || membership.leader !== undefined || isOver) this.#ledAt = clock.now();
     if (membership === undefined || !isOver) return;
     const names = membership.configuration.voters.map(({ id }) => nodeIdOf(id)).join(', ');
-    leaderless(`no leader for ${leaderlessMs.logged / 1_000} s. The voters are ${names}: start them. ${mayBeCutOff}`);
+    const finding = `no leader for ${leaderlessMs.logged / 1_000} s. The voters are ${names}`;
+    leaderless(`${finding}: start those that are down. ${mayBeCutOff}. ${ifVotersAreEmpty}`);
   }
 
   #isMember(member: MemberId): boolean {

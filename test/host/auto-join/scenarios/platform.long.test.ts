@@ -207,3 +207,25 @@ describe('with the option founded', () => {
     expect(fleet.processes.get('p1')?.connection.role).toBe('voter');
   });
 });
+
+it('a fleet whose emptied voters are not all founders keeps its data, names the procedure, and can begin anew', () => {
+  const fleet = running(5);
+  const clusterId = clusterIdOf(fleet);
+  const restartEmpty = (names: readonly string[]): void => {
+    for (const name of names) fleet.kill(name);
+    for (const name of names) fleet.wipe(name);
+    for (const name of names) fleet.start(name);
+  };
+
+  restartEmpty(['p2', 'p3', 'p4']);
+  fleet.run(150_000);
+
+  expect(fleet.leader()).toBeUndefined();
+  for (const name of ['p0', 'p1']) {
+    expect(fleet.cluster.runtime(name).status().clusterId).toBe(clusterId);
+    expect(fleet.journal.lines).toContainEqual(expect.stringMatching(`${name}: .*does not help.*recovery/fleet.md`));
+  }
+  const { grants } = fleet.oracle;
+  restartEmpty(fleet.names);
+  expect(fleet.run(60_000, () => fleet.oracle.grants > grants)).toBe(true);
+});
