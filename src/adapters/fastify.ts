@@ -7,6 +7,7 @@ import { LockError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
+import { isDisconnect, whileConnected } from './fastify-disconnect.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
@@ -33,7 +34,13 @@ declare module 'fastify' {
 
 /** The lock of a route, with options of `lock.use`. */
 export interface RouteLock extends ReentrantOptions {
+  /** The name of the lock. `:id` is the parameter `id` of the route. */
   readonly name: string;
+  /**
+   * Ends the wait for the lock if the response closes first, as when the client leaves. The handler then does not run.
+   * One that has begun keeps its lock. Default: false.
+   */
+  readonly cancelOnDisconnect?: boolean | undefined;
 }
 
 /** The lock of a route whose name a function makes, where a template cannot. */
@@ -43,6 +50,8 @@ export interface ComputedRouteLock extends ReentrantOptions {
    * parameters.
    */
   name(request: FastifyRequest): string;
+  /** See {@link RouteLock.cancelOnDisconnect}. */
+  readonly cancelOnDisconnect?: boolean | undefined;
 }
 
 /** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`; or a node or client. */
@@ -94,7 +103,8 @@ const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Prom
  *
  * const app = Fastify();
  * await app.register(holdfastPlugin, { dataDir: './.data' });
- * app.post('/orders/:id/ship', { config: { lock: 'orders/:id' } }, (request) => work(request.lock?.signal));
+ * const lock = { name: 'orders/:id', timeout: 2_000, cancelOnDisconnect: true };
+ * app.post('/orders/:id/ship', { config: { lock } }, (request) => work(request.lock?.signal));
  * ```
  * @throws Rejects the registration like `Holdfast.open` or `Holdfast.connect`, and with {@link NotReadyError} if the
  * cluster is not ready within Fastify's `pluginTimeout`.
@@ -118,14 +128,17 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   if (config === undefined) return;
   if (typeof config === 'function')
     throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
-  const { name, ...options } = typeof config === 'string' ? { name: config } : config;
+  const { name, cancelOnDisconnect = false, ...options } = typeof config === 'string' ? { name: config } : config;
+  if (typeof cancelOnDisconnect !== 'boolean')
+    throw wrongType(`cancelOnDisconnect must be true or false, not ${typeof cancelOnDisconnect}`);
   checkAcquireOptions(options);
   const nameOf = typeof name === 'function' ? name : filling(new NameTemplate(name));
   const { handler } = route;
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {
-    const handle = await acquire(locks, () => nameOf(request), options, reply);
+    const handle = await acquire(locks, () => nameOf(request), { options, cancelOnDisconnect }, reply);
+    if (handle === undefined) return;
     request.lock = handle;
     // A time limit of the application may have answered during the wait.
     if (reply.sent) return await handle[Symbol.asyncDispose]();
@@ -139,17 +152,21 @@ const filling =
   ({ params }: FastifyRequest): string =>
     template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
 
+/** Resolves to undefined if the wait was cancelled, and the request has its answer already. */
 async function acquire(
   { provider, waits }: RouteLocks,
   nameOf: () => string,
-  options: ReentrantOptions,
+  { options, cancelOnDisconnect }: { readonly options: ReentrantOptions; readonly cancelOnDisconnect: boolean },
   reply: FastifyReply,
-): Promise<LockHandle> {
+): Promise<LockHandle | undefined> {
+  const wait = (given: AbortSignal | undefined): Promise<LockHandle> =>
+    waits.run(given, (signal) => provider.acquireLock(nameOf(), { ...options, signal }));
   try {
-    return await waits.run(options.signal, (signal) => provider.acquireLock(nameOf(), { ...options, signal }));
+    return await (cancelOnDisconnect ? whileConnected(reply, options.signal, wait) : wait(options.signal));
   } catch (error) {
+    if (isDisconnect(error) && reply.sent) return undefined;
     // The server has closed its idle connections already, and would wait for this one until its keep-alive ends.
     if (waits.isClosing && reply.request.raw.httpVersionMajor === 1) void reply.header('connection', 'close');
-    throw error instanceof LockError ? neutralError(error, statusOf(error)) : error;
+    throw error instanceof LockError ? neutralError(error, isDisconnect(error) ? 503 : statusOf(error)) : error;
   }
 }

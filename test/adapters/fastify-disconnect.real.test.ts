@@ -1,0 +1,102 @@
+import { once } from 'node:events';
+import { request as httpRequest } from 'node:http';
+import { connect } from 'node:http2';
+import Fastify, { type FastifyServerOptions } from 'fastify';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { holdfastPlugin, type RouteLock } from '../../src/adapters/fastify.ts';
+import { latch } from '../../src/adapters/lazy-result.ts';
+import { start } from '../testing/start.ts';
+
+/** A service whose lock is busy. The route `/late` asks for it only when its client has left. */
+async function service(http2: boolean, options: Omit<RouteLock, 'name'> = { cancelOnDisconnect: true }) {
+  const provider = (await start({ nodes: 1 })).node('a');
+  const app = Fastify({ http2 } as FastifyServerOptions);
+  await app.register(holdfastPlugin, { provider });
+  const seen = { arrived: 0, closed: 0, runs: 0, statuses: [] as number[] };
+  const work = latch();
+  app.addHook('preHandler', async ({ url }, { raw }) => {
+    seen.arrived += 1;
+    raw.once('close', () => seen.closed++);
+    if (url === '/late') await once(raw, 'close');
+  });
+  app.addHook('onSend', async (_, { statusCode }) => void seen.statuses.push(statusCode));
+  app.post('/*', { config: { lock: { name: 'x', ...options } } }, async () => {
+    seen.runs += 1;
+    await work.opened;
+    return 'done';
+  });
+  const url = await app.listen({ host: '127.0.0.1', port: 0 });
+  const session = http2 ? connect(url) : undefined;
+  const post = (path = '/'): { destroy(): void } => {
+    const headers = { 'content-type': 'application/json' };
+    const sent =
+      session?.request({ ...headers, ':method': 'POST', ':path': path }) ??
+      httpRequest(url + path, { method: 'POST', headers, agent: false });
+    sent.on('error', () => {}).end('{}');
+    return sent;
+  };
+  onTestFinished(async () => {
+    work.open();
+    session?.destroy();
+    await app.close();
+  });
+  const waiters = async (): Promise<number> => (await provider.inspect('x')).queue.length;
+  return { provider, seen, post, waiters, busy: await provider.acquireLock('x') };
+}
+
+describe.each([false, true])('with http2: %s', (http2) => {
+  it('cancelOnDisconnect ends the wait of a caller that leaves, but not a handler that has begun', async () => {
+    const { provider, seen, post, waiters, busy } = await service(http2);
+    const [leaving, staying] = [post(), post()];
+    await expect.poll(waiters).toBe(2);
+
+    leaving.destroy();
+    await expect.poll(waiters).toBe(1);
+    await busy.release();
+    await expect.poll(() => seen.runs).toBe(1);
+    staying.destroy();
+
+    await expect.poll(() => seen.closed).toBe(2);
+    expect(await provider.tryAcquireLock('x')).toBeNull();
+    expect(seen.statuses).not.toContain(200);
+  });
+
+  it('cancelOnDisconnect begins no wait for a caller that has left during a hook', async () => {
+    const { seen, post, waiters } = await service(http2);
+    const leaving = post('/late');
+    await expect.poll(() => seen.arrived).toBe(1);
+
+    leaving.destroy();
+
+    await expect.poll(() => seen.statuses).toEqual([503]);
+    expect([await waiters(), seen.runs]).toEqual([0, 0]);
+  });
+});
+
+it('without cancelOnDisconnect, the handler runs for a caller that has left', async () => {
+  const { seen, post, waiters, busy } = await service(false, {});
+  const leaving = post();
+  await expect.poll(waiters).toBe(1);
+
+  leaving.destroy();
+  await expect.poll(() => seen.closed).toBe(1);
+  await busy.release();
+
+  await expect.poll(() => seen.runs).toBe(1);
+});
+
+it('the signal of a route also ends a wait with cancelOnDisconnect', async () => {
+  const stop = new AbortController();
+  const { post, waiters } = await service(false, { cancelOnDisconnect: true, signal: stop.signal });
+  post();
+  await expect.poll(waiters).toBe(1);
+
+  stop.abort();
+
+  await expect.poll(waiters).toBe(0);
+});
+
+it('cancelOnDisconnect must be a boolean', async () => {
+  // @ts-expect-error
+  await expect(service(false, { cancelOnDisconnect: 1 })).rejects.toThrow('cancelOnDisconnect must be true or false');
+});
