@@ -29,6 +29,7 @@ export type {
 } from './api/locks/index.ts';
 export {
   CompositeHandle,
+  type CreateSemaphoreOptions,
   DistributedLease,
   DistributedLock,
   DistributedReaderWriterLock,

@@ -33,6 +33,7 @@ import {
 } from '../../session/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
+import { acquireFollowing } from './follow-limit.ts';
 import type { Levels } from './level-requests.ts';
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
@@ -74,6 +75,8 @@ export interface AcquireTarget<H> {
   readonly name: string;
   /** Absent: the exclusive lock `name`. */
   readonly parts?: readonly Part[] | undefined;
+  /** The names of the semaphores with `followLimit`, if there are any. */
+  readonly followed?: readonly string[] | undefined;
   /** How error messages name the lock: `lock "x"`. */
   readonly shown: () => string;
   readonly handleOf: (hold: Hold, others: readonly Hold[]) => H;
@@ -137,7 +140,7 @@ interface WaitPolicy {
 /** Every acquire runs this, so it copies nothing, and its objects always have the same properties. */
 function acquire<H>(
   { pool, logger, now, scope }: LockContext,
-  { name, parts, shown, handleOf, withdrawMs }: AcquireTarget<H>,
+  { name, parts, followed, shown, handleOf, withdrawMs }: AcquireTarget<H>,
   { asked, waits, limitMs }: WaitPolicy,
 ): Promise<H | null> {
   const { signal, owner = scope.owner, reentrant, localHandOff, hold, guard, onQueued: listener } = asked;
@@ -156,7 +159,7 @@ function acquire<H>(
   const params: AcquireParams = { request, guard, onQueued, limitMs, withdrawMs, isPatient };
   // The cluster must answer for each of these itself: it compares owners, checks guards and counts the queue.
   const isOwn = owner !== undefined || guard !== undefined || hold?.queueLengthMax !== undefined;
-  const subject = { shown, signal, now, pool, handleOf, isShared: localHandOff && waits && !isOwn };
+  const subject = { shown, signal, now, pool, handleOf, followed, isShared: localHandOff && waits && !isOwn };
   if (!acquireChannel.hasSubscribers) return grant(subject, params);
   return traceAcquire(pool, params, (traced) => grant(subject, traced));
 }
@@ -164,7 +167,7 @@ function acquire<H>(
 const grant = <H>(
   subject: AwaitContext &
     Pick<LockContext, 'pool'> &
-    Pick<AcquireTarget<H>, 'handleOf'> & {
+    Pick<AcquireTarget<H>, 'handleOf' | 'followed'> & {
       /** Whether callers of this process have the hold in turns. */
       readonly isShared: boolean;
     },
@@ -175,7 +178,9 @@ const grant = <H>(
     (done: (outcome: AcquireOutcome) => void, startedAt) =>
       subject.isShared
         ? subject.pool.acquireShared(params, done, startedAt)
-        : subject.pool.acquire(params, done, startedAt),
+        : subject.followed === undefined
+          ? subject.pool.acquire(params, done, startedAt)
+          : acquireFollowing(subject, params, done, startedAt),
     ({ hold, others }) => subject.handleOf(hold, others),
   );
 

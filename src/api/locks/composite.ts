@@ -5,7 +5,7 @@ import type { SignalOptions } from '../arguments.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext } from './acquire.ts';
 import { awaitRelease, LockHandle, releaseOver } from './handle.ts';
-import { type LockRequest, partsOf } from './lock-requests.ts';
+import { followedIn, type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
 import { SemaphoreHandle } from './semaphore.ts';
 import { mayGoUnawaited } from './unconfirmed-release.ts';
@@ -146,6 +146,7 @@ export function multiLockTarget(
   return {
     name: parts[0]?.name ?? '',
     parts,
+    followed: followedIn(requests),
     shown: () => `${parts.map(({ name }) => JSON.stringify(name)).join(', ')} together`,
     handleOf: (hold, others) =>
       new CompositeHandle(

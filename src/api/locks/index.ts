@@ -68,6 +68,7 @@ export { ReaderWriterHandle, type ReaderWriterMode } from './reader-writer-handl
 export { DistributedReaderWriterLock } from './reader-writer-lock.ts';
 export { DistributedRegister, type RegisterEntry, type RegisterWrite, type RegisterWriteOptions } from './register.ts';
 export {
+  type CreateSemaphoreOptions,
   changeSemaphoreLimit,
   checkMaxCount,
   DistributedSemaphore,

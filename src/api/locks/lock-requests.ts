@@ -41,6 +41,14 @@ export function partsOf(requests: readonly LockRequest[]): readonly Part[] {
   return [...parts.values()];
 }
 
+/** The semaphores for which all of these valid requests have `followLimit`. Undefined if there are none. */
+export function followedIn(requests: readonly LockRequest[]): readonly string[] | undefined {
+  const semaphores = requests.filter((request) => 'semaphore' in request).map(({ semaphore }) => semaphore);
+  const fixed = new Set(semaphores.filter(({ followsLimit }) => !followsLimit).map(({ name }) => name));
+  const followed = semaphores.map(({ name }) => name).filter((name) => !fixed.has(name));
+  return followed.length === 0 ? undefined : followed;
+}
+
 function partOf(request: LockRequest): Part {
   if (typeof request !== 'object' || request === null)
     throw wrongType("each lock of acquireAll must be an object such as { lock: 'name' }");

@@ -2,7 +2,7 @@
 
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { warnOfBareValue, warnOfCallback } from '../../platform/index.ts';
+import { warnOfBareValue, warnOfCallback, warnOfUnknownOptions, warnOnce } from '../../platform/index.ts';
 import { errorForAnswer, type Hold, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 import {
@@ -18,6 +18,15 @@ import { type AcquireOptions, copyOptions } from './acquire-options.ts';
 import { LockHandle } from './handle.ts';
 import { checkGuard, type HoldReference } from './hold-reference.ts';
 import { answerTo } from './immediate-request.ts';
+
+/** Options of `createSemaphore`. */
+export interface CreateSemaphoreOptions {
+  /**
+   * If the semaphore has another limit in the cluster than `maxCount`, a call uses that limit instead of failing. That
+   * takes one more request, within the call's `timeout`. Default: false.
+   */
+  readonly followLimit?: boolean | undefined;
+}
 
 /** Options for acquiring permits of a semaphore. */
 export interface SemaphoreOptions extends AcquireOptions {
@@ -74,7 +83,7 @@ export class SemaphoreHandle extends LockHandle {
  * by later ones for few. Not reentrant.
  *
  * All processes must use the same `maxCount`. While the semaphore is held or has waiters, and always after its limit
- * was changed, a request with another one is refused with a `SemaphoreLimitError`.
+ * was changed, a request with another one is refused with a `SemaphoreLimitError`, unless it has `followLimit`.
  *
  * @example
  * ```ts
@@ -84,15 +93,22 @@ export class SemaphoreHandle extends LockHandle {
  */
 export class DistributedSemaphore {
   readonly name: string;
-  /** The total number of permits. */
+  /** The total number of permits, as given to `createSemaphore`. */
   readonly maxCount: number;
+  readonly #followsLimit: boolean;
   readonly #context: LockContext;
 
   /** Internal: use `createSemaphore`, which checks the name and the count. */
-  constructor(name: string, maxCount: number, context: LockContext) {
+  constructor(name: string, maxCount: number, context: LockContext, options?: CreateSemaphoreOptions) {
+    this.#followsLimit = followLimitIn(options);
     this.name = name;
     this.maxCount = maxCount;
     this.#context = context;
+  }
+
+  /** @internal */
+  get followsLimit(): boolean {
+    return this.#followsLimit;
   }
 
   /**
@@ -104,7 +120,7 @@ export class DistributedSemaphore {
    * ```
    * @throws At once: a TypeError or RangeError for wrong options, also unless `permits` is 1 to `maxCount`.
    * @throws Rejects like {@link DistributedLock.acquire}, and with {@link SemaphoreLimitError} if the semaphore has
-   * another `maxCount`.
+   * another `maxCount`, or with `followLimit`, fewer permits in all than the call needs.
    */
   acquire(options?: SemaphoreOptions): Promise<SemaphoreHandle> {
     warnOfCallback('acquire', arguments, 1);
@@ -143,14 +159,28 @@ export class DistributedSemaphore {
   }
 
   #target(permits: number): AcquireTarget<SemaphoreHandle> {
-    const { name, maxCount } = this;
+    const { name, maxCount, followsLimit } = this;
     return {
       name,
       parts: [{ name, mode: 'S', permits, limit: maxCount }],
-      shown: () => `semaphore ${JSON.stringify(name)} (${permits} of ${maxCount} permits)`,
+      followed: followsLimit ? [name] : undefined,
+      shown: () => `semaphore ${JSON.stringify(name)} (${permits} of ${followsLimit ? 'its' : maxCount} permits)`,
       handleOf: (hold) => new SemaphoreHandle(hold, this.#context),
     };
   }
+}
+
+/** Releases up to 0.6.0 ignored this argument, so anything but a wrong `followLimit` only gets a warning. */
+function followLimitIn(options: unknown): boolean {
+  if (options === undefined || options === null) return false;
+  if (typeof options !== 'object' || (!('followLimit' in options) && Object.keys(options).length > 0)) {
+    warnOnce('createSemaphore ignores its argument 3: it takes { followLimit }; pass other options to acquire or use');
+    return false;
+  }
+  warnOfUnknownOptions('createSemaphore', options, ['followLimit']);
+  const followLimit: unknown = Reflect.get(options, 'followLimit');
+  if (followLimit === undefined || typeof followLimit === 'boolean') return followLimit === true;
+  throw wrongType(`followLimit must be true or false, not ${typeof followLimit}`);
 }
 
 /** Returns the number of permits. Throws a TypeError or RangeError unless it is 1 to the semaphore's `maxCount`. */

@@ -3,6 +3,7 @@ import type {
   AcquireOptions,
   AttachOptions,
   CompositeHandle,
+  CreateSemaphoreOptions,
   DistributedLock,
   DistributedReaderWriterLock,
   DistributedRegister,
@@ -95,15 +96,15 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * await renderers.use(() => work());
    * ```
    * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for a wrong
-   * `maxCount`.
+   * `maxCount` or `followLimit`.
    */
-  createSemaphore(name: string, maxCount: number): DistributedSemaphore;
+  createSemaphore(name: string, maxCount: number, options?: CreateSemaphoreOptions): DistributedSemaphore;
   /** Short for {@link DistributedSemaphore.acquire} of `createSemaphore(name, maxCount)`. */
   acquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle>;
   /** Short for {@link DistributedSemaphore.tryAcquire} of `createSemaphore(name, maxCount)`. */
   tryAcquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle | null>;
   /**
-   * Sets the limit of a semaphore permanently. All later calls must use the new `maxCount`. Holders keep their permits
+   * Sets the limit of a semaphore permanently. Later calls need the new `maxCount`, or `followLimit`. Holders keep their permits
    * even if the limit is now lower. Waiters that request more than the new limit are refused with
    * {@link SemaphoreLimitError}.
    *

@@ -25,6 +25,7 @@ import {
   acquireHandle,
   attachHold,
   type CompositeHandle,
+  type CreateSemaphoreOptions,
   changeSemaphoreLimit,
   checkHold,
   checkMaxCount,
@@ -234,9 +235,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return this.createReaderWriterLock(name).tryAcquireWrite(options);
   }
 
-  createSemaphore(name: string, maxCount: number): DistributedSemaphore {
-    warnOfSurplus('createSemaphore', arguments, 2, 'pass options to acquire or use');
-    return new DistributedSemaphore(checkName(name), checkMaxCount(maxCount), this.#context);
+  createSemaphore(name: string, maxCount: number, options?: CreateSemaphoreOptions): DistributedSemaphore {
+    return new DistributedSemaphore(checkName(name), checkMaxCount(maxCount), this.#context, options);
   }
 
   acquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle> {

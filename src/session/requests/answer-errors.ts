@@ -92,7 +92,8 @@ const limitErrorOf = (
     return new SemaphoreLimitError(text, { wanted, actual: limit });
   }
   const text = `semaphore ${JSON.stringify(name)} has ${limit} permits in all, and not ${wanted}`;
-  return new SemaphoreLimitError(`${text}; see changeSemaphoreLimit`, { wanted, actual: limit });
+  const error = new SemaphoreLimitError(`${text}; see changeSemaphoreLimit`, { wanted, actual: limit });
+  return Object.defineProperty(error, 'semaphore', { value: name });
 };
 
 const deadlockText = (cycle: readonly CycleStep[]): string => {
