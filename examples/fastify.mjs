@@ -9,7 +9,13 @@ const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 const app = Fastify();
 await app.register(holdfastPlugin, { dataDir: join(directory, 'data') });
 
-app.post('/orders/:id/ship', { config: { lock: { name: 'orders/:id', timeout: 0 } } }, async (request) => {
+app.addHook('onSend', async (_request, reply) => {
+  if (reply.statusCode === 503) reply.header('retry-after', '1');
+});
+
+// A request waits for less time than its caller does, and leaves the queue if the caller has gone.
+const lock = { name: 'orders/:id', timeout: 1_000, cancelOnDisconnect: true };
+app.post('/orders/:id/ship', { config: { lock } }, async (request) => {
   await new Promise((resolve) => setTimeout(resolve, 100));
   return { id: request.params.id, token: request.lock.fencingToken };
 });
@@ -19,9 +25,11 @@ app.get('/orders/:id', async (request) => {
 });
 
 const ship = () => app.inject({ method: 'POST', url: '/orders/7/ship' });
-const answers = await Promise.all([ship(), ship()]);
-console.log(answers.map(({ statusCode }) => statusCode).sort()); // [ 200, 503 ]: the second request was too early
+const refused = await app.holdfast.createLock('orders/7').use(ship);
+console.log(refused.statusCode, refused.headers['retry-after']); // 503 1: the order was locked for too long
+const shipped = await ship();
+console.log(shipped.statusCode); // 200
 console.log((await app.inject('/orders/7')).json()); // { isShipping: false }
 await app.close();
 await rm(directory, { recursive: true });
-if (answers.filter(({ statusCode }) => statusCode === 200).length !== 1) process.exitCode = 1;
+if (refused.headers['retry-after'] !== '1' || shipped.statusCode !== 200) process.exitCode = 1;

@@ -4,13 +4,30 @@ import 'reflect-metadata';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Controller, Injectable, Module, Param, Post } from '@nestjs/common';
-import { NestFactory } from '@nestjs/core';
+import {
+  type ArgumentsHost,
+  Catch,
+  Controller,
+  Injectable,
+  Module,
+  Param,
+  Post,
+  ServiceUnavailableException,
+} from '@nestjs/common';
+import { BaseExceptionFilter, NestFactory } from '@nestjs/core';
 import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { Cron, ScheduleModule } from '@nestjs/schedule';
-import type { HoldfastNode, Leadership } from 'holdfast';
-import { currentLock, HoldfastModule, InjectHoldfast, OncePerTick, OnLeader, WithLock } from 'holdfast/nestjs';
+import { type HoldfastNode, type Leadership, LockError } from 'holdfast';
+import {
+  currentLock,
+  HOLDFAST,
+  HoldfastModule,
+  InjectHoldfast,
+  OncePerTick,
+  OnLeader,
+  WithLock,
+} from 'holdfast/nestjs';
 
 const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 
@@ -37,10 +54,20 @@ class Invoices {
   constructor(@InjectHoldfast() private readonly holdfast: HoldfastNode) {}
 
   @Post(':id/pay')
-  @WithLock('invoices/:id', { timeout: 5_000 })
+  @WithLock('invoices/:id', { timeout: 2_000 }) // Less than the callers wait.
   async pay(@Param('id') id: string): Promise<object> {
     const { holders } = await this.holdfast.inspect(`invoices/${id}`);
     return { id, isLocked: holders[0]?.token === currentLock()?.fencingToken };
+  }
+}
+
+/** A request that does not get its lock has the status 503. This tells its caller when to try again. */
+@Catch(LockError)
+class RetryAfter extends BaseExceptionFilter {
+  override catch(error: LockError & { statusCode?: number }, host: ArgumentsHost): void {
+    if (error.statusCode !== 503) return super.catch(error, host);
+    host.switchToHttp().getResponse().header('Retry-After', '1');
+    super.catch(new ServiceUnavailableException(), host);
   }
 }
 
@@ -53,10 +80,14 @@ class AppModule {}
 
 const server = process.argv.includes('fastify') ? new FastifyAdapter() : new ExpressAdapter();
 const app = await NestFactory.create(AppModule, server, { logger: ['warn', 'error'] });
+app.useGlobalFilters(new RetryAfter(app.getHttpAdapter()));
 app.enableShutdownHooks(); // Without it, a stopped process keeps its locks until its session expires.
 await app.listen(0, '127.0.0.1');
 
-const paid = await fetch(`${await app.getUrl()}/invoices/42/pay`, { method: 'POST' });
+const pay = async () => fetch(`${await app.getUrl()}/invoices/42/pay`, { method: 'POST' });
+const refused = await app.get<HoldfastNode>(HOLDFAST).createLock('invoices/42').use(pay);
+console.log('busy', refused.status, 'retry after', refused.headers.get('retry-after'));
+const paid = await pay();
 console.log('paid', await paid.json());
 const jobs = app.get(Jobs);
 while (jobs.reports.length < 2 || jobs.leadership === undefined)

@@ -30,6 +30,7 @@ it.each(['express', 'fastify'])('the NestJS example works with %s', async (serve
   // The package cron warns when a job starts just at one of its times.
   expect(stderr.replace(/^\[Cron\] Missed execution deadline.*\n/gm, '')).toBe('');
   expect(stdout.trim().split('\n')).toEqual([
+    'busy 503 retry after 1',
     "paid { id: '42', isLocked: true }",
     expect.stringMatching(/^leads true and wrote \d+ reports$/),
     'closed false',
