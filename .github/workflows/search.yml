@@ -42,3 +42,22 @@ jobs:
           node-version: 20
           cache: npm
       - run: npm run mutants -- --simulator --jobs 4
+
+  # Users do not get our lock file, and a new grpc-js may change the private parts that we use.
+  newest-dependencies:
+    if: github.event.schedule != '47 2 * * 6'
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm update --ignore-scripts
+      - run: npm ls
+      - run: npm test
+      - run: npx vitest run --project real
