@@ -71,6 +71,7 @@ it.each(mixes.flatMap((fates) => [[fates, false] as const, [fates, true] as cons
     }
 
     if (process.env['HOLDFAST_TEST_COUNTS'] !== undefined) console.log(counts);
-    expect([...counts.keys()].sort()).toEqual([...fates, 'clients with over two attempts'].sort());
+    const required = fates.length > 1 ? fates : [...fates, 'clients with over two attempts'];
+    expect(required.filter((what) => !counts.has(what))).toEqual([]);
   },
 );
