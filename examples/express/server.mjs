@@ -30,7 +30,8 @@ app.use((err, _request, response, next) => {
   if (!(err instanceof LockError)) return next(err);
   logger.warn({ err }, 'a request has failed'); // the message names holders and addresses, so do not send it
   if (err.code === 'INVALID_NAME') return response.sendStatus(400);
-  response.sendStatus(err.retryable || err.code === 'SHUTTING_DOWN' ? 503 : 500);
+  if (!err.retryable && err.code !== 'SHUTTING_DOWN') return response.sendStatus(500);
+  response.set('Retry-After', '1').sendStatus(503);
 });
 const server = app.listen(process.env.PORT ?? 3000);
 
