@@ -6,7 +6,7 @@ import { choose, type Occasion } from './choice/choose.ts';
 import type { Decision, MoveReason } from './choice/decision.ts';
 import { mayAllHaveStalled } from './choice/failover.ts';
 import { isElecting, type NodeView } from './choice/node-view.ts';
-import { crowdWaitMsFor, failover } from './choice/thresholds.ts';
+import { failover } from './choice/thresholds.ts';
 import { ClusterReplacement } from './cluster-replacement.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
@@ -63,8 +63,6 @@ export class Connection {
   /** The cluster of the nodes that this client was told to use, if any. */
   #expectedClusterId: string | undefined;
   #level = firstLevel;
-  /** See `crowdWaitMsFor`. It is kept while no node serves. */
-  #crowdWaitMs = 0;
   #hasBeenServed = false;
 
   constructor(options: ConnectionOptions, events: ConnectionEvents) {
@@ -97,7 +95,6 @@ export class Connection {
       isSick: (nodeId) => this.#sick.has(nodeId),
       clusterAt: (endpoint) => this.replacement.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId,
       links: () => [this.#link, this.#spare.link],
-      crowdWaitMs: () => this.#crowdWaitMs,
       isPatient: () => this.#isServedDuringStop,
       searching: () => this.#confirmSpare(),
     });
@@ -210,7 +207,8 @@ export class Connection {
     if (!this.#mayChoose || view.members.length < 2) return true;
     const target = this.#move?.target ?? this.#spare.link;
     const mayLeave = target?.view?.isDiskLow === false && this.#events.mayMove() && !this.#placement.isRefused;
-    const graceMs = failover.lowDiskWaitMs + (mayLeave ? failover.attachWaitMs + view.spreadMs : this.#crowdWaitMs);
+    const graceMs =
+      failover.lowDiskWaitMs + (mayLeave ? failover.attachWaitMs + view.spreadMs : this.#search.crowdWaitMs);
     return this.#lowDisks.lowMs >= graceMs;
   }
 
@@ -463,7 +461,7 @@ export class Connection {
     this.#search.finish();
     this.#timer = clock.after(failover.leaderWaitMs, () => {
       this.#spare.probe();
-      const waitMs = Math.max(this.#crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
+      const waitMs = Math.max(this.#search.crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
       this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
     });
   }
@@ -493,7 +491,7 @@ export class Connection {
     const move = new Move(target, reason, this.#events.sessions());
     this.#enter({ kind: 'moving', link, move });
     this.#search.finish();
-    this.#limitMove(link, move, failover.attachWaitMs + this.#crowdWaitMs);
+    this.#limitMove(link, move, failover.attachWaitMs + this.#search.crowdWaitMs);
     this.#continueMove(link, move);
   }
 
@@ -566,8 +564,7 @@ export class Connection {
   }
 
   #learnFrom(link: Link, view: NodeView): void {
-    this.#search.endpoints.learn(view, link.endpoint);
-    this.#crowdWaitMs = crowdWaitMsFor(this.#options.pingIntervalMs, view.spreadMs);
+    this.#search.learn(view, link.endpoint);
     if (this.#canServe(link)) this.#level = Math.max(this.#level, view.level ?? firstLevel);
     this.#lowDisks.servedBy(view);
   }

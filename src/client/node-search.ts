@@ -2,8 +2,8 @@ import { knownLevels } from '../commands/index.ts';
 import type { EndpointFailure, Failure } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import { Attempts, type AttemptTerms, limitedByDeadline } from './attempts.ts';
-import { isElecting } from './choice/node-view.ts';
-import { dialling } from './choice/thresholds.ts';
+import { isElecting, type NodeView } from './choice/node-view.ts';
+import { crowdWaitMsFor, dialling } from './choice/thresholds.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { Endpoints, type Targets } from './endpoints.ts';
 import { Link, type LinkEvents, type LinkFailure, type LinkOptions } from './link.ts';
@@ -24,8 +24,6 @@ interface NodeSearchDeps {
   readonly clusterAt: (endpoint: string) => string | undefined;
   /** The links that the client has, other than candidates. */
   readonly links: () => readonly (Link | undefined)[];
-  /** How much longer to wait before dialling again, because the cluster has many clients. */
-  readonly crowdWaitMs: () => number;
   /** Whether a slow dial stays the only one, because the client is served meanwhile. Call `resume` when that ends. */
   readonly isPatient: () => boolean;
   /** Called before each step of a search. */
@@ -56,6 +54,8 @@ export class NodeSearch {
   #spareEndpoint: string | undefined;
   /** Runs until the next step. An attempt that fails ends a head start early, but not the pause between two rounds. */
   #wait: { readonly kind: 'pause' | 'head-start'; readonly timer: Timer } | undefined;
+  /** That of the latest view. It grows with the clients of the node, and is kept while no node serves. */
+  #spreadMs = 0;
 
   constructor(deps: NodeSearchDeps) {
     this.#deps = deps;
@@ -104,7 +104,7 @@ export class NodeSearch {
 
   /** Like `run`, after a head start for the links that may answer. */
   runLater(): void {
-    const usualMs = Math.max(headStartMs, this.#deps.crowdWaitMs());
+    const usualMs = Math.max(headStartMs, this.crowdWaitMs);
     this.#startWait('head-start', limitedByDeadline(usualMs, this.#deps.timeLeftMs()), () => {
       if (this.#attempts.awaited.length === 0 || !this.#deps.isPatient()) this.run();
     });
@@ -170,6 +170,17 @@ export class NodeSearch {
     this.#attempts.failed(candidate);
   }
 
+  /** How much longer to wait before dialling again, because the cluster has many clients. */
+  get crowdWaitMs(): number {
+    return crowdWaitMsFor(this.#deps.options.pingIntervalMs, this.#spreadMs);
+  }
+
+  /** Takes the members and the load from a view of the node in use. */
+  learn(view: NodeView, endpoint: string): void {
+    this.#endpoints.learn(view, endpoint);
+    this.#spreadMs = view.spreadMs;
+  }
+
   /** The options of a link that a node of any cluster accepts, and that is no candidate. */
   inquiryOptions(endpoint: string): LinkOptions {
     return this.#linkOptions(endpoint, undefined, false, this.#attempts.patientTermsAt(endpoint));
@@ -194,7 +205,7 @@ export class NodeSearch {
   }
 
   #hasRoomAt(endpoint: string): boolean {
-    const hasManyClients = this.#deps.crowdWaitMs() >= dialling.pause.minMs;
+    const hasManyClients = this.#spreadMs >= dialling.pause.minMs;
     // The address of a member may be that of a proxy, so it takes many clients to expect a queue there. Status probes, whose
     // endpoint is fixed, cannot know how many there are.
     const expectsQueue = this.#endpoints.isFixed || (this.#endpoints.isDirect(endpoint) && hasManyClients);
@@ -260,11 +271,11 @@ export class NodeSearch {
   }
 
   #dial(endpoint: string): void {
-    const { options, events, clusterAt, crowdWaitMs } = this.#deps;
+    const { options, events, clusterAt } = this.#deps;
     this.#attempts.keepOnly((each) => this.#endpoints.includes(each));
     this.#attempts.begin(
       endpoint,
-      crowdStepFactor * crowdWaitMs(),
+      crowdStepFactor * this.crowdWaitMs,
       (terms) => new Link(this.#linkOptions(endpoint, clusterAt(endpoint), options.requireLeader, terms), events),
     );
   }

@@ -80,10 +80,13 @@ describe('a node that takes one connection in each turn', () => {
     expect(gateway.isConnected).toBe(true);
   });
 
-  it('is still known to be no balancer after a fleet has named its endpoint again', () => {
+  it.each([
+    [2, 100],
+    [5, 0],
+  ])('gets %i dials from a client beside %i others, although a fleet names its endpoint again', (count, others) => {
     const cluster = singleNode();
     const { gateway, dials } = clientAt(cluster, 'client', {}, 30_000);
-    fleetAt(cluster, 100);
+    fleetAt(cluster, others);
     cluster.acceptMs.set('a', 60_000);
     cluster.breakStreams('a');
     cluster.time.advance(200);
@@ -91,7 +94,20 @@ describe('a node that takes one connection in each turn', () => {
     gateway.redirect({ endpoints: ['a:7400'] });
     cluster.time.advance(3_500);
 
-    expect(dials).toHaveLength(2);
+    expect(dials).toHaveLength(count);
+  });
+
+  it('is known to have a queue also by a crowd with a short TTL', () => {
+    const cluster = singleNode();
+    const clients = crowdAt(cluster, 100, 4_000);
+    cluster.time.advance(4_000);
+    cluster.acceptMs.set('a', 18);
+
+    cluster.breakStreams('a');
+    cluster.time.advance(4_000);
+
+    expect(holders(clients)).toBe(100);
+    expect(dialsOf(clients).length - 100).toBeLessThan(110);
   });
 
   it('serves the clients that have found its queue full', () => {
