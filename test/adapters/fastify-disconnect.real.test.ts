@@ -1,20 +1,28 @@
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { connect } from 'node:http2';
-import Fastify, { type FastifyServerOptions } from 'fastify';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import Fastify, { type FastifyReply, type FastifyServerOptions } from 'fastify';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { holdfastPlugin, type RouteLock } from '../../src/adapters/fastify.ts';
 import { latch } from '../../src/adapters/lazy-result.ts';
 import { start } from '../testing/start.ts';
 
 /** A service whose lock is busy. The route `/late` asks for it only when its client has left. */
 async function service(http2: boolean, options: Omit<RouteLock, 'name'> = { cancelOnDisconnect: true }) {
-  const provider = (await start({ nodes: 1 })).node('a');
-  const app = Fastify({ http2 } as FastifyServerOptions);
+  const cluster = await start({ nodes: 1 });
+  const provider = cluster.node('a');
+  const logged: string[] = [];
+  const replies: FastifyReply[] = [];
+  const app = Fastify({
+    http2,
+    logger: { level: 'warn', stream: { write: (line: string) => void logged.push(line) } },
+  } as FastifyServerOptions);
   await app.register(holdfastPlugin, { provider });
   const seen = { arrived: 0, closed: 0, runs: 0, statuses: [] as number[] };
   const work = latch();
-  app.addHook('preHandler', async ({ url }, { raw }) => {
+  app.addHook('preHandler', async ({ url }, reply) => {
+    const { raw } = reply;
+    replies.push(reply);
     seen.arrived += 1;
     raw.once('close', () => seen.closed++);
     if (url === '/late') await once(raw, 'close');
@@ -41,7 +49,7 @@ async function service(http2: boolean, options: Omit<RouteLock, 'name'> = { canc
     await app.close();
   });
   const waiters = async (): Promise<number> => (await provider.inspect('x')).queue.length;
-  return { provider, seen, post, waiters, busy: await provider.acquireLock('x') };
+  return { cluster, work, provider, seen, logged, replies, post, waiters, busy: await provider.acquireLock('x') };
 }
 
 describe.each([false, true])('with http2: %s', (http2) => {
@@ -71,6 +79,48 @@ describe.each([false, true])('with http2: %s', (http2) => {
     await expect.poll(() => seen.statuses).toEqual([503]);
     expect([await waiters(), seen.runs]).toEqual([0, 0]);
   });
+});
+
+it('a grant that is on its way when the response closes is released, and the handler does not run', async () => {
+  const { cluster, provider, seen, replies, post, waiters, busy } = await service(false);
+  post();
+  await expect.poll(waiters).toBe(1);
+
+  // The release is ahead of the cancellation, so the cluster grants the lock.
+  const released = busy.release();
+  replies[0]?.raw.emit('close');
+  await released;
+
+  const next = await cluster.settle(provider.acquireLock('x'));
+  expect([next.fencingToken, seen.runs]).toEqual([busy.fencingToken + 2, 0]);
+});
+
+it('a caller that leaves between the grant and the handler leaves no lock behind', async () => {
+  const { provider, seen, post, waiters, busy, work } = await service(false);
+  const acquire = provider.acquireLock.bind(provider);
+  const left = latch();
+  vi.spyOn(provider, 'acquireLock').mockImplementationOnce((...args) => acquire(...args).finally(() => left.opened));
+  const leaving = post();
+  await expect.poll(waiters).toBe(1);
+  await busy.release();
+
+  leaving.destroy();
+  await expect.poll(() => seen.closed).toBe(1);
+  left.open();
+  work.open();
+
+  await expect.poll(async () => (await provider.inspect('x')).holders).toEqual([]);
+});
+
+it('cancelOnDisconnect ends the wait without an error if the application has answered meanwhile', async () => {
+  const { seen, logged, replies, post, waiters } = await service(false);
+  post();
+  await expect.poll(waiters).toBe(1);
+
+  void replies[0]?.code(504).send('too late');
+
+  await expect.poll(waiters).toBe(0);
+  expect([seen.statuses, seen.runs, logged]).toEqual([[504], 0, []]);
 });
 
 it('without cancelOnDisconnect, the handler runs for a caller that has left', async () => {

@@ -23,7 +23,7 @@ import { answerTo } from './immediate-request.ts';
 export interface CreateSemaphoreOptions {
   /**
    * If the semaphore has another limit in the cluster than `maxCount`, a call uses that limit instead of failing. That
-   * takes one more request, within the call's `timeout`. Default: false.
+   * takes another request for each limit that differs, within the call's `timeout`. Default: false.
    */
   readonly followLimit?: boolean | undefined;
 }

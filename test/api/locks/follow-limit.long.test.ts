@@ -42,17 +42,22 @@ class Run {
   }
 
   async play(): Promise<void> {
-    for (const name of names) await this.#changeLimit(name);
+    for (const name of names) await this.#cluster.settle(this.#changeLimit(name));
     for (const fault of faults) {
       await this.#steps(60, true);
       const leader = this.#cluster.leader ?? 'a';
       if (this.#open.size > 0) this.#count(`calls while ${fault}`);
       if (fault === 'the leader restarts') await this.#cluster.kill(leader);
       else await this.#cluster.isolate(fault === 'a client is cut off' ? 'one' : leader);
-      await this.#steps(20, false);
+      await this.#steps(10, false);
+      // Calls go on while the change waits for a leader.
+      if (this.#open.size > 0) this.#count(`changes of a limit while ${fault}`);
+      const changed = this.#changeLimit(this.#stream.pick(names));
+      await this.#steps(10, false);
       await this.#cluster.advance(this.#stream.pick([0, 3_000, 12_000]));
       await this.#cluster.heal();
       if (fault === 'the leader restarts') await this.#cluster.settle(this.#cluster.restart(leader));
+      await this.#cluster.settle(changed);
     }
     await this.#cluster.until(() => {
       for (const handle of this.#held.keys()) this.#release(handle);
@@ -69,7 +74,7 @@ class Run {
     const stream = this.#stream;
     for (let step = 0; step < steps; step += 1) {
       if (stream.chance(0.5)) this.#call();
-      if (changesLimits && stream.chance(0.1)) await this.#changeLimit(stream.pick(names));
+      if (changesLimits && stream.chance(0.1)) await this.#cluster.settle(this.#changeLimit(stream.pick(names)));
       await this.#cluster.advance(stream.int(1, 60));
       for (const handle of this.#held.keys()) if (stream.chance(0.4)) this.#release(handle);
       if (stream.chance(0.1)) [...this.#open].at(-1)?.abort.abort();
@@ -80,7 +85,9 @@ class Run {
     const limit = this.#stream.pick(limits);
     for (const { highest } of this.#open) highest.set(name, Math.max(limit, highest.get(name) ?? 0));
     if (this.#open.size > 0) this.#count('changes of a limit during a call');
-    await this.#cluster.settle(this.#operator.changeSemaphoreLimit(name, limit));
+    // Until the answer, either limit may be in force.
+    this.#limits.set(name, Math.max(limit, this.#limits.get(name) ?? 0));
+    await this.#operator.changeSemaphoreLimit(name, limit);
     this.#limits.set(name, limit);
   }
 
@@ -146,6 +153,10 @@ it('under faults, calls with followLimit keep to changing limits, end, and leave
   if (process.env['HOLDFAST_TEST_COUNTS'] !== undefined) console.log(counts);
   const grants = ['acquire', 'tryAcquire', 'acquireAll'].map((way) => `grants of ${way}`);
   const others = ['busy', 'TIMEOUT', 'CANCELLED', 'SEMAPHORE_LIMIT', 'changes of a limit during a call'];
-  const required = [...grants, ...others, ...faults.map((fault) => `calls while ${fault}`)];
+  const required = [
+    ...grants,
+    ...others,
+    ...faults.flatMap((fault) => [`calls while ${fault}`, `changes of a limit while ${fault}`]),
+  ];
   expect(required.filter((what) => !counts.has(what))).toEqual([]);
 });
