@@ -7,6 +7,7 @@ import type { DirectoryLock } from './directory/directory-lock.ts';
 import { DirectoryWatch } from './directory/directory-watch.ts';
 import { DiskSpace, unitByDf } from './directory/disk-space.ts';
 import { writeIdentity } from './directory/identity.ts';
+import { KnownFiles } from './directory/known-files.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
 import { writeQuarantineReason } from './directory/quarantine.ts';
 import { StallWatch } from './directory/stall-watch.ts';
@@ -111,6 +112,7 @@ export class LevelDbStore implements Store {
   #closing: Promise<void> | undefined;
   #watch: StallWatch | undefined;
   readonly #space: DiskSpace;
+  readonly #known: KnownFiles;
   readonly #directory: DirectoryWatch;
 
   constructor(options: LevelDbStoreOptions) {
@@ -119,7 +121,9 @@ export class LevelDbStore implements Store {
     this.#space = new DiskSpace(this.#layout.root, { blocks: (path) => files.blocks(path), unit: unitByDf });
     this.#options = options;
     this.#after = options.after ?? afterByTimer;
-    this.#directory = new DirectoryWatch(this.#layout, files, this.#after);
+    this.#known = new KnownFiles(options.dataDir, files);
+    this.#known.addLock();
+    this.#directory = new DirectoryWatch(this.#known, this.#after);
     const writeBufferBytes = options.writeBufferBytes ?? defaultDatabaseOptions.writeBufferBytes;
     this.#recovery = {
       files,
@@ -242,7 +246,7 @@ export class LevelDbStore implements Store {
     const { nodeId, levelMax = 1, random = () => randomBytes(16).toString('hex') } = this.#options;
     const options = { nodeId, levelMax, random, recovery: this.#recovery, rows: take, lock: this.#options.lock };
     // Reading the data can take long, and the directory may be replaced meanwhile.
-    if (options.lock !== undefined) await this.#directory.identify();
+    if (options.lock !== undefined) await this.#known.identify();
     const entered = await openDataDirectory(this.#layout, options);
     // Queried at this point, so that the result is available when the first lock is requested.
     this.#space.free();
@@ -278,10 +282,12 @@ export class LevelDbStore implements Store {
     this.#wasFormedInThisRun = true;
     this.#options.onLogMove?.('expected');
     this.#member = this.#begin(parts);
+    if (this.#options.lock !== undefined) await this.#known.identify();
     return { identity, restored };
   }
 
   #begin(parts: OpenedFiles): OpenedMember {
+    this.#known.addWatermarks();
     const watermark = new Watermark(parts.watermark, parts.mark, {
       after: this.#after,
       intervalMs: this.#options.watermarkIntervalMs ?? 1_000,

@@ -1,8 +1,11 @@
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Holdfast, type HoldfastNode, type LockHandle } from '../../src/index.ts';
+import { readIdentity } from '../../storage/directory/identity.ts';
+import { layoutOf } from '../../storage/directory/layout.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { freePorts } from '../support/ports.ts';
 import { quick } from '../support/quick.ts';
 import { pollMsMax, until } from '../support/waiting.ts';
 import { recordingLogger } from './thread/threads.ts';
@@ -39,7 +42,13 @@ const accidents: Readonly<Record<string, (path: string) => void>> = {
   },
   'replaced by its copy'(path) {
     move(path);
-    cpSync(`${path}.old`, path, { recursive: true });
+    cpSync(`${path}.old`, path, { recursive: true, filter: (file) => !file.includes('.socket-') });
+  },
+  'replaced file by file, as by rsync'(path) {
+    for (const name of ['identity.json', 'watermark.a', 'watermark.b']) {
+      cpSync(join(path, name), join(path, '.copy'));
+      renameSync(join(path, '.copy'), join(path, name));
+    }
   },
 };
 
@@ -99,3 +108,133 @@ test('a shared node that has lost its directory leaves the socket and record of 
   await using guest = await Holdfast.open(options);
   expect(await guest.tryAcquireLock('job')).toBeNull();
 });
+
+const share = (dataDir: string, thread = false) =>
+  Holdfast.open({ ...quick, dataDir, shared: true, thread, logger: recordingLogger().logger });
+
+test.each([
+  ['deleted', false],
+  ['deleted', true],
+  ['emptied', false],
+  ['replaced by its copy', false],
+  ['replaced file by file, as by rsync', false],
+])('no guest takes over, and each learns why, if the directory is %s; thread: %s', async (accident, thread) => {
+  using directory = temporaryDirectory();
+  const dataDir = join(directory.path, 'locks');
+  await using _host = await open(dataDir, { shared: true, thread });
+  await using rival = await share(dataDir, thread);
+  await using holder = await share(dataDir, thread);
+  const handle = await holder.acquireLock('job');
+  const waiting = rival.acquireLock('job').catch((error: unknown) => error);
+
+  accidents[accident]?.(dataDir);
+
+  const cause = /the data directory .*locks was (deleted or moved|replaced)/;
+  expect(await waiting).toMatchObject({ code: 'BACKEND', message: expect.stringMatching(cause) });
+  expect(await lossOf(handle)).toMatch(cause);
+  expect(existsSync(dataDir)).toBe(accident !== 'deleted');
+});
+
+test.each([false, true])(
+  'a guest takes over in its own directory after a link has moved; thread: %s',
+  async (thread) => {
+    using directory = temporaryDirectory();
+    const at = (path: string): string => join(directory.path, path);
+    for (const release of ['one', 'two']) mkdirSync(at(release));
+    symlinkSync('one', at('current'));
+    await using host = await share(at('current/new/locks'), thread);
+    await using guest = await share(at('current/new/locks'), thread);
+    const handle = await guest.acquireLock('job');
+
+    symlinkSync('two', at('next'));
+    renameSync(at('next'), at('current'));
+    await host.close();
+
+    expect([await handle.verify(), guest.role, readdirSync(at('two'))]).toEqual([true, 'host', []]);
+  },
+);
+
+test.each([open, share])('a data directory that is a link itself is refused: %#', async (openIn) => {
+  using directory = temporaryDirectory();
+  mkdirSync(join(directory.path, 'real'));
+  symlinkSync('real', join(directory.path, 'link'));
+
+  await expect(openIn(join(directory.path, 'link'))).rejects.toThrow('is a symbolic link');
+});
+
+test('a restart is enough if only the lock file was removed, as the error says', async () => {
+  using directory = temporaryDirectory();
+  await using node = await open(directory.path);
+  const { clusterId } = node.status();
+  const handle = await node.acquireLock('job');
+
+  rmSync(join(directory.path, 'lock', 'LOCK'));
+
+  expect(await lossOf(handle)).toContain('a restart is enough');
+  await node.close();
+  await using again = await open(directory.path);
+  expect(again.status().clusterId).toBe(clusterId);
+});
+
+async function threeAddresses(): Promise<Record<'a' | 'b' | 'c', string>> {
+  const [a, b, c] = await freePorts(3);
+  return { a: `127.0.0.1:${a}`, b: `127.0.0.1:${b}`, c: `127.0.0.1:${c}` };
+}
+
+test('two nodes of three go on with their locks when the directory of the third is deleted', async () => {
+  using directory = temporaryDirectory();
+  const members = await threeAddresses();
+  const options = { ...quick, members, insecure: true, logger: recordingLogger().logger };
+  const start = (nodeId: keyof typeof members) =>
+    Holdfast.open({ ...options, nodeId, listen: members[nodeId], dataDir: join(directory.path, nodeId) });
+  const nodes = await Promise.all([start('a'), start('b'), start('c')]);
+  await using a = nodes[0];
+  await using b = nodes[1];
+  await using c = nodes[2];
+  const [lost, kept] = [await a.acquireLock('lost'), await b.acquireLock('kept')];
+
+  accidents['deleted']?.(join(directory.path, 'a'));
+
+  await lossOf(lost);
+  await c.acquireLock('new');
+  expect([a.status().role, await kept.verify(), await c.tryAcquireLock('kept')]).toEqual(['failed', true, null]);
+});
+
+test.each(['deleted', 'replaced file by file, as by rsync'])(
+  'a process of a fleet keeps its lock, and returns as a new member behind a moved link, if its directory is %s',
+  async (accident) => {
+    using directory = temporaryDirectory();
+    const at = (path: string): string => join(directory.path, path);
+    for (const release of ['one', 'two']) mkdirSync(at(release));
+    symlinkSync('one', at('current'));
+    const founders = await threeAddresses();
+    const options = {
+      ...quick,
+      founders,
+      insecure: true,
+      sessionTtl: 10_000,
+      readyTimeout: 50_000,
+      logger: recordingLogger().logger,
+    };
+    const start = (nodeId: keyof typeof founders) =>
+      Holdfast.open({ ...options, join: 'auto', nodeId, listen: founders[nodeId], dataDir: at(`current/${nodeId}`) });
+    const processes = await Promise.all([start('a'), start('b'), start('c')]);
+    await using a = processes[0];
+    await using b = processes[1];
+    await using _c = processes[2];
+    const handle = await a.acquireLock('job');
+    await until('a votes', () => a.role === 'voter');
+    const before = await readIdentity(layoutOf(at('one/a')), { nodeId: 'a', levelMax: Number.POSITIVE_INFINITY });
+
+    symlinkSync('two', at('next'));
+    renameSync(at('next'), at('current'));
+    accidents[accident]?.(at('one/a'));
+
+    await until('its node has stopped', () => a.role === 'client');
+    await until('it hosts a node again', () => a.role !== 'client');
+    const after = await readIdentity(layoutOf(at('one/a')), { nodeId: 'a', levelMax: Number.POSITIVE_INFINITY });
+    expect(after?.clusterId).toBe(before?.clusterId);
+    expect(after?.incarnation).not.toBe(before?.incarnation);
+    expect([await handle.verify(), await b.tryAcquireLock('job'), readdirSync(at('two'))]).toEqual([true, null, []]);
+  },
+);

@@ -12,7 +12,15 @@ import {
 import { connectClient } from '../../transport/index.ts';
 import { type HostListener, measuredFleetProcess } from '../contract/index.ts';
 import type { CheckedNode, Health } from '../embedded/index.ts';
-import { healthOf, lockFor, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
+import {
+  healthOf,
+  lockFor,
+  memberDataIn,
+  NodeHost,
+  realPathOf,
+  resetDataDir,
+  saysDataIsLost,
+} from '../embedded/index.ts';
 import { SwitchingHost } from '../remote/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
@@ -52,6 +60,7 @@ export class JoiningHost extends SwitchingHost {
       discover: discovererOf(settings.discover, { clock, logger }),
       probe: (address, done) => this.#probes.ask(address, done),
     });
+    const dataDir = realPathOf(own.dataDir);
     this.#joining = new JoiningProcess({
       nodeId,
       isFounder: Object.hasOwn(founders, nodeId),
@@ -61,9 +70,10 @@ export class JoiningHost extends SwitchingHost {
       logger,
       connection: this.connection,
       search,
-      readData: (done) => void memberDataIn(own.dataDir).then(done, () => done('unreadable')),
-      start: starterOf(settings),
-      setAside: (done) => void setAside(own).then(done),
+      readData: (done) => void dataDir.then(memberDataIn).then(done, () => done('unreadable')),
+      start: starterOf(settings, dataDir),
+      isLossOfData: ({ text }) => saysDataIsLost(text),
+      setAside: (done) => void setAside(own, dataDir).then(done),
     });
     this.#health = healthOf(own, {
       node: () => this.#checked(),
@@ -181,16 +191,16 @@ export class JoiningHost extends SwitchingHost {
   }
 }
 
-async function setAside({ dataDir, logger }: JoiningSettings['own']): Promise<void> {
+async function setAside({ logger }: JoiningSettings['own'], dataDir: Promise<string>): Promise<void> {
   try {
-    await resetDataDir(dataDir);
+    await resetDataDir(await dataDir);
   } catch (err) {
     logger.error({ err }, 'the data of the former member could not be moved aside');
   }
 }
 
 const starterOf =
-  (settings: JoiningSettings): JoiningProcessDeps['start'] =>
+  (settings: JoiningSettings, dataDir: Promise<string>): JoiningProcessDeps['start'] =>
   (how, failed, done) => {
     const founds = how.kind === 'found';
     const members = founds ? settings.founders : { ...settings.founders, ...how.members };
@@ -201,7 +211,7 @@ const starterOf =
     };
     const start = async (): Promise<NodeHost> => {
       // The health port belongs to the process, and outlives its nodes.
-      const forNode = { ...settings.node({ founds, members }), healthListen: undefined };
+      const forNode = { ...settings.node({ founds, members }), dataDir: await dataDir, healthListen: undefined };
       return await NodeHost.start(forNode, await lockFor(forNode), { failed: failedLater, metrics: () => undefined });
     };
     start().then(

@@ -56,8 +56,6 @@ interface NodeOwner extends Pick<HostListener, 'failed' | 'metrics'> {
 }
 
 interface HostParts {
-  /** The locked directory, without links in its path. */
-  readonly dataDir: string;
   readonly lock: DirectoryLock;
   /** For a node in a worker thread. */
   readonly files: ThreadFiles | undefined;
@@ -103,8 +101,8 @@ export class NodeHost implements Host {
   /** The port in `listen` must not be 0. The host closes the lock, the file threads and the trace file. */
   private constructor(settings: NodeSettings, parts: HostParts, owner: NodeOwner) {
     const { clock } = this;
-    const { dataDir, listen, journal } = parts;
-    const { nodeId, members, join, timings, logger } = settings;
+    const { listen, journal } = parts;
+    const { nodeId, dataDir, members, join, timings, logger } = settings;
     invariant(settings.thread === undefined, 'a node runs with settings whose files were read');
     this.#settings = settings;
     this.#owner = owner;
@@ -165,7 +163,8 @@ export class NodeHost implements Host {
    * Opens all resources and, with `waitForLeader`, waits until the node can serve. After a failure everything is closed
    * again. The directory is locked first, so that a node that waits for it disturbs no other process.
    */
-  static async open(settings: NodeSettings, listener: HostListener): Promise<NodeHost> {
+  static async open(given: NodeSettings, listener: HostListener): Promise<NodeHost> {
+    const settings = { ...given, dataDir: await realPathOf(given.dataDir) };
     const host = await NodeHost.start(settings, await lockFor(settings, settings.signal), listener);
     try {
       await (settings.waitForLeader ? host.#ready() : host.#notFailed());
@@ -188,11 +187,10 @@ export class NodeHost implements Host {
     let host: NodeHost;
     let files: ThreadFiles | undefined;
     try {
-      const realPath = await realPathOf(settings.dataDir);
       if (settings.application !== undefined) files = ThreadFiles.start(endThread);
       const bound = await withPort(settings.listen);
       const trace = journal === undefined ? undefined : openTrace(journal, logger);
-      host = new NodeHost(settings, { dataDir: realPath, lock, files, listen: bound, journal: trace }, owner);
+      host = new NodeHost(settings, { lock, files, listen: bound, journal: trace }, owner);
     } catch (error) {
       await files?.close();
       await lock.close();

@@ -1,5 +1,13 @@
-import { readFileSync } from 'node:fs';
-import { type DirectoryLock, lockDataDir, networkFileSystem, StorageError } from '../../../storage/index.ts';
+import { readFileSync, statSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import {
+  type DirectoryLock,
+  KnownFiles,
+  lockDataDir,
+  networkFileSystem,
+  realPathOf,
+  StorageError,
+} from '../../../storage/index.ts';
 import { DataDirInUseError, LockError, wrongType } from '../../errors.ts';
 import { errorFor, type Failure, type FailureCode, failureCodes } from '../../gateway/index.ts';
 import {
@@ -52,6 +60,8 @@ export class SharedNode extends SwitchingHost {
   readonly #settings: NodeSettings;
   readonly #listener: HostListener;
   readonly #release = keepProcessAlive();
+  /** The files of the node that has first served this process. */
+  readonly #known: KnownFiles;
   #term: HostTerm | undefined;
   /** The host that this process uses. */
   #followed: HostRecord | undefined;
@@ -74,6 +84,7 @@ export class SharedNode extends SwitchingHost {
     super({ ...dialling, pingIntervalMs: Math.min(1_000, sessionTtl / 10), lost: () => this.#findHost() }, listener);
     this.#settings = settings;
     this.#listener = listener;
+    this.#known = new KnownFiles(settings.dataDir, { fileId: (path) => this.#fileId(path) });
   }
 
   /**
@@ -81,7 +92,7 @@ export class SharedNode extends SwitchingHost {
    * After a failure everything is closed again.
    */
   static async open(settings: NodeSettings, listener: HostListener): Promise<SharedNode> {
-    const shared = new SharedNode(settings, listener);
+    const shared = new SharedNode({ ...settings, dataDir: await realPathOf(settings.dataDir) }, listener);
     await shared.#open();
     return shared;
   }
@@ -103,7 +114,10 @@ export class SharedNode extends SwitchingHost {
           resolve();
         };
         if (!this.#settings.waitForLeader) this.#hostIsKnown = opened;
-        this.gateway.start(opened);
+        this.gateway.start(() => {
+          this.#known.addWatermarks();
+          void this.#known.identify().then(opened);
+        });
         this.#findHost();
       });
     } catch (error) {
@@ -170,6 +184,8 @@ export class SharedNode extends SwitchingHost {
 
   /** Returns how long to wait before the next attempt. */
   async #attempt(): Promise<number> {
+    await this.#failIfDataIsLost();
+    if (this.#isOver) return 0;
     const sinceMs = this.clock.now() - this.#triedAt;
     const host = sinceMs < trustMs ? await this.#readRecord() : undefined;
     // After a restart of a container, this process often has the id of the former host.
@@ -189,9 +205,19 @@ export class SharedNode extends SwitchingHost {
       else this.#follow(found);
       return pause();
     }
+    // A thread may have waited long for the lock.
+    await this.#failIfDataIsLost();
     if (this.#isOver) await lock.close();
     else await this.#host(lock);
     return 0;
+  }
+
+  /** A node without the former data would grant the locks that other processes still hold. */
+  async #failIfDataIsLost(): Promise<void> {
+    const loss = await this.#known.findLoss();
+    if (loss === undefined || this.#isOver) return;
+    this.#settings.logger.error({ code: loss.code }, loss.message);
+    this.#fail(failureFor(loss));
   }
 
   /**
@@ -219,10 +245,18 @@ export class SharedNode extends SwitchingHost {
    * The heartbeats of a thread must find the next host even while the application occupies the thread pool. During `open`
    * there are none, and the loop must stay free for `readyTimeout` and `signal` in case the file system hangs.
    */
+  get #avoidsPool(): boolean {
+    return this.#settings.application !== undefined && this.#refuse === undefined;
+  }
+
   async #readRecord(): Promise<HostRecord | undefined> {
-    const { dataDir, application } = this.#settings;
-    const avoidsPool = application !== undefined && this.#refuse === undefined;
-    return avoidsPool ? readHostRecordSync(dataDir) : await readHostRecord(dataDir);
+    const { dataDir } = this.#settings;
+    return this.#avoidsPool ? readHostRecordSync(dataDir) : await readHostRecord(dataDir);
+  }
+
+  async #fileId(path: string): Promise<string> {
+    const { dev, ino } = this.#avoidsPool ? statSync(path, { bigint: true }) : await stat(path, { bigint: true });
+    return `${dev}:${ino}`;
   }
 
   async #host(lock: DirectoryLock): Promise<void> {
@@ -340,8 +374,8 @@ function isRunning(pid: number): boolean {
     return codeOf(error) === 'EPERM';
   }
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    return !/^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2));
+    const line = readFileSync(`/proc/${pid}/stat`, 'latin1');
+    return !/^[ZX]/.test(line.slice(line.lastIndexOf(')') + 2));
   } catch {
     return true;
   }

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { DirectoryWatch } from '../../../storage/directory/directory-watch.ts';
-import { layoutOf } from '../../../storage/directory/layout.ts';
+import { KnownFiles } from '../../../storage/directory/known-files.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 
 type Answer = (watch: DirectoryWatch) => Promise<string>;
@@ -19,7 +19,9 @@ async function watched(...answers: readonly Answer[]): Promise<{ checks: number;
   const clock = new VirtualClock();
   const seen = { checks: 0, losses: [] as string[] };
   const fileId = (): Promise<string> => (answers[seen.checks++] ?? same)(watch);
-  const watch = new DirectoryWatch(layoutOf('data'), { fileId }, (ms, fire) => clock.after(ms, fire));
+  const known = new KnownFiles('data', { fileId });
+  known.addLock();
+  const watch = new DirectoryWatch(known, (ms, fire) => clock.after(ms, fire));
   watch.start(({ message }) => seen.losses.push(message));
   for (let second = 0; second < 5; second += 1) {
     await nextTurn();
