@@ -72,7 +72,6 @@ export class JoiningHost extends SwitchingHost {
       search,
       readData: (done) => void dataDir.then(memberDataIn).then(done, () => done('unreadable')),
       start: starterOf(settings, dataDir),
-      isLossOfData: ({ text }) => saysDataIsLost(text),
       setAside: (done) => void setAside(own, dataDir).then(done),
     });
     this.#health = healthOf(own, {
@@ -199,23 +198,33 @@ async function setAside({ logger }: JoiningSettings['own'], dataDir: Promise<str
   }
 }
 
-const starterOf =
-  (settings: JoiningSettings, dataDir: Promise<string>): JoiningProcessDeps['start'] =>
-  (how, failed, done) => {
+const foundAfterLoss: Failure = {
+  code: 'QUARANTINED',
+  text: 'other data have appeared in place of those that this process has lost. They are moved aside once the cluster serves it',
+};
+
+/** After a node has lost its data, the next one must be blank. On an earlier copy, it would have forgotten votes and entries. */
+function starterOf(settings: JoiningSettings, dataDir: Promise<string>): JoiningProcessDeps['start'] {
+  let mustBeBlank = false;
+  return (how, failed, done) => {
     const founds = how.kind === 'found';
     const members = founds ? settings.founders : { ...settings.founders, ...how.members };
     // The node runs before its port is bound, and can fail then. The process can stop it only once it has got it.
     let isHandedOver = false;
     const failedLater = (failure: Failure): void => {
+      mustBeBlank ||= saysDataIsLost(failure.text);
       if (isHandedOver) failed(failure);
     };
-    const start = async (): Promise<NodeHost> => {
+    const start = async (): Promise<NodeHost | undefined> => {
+      if (mustBeBlank && (await memberDataIn(await dataDir).catch(() => 'unreadable')) !== 'none') return undefined;
       // The health port belongs to the process, and outlives its nodes.
       const forNode = { ...settings.node({ founds, members }), dataDir: await dataDir, healthListen: undefined };
       return await NodeHost.start(forNode, await lockFor(forNode), { failed: failedLater, metrics: () => undefined });
     };
     start().then(
       (node) => {
+        if (node === undefined) return done({ ok: false, failure: foundAfterLoss });
+        if (node.stoppedBy === undefined) mustBeBlank = false;
         done({ ok: true, node });
         isHandedOver = true;
         if (node.stoppedBy !== undefined) failed(node.stoppedBy);
@@ -223,6 +232,7 @@ const starterOf =
       (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
     );
   };
+}
 
 const ifDisksAreLost =
   'If they run, and voters have lost their data, see "The majority is lost" in docs/recovery/fleet.md';

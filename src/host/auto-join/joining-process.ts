@@ -36,8 +36,6 @@ export interface JoiningProcessDeps {
       outcome: { readonly ok: true; readonly node: LocalNode } | { readonly ok: false; readonly failure: Failure },
     ) => void,
   ) => void;
-  /** Whether a node has stopped because its data were deleted or replaced. Only for stores with files. */
-  readonly isLossOfData?: (failure: Failure) => boolean;
   /** Moves the data of a former member aside, so that the next node is blank. */
   readonly setAside: (done: () => void) => void;
 }
@@ -74,7 +72,6 @@ interface Hosting {
   readonly hadData: boolean;
   node: LocalNode | undefined;
   isStopping: boolean;
-  hasLostData?: boolean;
   /** Called when the start has ended, well or not. */
   started: () => void;
 }
@@ -105,7 +102,7 @@ export class JoiningProcess {
   #membersThen = 0;
   /** Undefined until the data directory was looked at. */
   #data: OwnData | undefined;
-  /** The store has refused the data, because they are damaged, or they have replaced those of a running node. */
+  /** The store has refused the data, because they are damaged. */
   #isDamaged = false;
   /** The last failure of a node of this process, since one has served. */
   #failure: Failure | undefined;
@@ -238,10 +235,8 @@ export class JoiningProcess {
     return this.#follower.members.some(({ id }) => id === this.#deps.nodeId);
   }
 
-  /** Data that are found after a loss may be an earlier copy, whose node would have forgotten its votes and entries. */
-  #readData(isAfterLoss = false): void {
+  #readData(): void {
     this.#deps.readData((data) => {
-      if (isAfterLoss && data !== 'none') this.#isDamaged = true;
       this.#data = data;
       this.#act();
     });
@@ -419,7 +414,6 @@ export class JoiningProcess {
     this.#hostAt = clock.now() + this.#failurePause.next();
     this.#servedAt = Number.NEGATIVE_INFINITY;
     this.#isDamaged = failure.code === 'QUARANTINED';
-    if (this.#deps.isLossOfData?.(failure) === true) hosting.hasLostData = true;
     this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? setAside(done) : done()));
   }
 
@@ -443,7 +437,7 @@ export class JoiningProcess {
         this.#hosting = undefined;
         this.#data = undefined;
         this.#follower.searchAgain(isInUse);
-        this.#readData(hosting.hasLostData);
+        this.#readData();
       });
     if (hosting.node === undefined) end();
     else hosting.node.stop(1_000, end);
