@@ -1,3 +1,4 @@
+import { maxHoldMargin } from '../../src/session/index.ts';
 import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts';
 import { mayShareErrorOf } from './flights.ts';
 import { checkSettled } from './leftovers.ts';
@@ -189,7 +190,13 @@ function hasMissedItsHold(world: ScenarioWorld, call: Call, { code }: Failure): 
   if (handles.length === 0) return false;
   if (handles.some(({ signal }) => signal.reason?.code === 'LOCK_LOST')) return code === 'LOCK_LOST';
   // The answer to the reentry can come before the news of the loss, or after the last release.
-  const mayBeEnded = handles.some((hold) => mayBeForced(world, hold) || hold.call.terms.maxHold !== undefined);
+  const mayBeEnded = handles.some((hold) => {
+    const { maxHold = Number.POSITIVE_INFINITY } = hold.call.terms;
+    return (
+      mayBeForced(world, hold) ||
+      world.now - hold.grantedAtMs >= maxHold - maxHoldMargin(maxHold, world.ttlMs) - slackMs
+    );
+  });
   if (code === 'LOCK_LOST') return mayBeEnded;
   return code === 'NOT_HELD' && handles.every(({ isEnding }) => isEnding) && (mayBeEnded || world.wasDisturbed);
 }

@@ -39,18 +39,24 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
     expect(lossesAtNextGrant(cluster, leader, entries)).toEqual(['overdue']);
   });
 
-  it.each([reentrant, long])('gets a new hold if its grant comes after the deadline (%#)', (further) => {
-    const { cluster, leader, follower, pool } = setUp();
-    const [first] = holdsOf(cluster, pool, [short]);
-    cluster.cut(leader, follower, 'log');
-    const entries = ask(pool, [further]);
-    cluster.time.advance(5_000);
+  it.each([reentrant, long])(
+    'fails if its grant comes after the deadline, and leaves the lock to a new hold (%#)',
+    (further) => {
+      const { cluster, leader, follower, pool } = setUp();
+      const [first] = holdsOf(cluster, pool, [short]);
+      cluster.cut(leader, follower, 'log');
+      const outcomes: unknown[] = [];
+      pool.acquire(acquireParams(further), (outcome) => outcomes.push(outcome));
+      cluster.time.advance(5_000);
+      expect(outcomes).toMatchObject([{ error: { code: 'LOCK_LOST', reason: 'overdue' } }]);
 
-    cluster.heal();
-    cluster.time.until(() => entries.length === 1, ttlMs, 'the grant');
+      const entries = ask(pool, [further]);
+      cluster.heal();
+      cluster.time.until(() => entries.length === 1, ttlMs, 'the grant');
 
-    expect(entries.map(({ token, isHeld }) => [token === first?.token, isHeld])).toEqual([[false, true]]);
-  });
+      expect(entries.map(({ token, isHeld }) => [token === first?.token, isHeld])).toEqual([[false, true]]);
+    },
+  );
 
   it('does not keep an overdue hold alive together with other callers', () => {
     const { cluster, follower, pool } = setUp();
@@ -59,7 +65,7 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
     const grants: string[] = [];
     const work = (): void =>
       void pool.acquire(acquireParams(short), (outcome) => {
-        if (outcome.kind !== 'granted') return;
+        if (outcome.kind !== 'granted') return void clock.after(1, work);
         grants.push(outcome.hold.isHeld ? `token ${outcome.hold.token}` : 'lost');
         clock.after(3, () => outcome.hold.release(work));
       });
