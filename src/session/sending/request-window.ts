@@ -36,6 +36,9 @@ const ttlShareMax = 0.2;
 /** A request has had a fair chance if this part of its caller's time was left when it was sent. */
 const fairShare = 0.75;
 
+/** Only a sudden silence raises the base latency beyond this. Silences that grow step by step are those of ever larger batches. */
+const gradualBaseMsMax = 333;
+
 /** A burst begins with so many requests: `perMs` for each millisecond that an answer takes, so that distance does not slow it. */
 const first = { min: 256, perMs: 50 };
 
@@ -223,7 +226,10 @@ export class RequestWindow {
     const silentMs = now - this.#silentSince(now);
     if (this.#hasQueued || silentMs <= this.#baseMs) return this.#baseMs;
     const idleMs = (this.#clock.idleMs?.() ?? Number.POSITIVE_INFINITY) - this.#idleMsBefore;
-    return Math.max(this.#baseMs, Math.min(silentMs, 2 * idleMs));
+    return Math.max(
+      this.#baseMs,
+      Math.min(silentMs, 2 * idleMs, silentMs > this.#timelyMs ? silentMs : gradualBaseMsMax),
+    );
   }
 
   get #areManyGivenUp(): boolean {
