@@ -38,7 +38,7 @@ export interface NodeLimits {
   readonly checkpointRows: number;
   /** A checkpoint is taken after this many applied entries. */
   readonly checkpointEntries: number;
-  /** A checkpoint is taken after this many commands, which a start must execute again. One entry can have hundreds. */
+  /** A checkpoint is taken after this many commands, which a start must execute again; later if it has many rows. */
   readonly checkpointCommands: number;
   /** A checkpoint is taken after this many bytes of log entries. */
   readonly checkpointBytes: number;

@@ -147,7 +147,7 @@ export class Replica {
     });
     this.connections = this.#newConnections();
     this.#leaderServices = this.#newLeadershipServices(deps);
-    this.#checkpoints = new Checkpoints(store, limits, {
+    this.#checkpoints = new Checkpoints(store, limits, members.identity.incarnation, {
       written: (head) => this.#compactTo(head.position.index),
       failed: (error) => this.#fail(error),
     });

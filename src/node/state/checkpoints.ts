@@ -9,6 +9,12 @@ interface CheckpointHandlers {
   failed(error: Error): void;
 }
 
+/** A checkpoint of up to this many rows costs little beside `checkpointCommands` commands: by default there are 64 for each row. */
+const cheapRowsMax = 512;
+
+/** The most times that `checkpointCommands` is multiplied, before the stagger. A larger value makes a start after a burst slower. */
+const postponementMax = 8;
+
 /**
  * Decides when changed rows of the table are written to disk. The rows are encoded at one applied index, and written
  * only when this node's own log is durable up to that index: a checkpoint must never be ahead of the log on the same
@@ -18,11 +24,15 @@ export class Checkpoints {
   readonly #store: Store;
   readonly #limits: NodeLimits;
   readonly #handlers: CheckpointHandlers;
+  /** From 1 to 1.5. Busy nodes postpone by different amounts, so that a majority goes on while one writes. */
+  readonly #stagger: number;
   #frozen: { readonly head: SnapshotHead; readonly rows: readonly RowChange[] } | undefined;
   #isWriting = false;
   #isClosed = false;
 
-  constructor(store: Store, limits: NodeLimits, handlers: CheckpointHandlers) {
+  /** `incarnation`: the random hex digits of this node. */
+  constructor(store: Store, limits: NodeLimits, incarnation: string, handlers: CheckpointHandlers) {
+    this.#stagger = 1 + Number.parseInt(incarnation.slice(-2), 16) / 512;
     this.#store = store;
     this.#limits = limits;
     this.#handlers = handlers;
@@ -46,12 +56,19 @@ export class Checkpoints {
     this.#isClosed = true;
   }
 
+  /**
+   * In a burst, most changed rows are the holds and answers of calls in progress. Writing them takes the CPU when none is free, and
+   * the next checkpoint only deletes them. So the limit of commands grows with the rows, and falls again when the calls are over.
+   */
   #isDue(applier: Applier): boolean {
+    const { changedRows } = applier.table;
+    const postponement =
+      changedRows <= cheapRowsMax ? 1 : Math.min(postponementMax, changedRows / cheapRowsMax) * this.#stagger;
     return (
       applier.entriesSinceCheckpoint >= this.#limits.checkpointEntries ||
-      applier.commandsSinceCheckpoint >= this.#limits.checkpointCommands ||
+      applier.commandsSinceCheckpoint >= postponement * this.#limits.checkpointCommands ||
       applier.bytesSinceCheckpoint >= this.#limits.checkpointBytes ||
-      applier.table.changedRows >= this.#limits.checkpointRows
+      changedRows >= this.#limits.checkpointRows
     );
   }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { commandTuple } from '../../../src/commands/index.ts';
-import { defaultNodeLimits } from '../../../src/node/options.ts';
+import { type Command, commandTuple } from '../../../src/commands/index.ts';
+import { defaultNodeLimits, type NodeLimits } from '../../../src/node/options.ts';
 import { Applier } from '../../../src/node/state/applier.ts';
 import { encodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { Checkpoints } from '../../../src/node/state/checkpoints.ts';
@@ -9,8 +9,16 @@ import { chainOf, MemoryDisk, MemoryStore } from '../../../storage/index.ts';
 
 const configuration = { voters: [], outgoing: [], learners: [] };
 
-/** The checkpoints of a node that takes one after each entry. A write to its disk ends when `end` is called. */
-function node() {
+const open = (n: number): Command => ({
+  kind: 'open',
+  nonce: n.toString(16).padStart(32, '0'),
+  ttlMs: 5_000,
+  home: undefined,
+  label: 'x',
+});
+
+/** The checkpoints of a node that by default takes one after each entry. A write to its disk ends when `end` is called. */
+function node(limits: Partial<NodeLimits> = { checkpointEntries: 1 }, incarnation = '0'.repeat(32)) {
   const pendingCallbacks: (() => void)[] = [];
   let isSlow = false;
   const schedule = (_: number, run: () => void): void => (isSlow ? void pendingCallbacks.push(run) : run());
@@ -22,16 +30,12 @@ function node() {
   store.form({ clusterId: 'c'.repeat(32), configuration }, () => {});
   isSlow = true;
   const taken: number[] = [];
-  const checkpoints = new Checkpoints(
-    store,
-    { ...defaultNodeLimits, checkpointEntries: 1 },
-    {
-      written: ({ position }) => taken.push(position.index),
-      failed: (error) => {
-        throw error;
-      },
+  const checkpoints = new Checkpoints(store, { ...defaultNodeLimits, ...limits }, incarnation, {
+    written: ({ position }) => taken.push(position.index),
+    failed: (error) => {
+      throw error;
     },
-  );
+  });
   const applied = { head: store.readSnapshot().head, table: new Table(defaultNodeLimits.table) };
   const applier = new Applier(applied, {
     executed: () => {},
@@ -39,10 +43,8 @@ function node() {
     eventBuffer: { eventsMax: 16, bytesMax: 65_536 },
   });
   let chain = 0;
-  const apply = (index: number): void => {
-    const nonce = index.toString(16).padStart(32, 'a');
-    const open = { kind: 'open', nonce, ttlMs: 5_000, home: undefined, label: 'x' } as const;
-    const body = { index, term: 1, kind: 'commands', payload: encodeBatch(1, [commandTuple(open)]) } as const;
+  const apply = (index: number, commands: readonly Command[] = [open(index)]): void => {
+    const body = { index, term: 1, kind: 'commands', payload: encodeBatch(1, commands.map(commandTuple)) } as const;
     chain = chainOf(chain, body);
     applier.apply([{ ...body, chain }]);
   };
@@ -86,4 +88,37 @@ it('a checkpoint that is due while one is written comes after it, though nothing
 
   expect(meanwhile).toEqual([]);
   expect(taken).toEqual([1, 3]);
+});
+
+/** A node with a limit of 1,000 commands that has changed this many rows. `run` applies commands, and tells if a checkpoint follows. */
+function busyNode(rows: number, incarnation?: string) {
+  const { checkpoints, applier, apply } = node({ checkpointCommands: 1_000 }, incarnation);
+  const run = (length: number, commandAt: (at: number) => Command): boolean => {
+    apply(
+      applier.head.position.index + 1,
+      Array.from({ length }, (_, at) => commandAt(at)),
+    );
+    checkpoints.consider(applier, 0);
+    return applier.commandsSinceCheckpoint === 0;
+  };
+  expect(run(rows, open)).toBe(false);
+  return run;
+}
+
+it.each([
+  { rows: 500, digit: 'f', commands: 1_000 },
+  { rows: 2_000, digit: '0', commands: 4_000 },
+  { rows: 2_000, digit: 'f', commands: 5_900 },
+  { rows: 7_000, digit: 'f', commands: 12_000 },
+])('a checkpoint of $rows rows waits for $commands commands at the node $digit', ({ rows, digit, commands }) => {
+  const run = busyNode(rows, digit.repeat(32));
+
+  expect(run(commands - rows - 100, () => open(0))).toBe(false);
+  expect(run(100, () => open(0))).toBe(true);
+});
+
+it('a postponed checkpoint is taken as soon as the rows of the burst are gone', () => {
+  const run = busyNode(3_000);
+
+  expect(run(2_000, (at) => ({ kind: 'close', session: at + 1 }))).toBe(true);
 });
