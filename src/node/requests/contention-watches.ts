@@ -2,6 +2,7 @@ import type { HoldName, SessionId, TableEvent } from '../../commands/index.ts';
 import type { SessionListener } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { TableReader } from '../../table/index.ts';
+import { ownString } from '../state/own-strings.ts';
 
 interface Watch {
   readonly session: SessionId;
@@ -41,7 +42,8 @@ export class ContentionWatches {
    * Adds a watch, and reports soon if a request waits already. The hold need not be in this node's table yet, which may
    * lag behind the node that reported the grant.
    */
-  add(session: SessionId, hold: HoldName): void {
+  add(session: SessionId, { name, token }: HoldName): void {
+    const hold = { name: ownString(name), token };
     this.drop(session, hold.token);
     const ofSession = this.#bySession.get(session) ?? new Map<number, Watch>();
     if (ofSession.size >= this.#deps.perSessionMax) return;

@@ -23,6 +23,7 @@ import {
 import { type BackoffRange, backoffMs, type Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { NodeLimits } from '../options.ts';
+import { withOwnStrings } from '../state/own-strings.ts';
 import { type Lane, RequestLanes } from './request-lanes.ts';
 
 /** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
@@ -483,6 +484,7 @@ export class PendingRequests {
     attachment.lane?.remove(pending);
     if (answer.kind === 'queued') {
       pending.due = Number.POSITIVE_INFINITY;
+      pending.command = withOwnStrings(pending.command);
     } else {
       attachment.open.delete(sequence);
       this.#openCount -= 1;

@@ -1,6 +1,7 @@
 import { Packr } from 'msgpackr';
 import { type Command, field, parseCommand } from '../../commands/index.ts';
 import { inScratchBuffer, pooledCopy } from '../../platform/index.ts';
+import { ownStringsIn } from './own-strings.ts';
 
 /** Raise it when the format of a batch changes, but write the new format only when all voters can read it. */
 const batchVersion = 1;
@@ -35,6 +36,7 @@ export function decodeBatch(payload: Uint8Array): Batch {
   if (typeof stamp !== 'number' || !Number.isSafeInteger(stamp) || stamp < 0)
     throw new BatchError('its timestamp is not a non-negative integer');
   if (!Array.isArray(tuples)) throw new BatchError('it holds no list of commands');
+  ownStringsIn(tuples);
   return { stamp, commands: tuples.map(commandOf) };
 }
 
