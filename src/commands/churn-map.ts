@@ -47,11 +47,6 @@ export class ChurnMap<K, V> {
     return this.#iterate((map) => map.keys());
   }
 
-  /** Faster than `keys`, for a function that reads many of them at once, and does not change this map. */
-  readKeys<T>(read: (keys: Iterable<K>) => T): T {
-    return read(this.#map.keys());
-  }
-
   values(): IterableIterator<V> {
     return this.#iterate((map) => map.values());
   }
@@ -76,6 +71,10 @@ export class ChurnSet<T> {
 
   get size(): number {
     return this.#items.size;
+  }
+
+  has(item: T): boolean {
+    return this.#items.has(item);
   }
 
   add(item: T): void {

@@ -34,6 +34,8 @@ export interface NodeLimits {
   readonly burstSlowdownMax: number;
   /** For how many milliseconds expensive queries may occupy the node before others get a turn; see `QuerySlices`. */
   readonly querySliceMs: number;
+  /** How many time limits a new leader reads in one turn, and how many expired leases it ends at a time; see `LimitDeadlines`. */
+  readonly timeLimitsPerStep: number;
   /** A checkpoint is taken after this many changed rows. */
   readonly checkpointRows: number;
   /** A checkpoint is taken after this many applied entries. */
@@ -65,6 +67,7 @@ export const defaultNodeLimits: NodeLimits = {
   aloneInProgressMax: 2_048,
   burstSlowdownMax: 3,
   querySliceMs: 5,
+  timeLimitsPerStep: 512,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,
   checkpointCommands: 32_768,

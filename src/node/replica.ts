@@ -149,6 +149,7 @@ export class Replica {
     this.#leaderServices = this.#newLeadershipServices(deps);
     this.#checkpoints = new Checkpoints(store, limits, members.identity.incarnation, {
       written: (head) => this.#compactTo(head.position.index),
+      wake: () => this.driver.wake(),
       failed: (error) => this.#fail(error),
     });
     this.#forwarder = new Forwarder(transport, clock, this.#forwardHandlers());

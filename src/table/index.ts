@@ -2,6 +2,7 @@
  * The replicated lock table. It executes the commands of the log and produces the rows to store. It is deterministic.
  */
 
+export type { Steps } from './collections/steps.ts';
 export type { TableFacts } from './facts.ts';
 export { MalformedRowError } from './load-rows.ts';
 export type { RowTuple } from './row-format/changed-rows.ts';

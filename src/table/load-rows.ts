@@ -53,6 +53,8 @@ export class MalformedRowError extends Error {
 /** Builds the state from rows in key order, and verifies each row and the whole. */
 export class TableRestorer {
   readonly #state: TableState;
+  /** The locks that have waiters. */
+  readonly #awaited = new Set<Lock>();
   #lastKey = '';
 
   constructor(limits: TableLimits) {
@@ -75,7 +77,7 @@ export class TableRestorer {
   }
 
   finish(): TableState {
-    const { locks, sessions, totals } = this.#state;
+    const { sessions, totals } = this.#state;
     if (this.#lastKey === rowLetters.level) throw new MalformedRowError(undefined, 'a level, but no counters');
     let waiting = 0;
     for (const { requests } of sessions.values()) {
@@ -85,7 +87,7 @@ export class TableRestorer {
     if (waiting !== awaited) {
       throw new MalformedRowError(undefined, `${totals.waiters} waiters, but ${waiting} queued requests`);
     }
-    for (const lock of locks.values()) {
+    for (const lock of this.#awaited) {
       if (readyWaiter(lock, this.#state.owners) !== undefined) {
         throw new MalformedRowError(
           undefined,
@@ -295,6 +297,7 @@ export class TableRestorer {
     else joinGroup(first, record);
     if (terms?.upgrades?.pendingUpgrade !== undefined) throw new FieldError('its hold waits for an upgrade already');
     lock.enqueue(record);
+    this.#awaited.add(lock);
     if (record.isSticky) this.#state.totals.sticky += 1;
     if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
     this.#state.totals.waiters += 1;

@@ -26,6 +26,7 @@ import {
 } from '../commands/index.ts';
 import { nextInTurn, presenceOf } from './absence.ts';
 import { firstNames, rangeOf } from './collections/name-paging.ts';
+import { allSteps, type Steps } from './collections/steps.ts';
 import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
@@ -73,6 +74,18 @@ export class TableReader {
     return lock !== undefined && nextInTurn(lock, this.#state.owners) !== undefined;
   }
 
+  /** The time limit of the lease that holds this lock, if one does. */
+  leaseAt(name: string): Readonly<TimeLimit> | undefined {
+    const hold = this.#state.locks.get(name)?.holders.head;
+    return hold?.isLease === true ? hold.terms?.timeLimit : undefined;
+  }
+
+  /** Whether the limit is that of a lease with an empty queue. A `TimeLimitWatcher` may ask this within a command. */
+  isUnawaitedLease({ endedBy, token }: Readonly<TimeLimit>): boolean {
+    const hold = this.#state.orphanSession.holds.get(token);
+    return endedBy === 'overdue' && hold?.isLease === true && hold.lock.queue.length === 0;
+  }
+
   /** Whether the hold exists, in any session. */
   isCurrent(hold: HoldName): boolean {
     return findHold(this.#state, hold) !== undefined;
@@ -117,16 +130,22 @@ export class TableReader {
    * names once but sorts only the result. With a prefix and the limit 0 it looks only at the lock of that
    * name.
    */
-  list(
-    { prefix = '', limit = 1_000, after }: ListQuery = {},
-    present: number = Number.POSITIVE_INFINITY,
+  list(query: ListQuery = {}, present?: number, times?: LimitTimes): readonly LockSummary[] {
+    return allSteps(this.listInSteps(query, () => present ?? Number.POSITIVE_INFINITY, times));
+  }
+
+  /** The same in steps, between which commands may be applied. The page shows the table at the last step. */
+  *listInSteps(
+    { prefix = '', limit = 1_000, after }: ListQuery,
+    wallClock: () => number,
     times?: LimitTimes,
-  ): readonly LockSummary[] {
+  ): Steps<readonly LockSummary[]> {
     const { locks } = this.#state;
     const isSingle = limit === 0 && prefix !== '';
     const count = isSingle ? 1 : pageSize(limit);
     // One name more, in case the hold of the feature level is among them. It is stored as a semaphore, but is no lock.
-    const names = isSingle ? [prefix] : locks.readKeys((all) => firstNames(all, rangeOf(prefix, after), count + 1));
+    const names = isSingle ? [prefix] : yield* firstNames(locks, rangeOf(prefix, after), count + 1);
+    const present = wallClock();
     const summaries = names.flatMap((name) => {
       const lock = locks.get(name);
       return lock === undefined ? [] : [summaryOf(lock, present, times)];

@@ -16,7 +16,8 @@ import {
   type TableLimits,
 } from '../commands/index.ts';
 import { canonicalRows, countersRow, foundersRow, levelRow, memberSettingsRow } from './canonical.ts';
-import { factsOf, type TableFacts } from './facts.ts';
+import { allSteps, type Steps } from './collections/steps.ts';
+import { scanFacts, type TableFacts } from './facts.ts';
 import { invariant } from './invariant.ts';
 import { TableRestorer } from './load-rows.ts';
 import { Locks } from './locks.ts';
@@ -146,7 +147,12 @@ export class Table {
 
   /** What a backup contains. It reads the whole table. */
   facts(): TableFacts {
-    return factsOf(this.#state);
+    return allSteps(allSteps(this.scanFacts()));
+  }
+
+  /** The same in steps; see `scanFacts`. */
+  scanFacts(itemsPerStep?: number): Steps<Steps<TableFacts>> {
+    return scanFacts(this.#state, itemsPerStep);
   }
 
   /** The highest fencing token so far; 0 before the first. */
@@ -181,25 +187,28 @@ export class Table {
   /**
    * The rows that changed since the last call or the restore. The caller must store them durably and in order. If that
    * fails, the table must not be used any more.
+   *
+   * With `countMax`, it returns about that many and keeps the rest. Commands may be applied between such calls. Once
+   * `changedRows` is 0, the rows of all calls together, and only together, give the table of that moment.
    */
-  takeChanges(): RowTuple[] {
+  takeChanges(countMax: number = Number.POSITIVE_INFINITY): RowTuple[] {
     const { changes, level, memberSettings, founders, seal } = this.#state;
     const rows: RowTuple[] = [];
     if (changes.hasNewLevel) rows.push(levelRow(level));
     changes.hasNewLevel = false;
     if (changes.hasNewCounters) rows.push(countersRow(this.#state));
     changes.hasNewCounters = false;
-    changes.runs.takeInto(rows);
-    changes.limits.takeInto(rows);
-    changes.floors.takeInto(rows);
-    changes.registers.takeInto(rows);
-    changes.sessions.takeInto(rows);
-    changes.holds.takeInto(rows);
-    changes.losses.takeInto(rows);
-    changes.delays.takeInto(rows);
-    changes.waiters.takeInto(rows);
-    changes.requests.takeInto(rows);
-    changes.results.takeInto(rows);
+    changes.runs.takeInto(rows, countMax);
+    changes.limits.takeInto(rows, countMax);
+    changes.floors.takeInto(rows, countMax);
+    changes.registers.takeInto(rows, countMax);
+    changes.sessions.takeInto(rows, countMax);
+    changes.holds.takeInto(rows, countMax);
+    changes.losses.takeInto(rows, countMax);
+    changes.delays.takeInto(rows, countMax);
+    changes.waiters.takeInto(rows, countMax);
+    changes.requests.takeInto(rows, countMax);
+    changes.results.takeInto(rows, countMax);
     if (changes.hasNewMemberSettings && memberSettings !== undefined) rows.push(memberSettingsRow(memberSettings));
     changes.hasNewMemberSettings = false;
     if (changes.hasNewFounders && founders !== undefined) rows.push(foundersRow(founders));

@@ -26,7 +26,7 @@ export const countOf = (ms: number, loggedFromMs?: number): LimitCount => ({
   extensionMs: 0,
 });
 
-/** Is told of each change while the table applies a command. It must not use the table. */
+/** Is told of each change while the table applies a command. It must not change the table. */
 export interface TimeLimitWatcher {
   started(limit: Readonly<TimeLimit>): void;
   /** The limit goes on under another token, so a command with the former one will not end it. */
@@ -40,7 +40,10 @@ export interface TimeLimitWatcher {
 }
 
 /** What a node needs to count the limits of its table. */
-export type RunningLimits = Pick<TimeLimits, 'running' | 'loggedMs' | 'remainingMsOf' | 'watch'>;
+export type RunningLimits = Pick<
+  TimeLimits,
+  'running' | 'isRunning' | 'unlogged' | 'loggedMs' | 'remainingMsOf' | 'watch'
+>;
 
 /**
  * The time limits that are running, and how much of each has certainly passed.
@@ -61,8 +64,18 @@ export class TimeLimits {
   #loggedMs = 0;
   #watcher: TimeLimitWatcher | undefined;
 
+  /** The oldest first. An iteration also finds the limits that start meanwhile. */
   get running(): Iterable<Readonly<TimeLimit>> {
     return this.#running;
+  }
+
+  isRunning(limit: Readonly<TimeLimit>): boolean {
+    return this.#running.has(limit);
+  }
+
+  /** How many rows the next time record will change. */
+  get unlogged(): number {
+    return this.#unlogged.size;
   }
 
   /** The sum of all time records. */

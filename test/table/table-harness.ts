@@ -83,8 +83,8 @@ export class TableHarness {
     return answered.answer;
   }
 
-  checkpoint(): readonly RowTuple[] {
-    const rows = this.table.takeChanges();
+  checkpoint(countMax?: number): readonly RowTuple[] {
+    const rows = this.table.takeChanges(countMax);
     for (const { key, value } of rows) {
       if (value === undefined) this.disk.delete(key);
       else this.disk.set(key, value);

@@ -31,6 +31,9 @@ const usualTtlMs = 10_000;
 /** How many lines are checked before other work of the process has its turn. */
 const linesPerTurn = 250;
 
+/** Writing a line costs less than checking one. */
+const writtenLinesPerTurn = 2_000;
+
 /** How often a backup is begun anew because the node that was asked is gone. */
 const attemptsMax = 5;
 
@@ -116,8 +119,13 @@ export class BackupReader {
     const [first] = pages;
     const { backupLines, headOf } = await loadFormat();
     const head = headOf(first, { clusterId, writtenMs: this.#clock.wall() });
-    const facts = pages.flatMap((page) => page.facts);
-    yield* backupLines(head, facts);
+    let count = 0;
+    for (const line of backupLines(head, factsIn(pages))) {
+      yield line;
+      count += 1;
+      // A node in this process must go on, also if the reader of the lines never waits.
+      if (count % writtenLinesPerTurn === 0) await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    }
   }
 
   async #clusterId(): Promise<string> {
@@ -152,4 +160,8 @@ export class BackupReader {
     }
     return pages;
   }
+}
+
+function* factsIn(pages: readonly BackupPage[]): Generator<string, undefined> {
+  for (const { facts } of pages) yield* facts;
 }

@@ -31,7 +31,7 @@ import { SessionDeadlines } from './session-deadlines.ts';
 /** All of this outlives a term. */
 export interface LeaderDutiesDeps
   extends DutyDeps,
-    LimitDeadlinesDeps,
+    Pick<LimitDeadlinesDeps, 'limitClock'>,
     Pick<LeaderTransfersDeps, 'transferTo'>,
     Pick<StopChecksDeps, 'voters' | 'proposeEmpty'>,
     Pick<AbsencesDeps, 'connections' | 'sendPresence'> {
@@ -84,7 +84,7 @@ export class LeaderDuties {
       serves: (session) => bootstrap.serves(session),
     });
     this.absences = new Absences(deps);
-    this.limits = new LimitDeadlines(deps);
+    this.limits = new LimitDeadlines({ ...deps, timeLimitsPerStep: deps.options.limits.timeLimitsPerStep });
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);

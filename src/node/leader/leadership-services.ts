@@ -251,6 +251,7 @@ export class LeadershipServices {
       enqueueDelay,
       level: () => table().level,
       refused: () => this.#refusedCommands(),
+      beforeProposing: (commands) => this.limits?.beforeProposing(commands),
       lacksSpace: () => isDiskLow(options),
       delayed: () => this.#delayedCommands(),
     });

@@ -1,17 +1,22 @@
-import { type Command, timeLimitsLevel } from '../../commands/index.ts';
+import { type Command, type TableEvent, timeLimitsLevel, withoutGuard } from '../../commands/index.ts';
 import type { TimeLimit, TimeLimitWatcher } from '../../table/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
 import { DeadlineQueue } from '../time-limits/deadline-queue.ts';
 import type { LimitClock } from '../time-limits/limit-clock.ts';
 import { TimeRecordSchedule } from '../time-limits/time-record-schedule.ts';
 
-export interface LimitDeadlinesDeps extends Pick<DutyDeps, 'table' | 'propose'> {
+export interface LimitDeadlinesDeps extends Pick<DutyDeps, 'table' | 'propose' | 'wake'> {
   /** That of the present table. */
   readonly limitClock: () => LimitClock;
+  /** See `NodeLimits`. */
+  readonly timeLimitsPerStep: number;
 }
 
 /** The most limits that are ended in one sweep, so that many that are due at once do not block the event loop. */
 const endsPerSweepMax = 4_096;
+
+/** A time record changes the row of each limit that has started since the last one. So it is due when this many steps of them have. */
+const unloggedStepsMax = 8;
 
 const endOf = ({ endedBy: kind, name, token, extensions }: Readonly<TimeLimit>): Command =>
   kind === 'overdue' && extensions > 0 ? { kind, name, token, extensions } : { kind, name, token };
@@ -19,15 +24,27 @@ const endOf = ({ endedBy: kind, name, token, extensions }: Readonly<TimeLimit>):
 /**
  * Ends holds with `maxHold`, leases, lock delays and kept results when `LimitClock` says that their time has passed, and logs
  * time records while they run.
+ *
+ * The leases of a batch job can expire together, and nobody waits for most of them. Those end in small steps, each after the last
+ * was applied, so that other calls pass in between. A lease that a request names does not wait for its step.
  */
 export class LimitDeadlines implements Duty, TimeLimitWatcher {
   readonly #deps: LimitDeadlinesDeps;
-  /** The running limits, except those whose end is proposed. */
+  /** The running limits are in one of these two queues, except those whose end is proposed. */
+  readonly #unawaitedLeases = new DeadlineQueue<Readonly<TimeLimit>>();
   readonly #deadlines = new DeadlineQueue<Readonly<TimeLimit>>();
+  /** The limits whose end is proposed. */
+  readonly #ending = new Set<Readonly<TimeLimit>>();
   readonly #schedule = new TimeRecordSchedule();
   readonly #whenLogged: (() => void)[] = [];
   #proposedTimeRecords = 0;
   #isCaughtUp = false;
+  /** The running limits that a new leader has yet to put into its queues. */
+  #unread: Iterator<Readonly<TimeLimit>> | undefined;
+  /** Whether the last step may have left expired leases. */
+  #isBehind = false;
+  /** Each limit that starts makes the next step larger, so that the steps keep up with any rate of calls. */
+  #startsSinceStep = 0;
 
   constructor(deps: LimitDeadlinesDeps) {
     this.#deps = deps;
@@ -36,16 +53,19 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   caughtUp(): void {
     this.#deps.limitClock().watch(this);
     this.#isCaughtUp = true;
+    this.#unread = this.#deps.table().timeLimits.running[Symbol.iterator]();
+    this.#read(this.#deps.timeLimitsPerStep);
   }
 
   close(): void {
     this.#deps.limitClock().unwatch();
+    this.#unread?.return?.();
     for (const done of this.#whenLogged.splice(0)) done();
   }
 
   started(limit: Readonly<TimeLimit>): void {
-    this.#schedule.add(limit);
-    this.#enqueue(limit);
+    if (this.#hasBacklog) this.#startsSinceStep += 1;
+    if (this.#unread === undefined) this.#add(limit);
   }
 
   renamed(limit: Readonly<TimeLimit>): void {
@@ -54,25 +74,56 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
 
   /** Its end may have been proposed, which has no effect now. */
   extended(limit: Readonly<TimeLimit>): void {
-    this.started(limit);
+    this.#add(limit);
   }
 
   ended(limit: Readonly<TimeLimit>): void {
     this.#schedule.delete(limit);
-    this.#deadlines.delete(limit);
+    this.#dequeue(limit);
+    if (this.#isBehind) this.#deps.wake();
   }
 
   timeLogged(): void {
     this.#recordSettled();
   }
 
+  onEvent(event: TableEvent): void {
+    if (event.kind !== 'answered' || event.answer.kind !== 'queued') return;
+    const { views } = this.#deps.table();
+    for (const { name } of views.waitsAt(event.session, event.sequence)) {
+      const lease = views.leaseAt(name);
+      if (lease !== undefined && !this.#ending.has(lease)) this.#enqueue(lease);
+    }
+  }
+
+  /** Call it before these commands are proposed. It ends the expired leases that they name, ahead of them in the log. */
+  beforeProposing(commands: readonly Command[]): void {
+    if (!this.#hasBacklog || this.#deps.table().isSealed) return;
+    const [{ views }, clock] = [this.#deps.table(), this.#deps.limitClock()];
+    for (const name of commands.flatMap(namesIn)) {
+      const lease = views.leaseAt(name);
+      if (lease !== undefined && !this.#ending.has(lease) && clock.leftMsOf(lease) === 0) this.#end(lease);
+    }
+  }
+
+  flush(now: number): void {
+    if (!this.#hasBacklog) return;
+    const starts = Math.min(endsPerSweepMax, this.#startsSinceStep);
+    this.#startsSinceStep = 0;
+    this.#read(this.#deps.timeLimitsPerStep + starts);
+    if (this.#isBehind) this.#endLeases(now, this.#room + starts);
+  }
+
   sweep(now: number): void {
     const { table, limitClock } = this.#deps;
     // The holds of a restore get their full time when the cluster is unsealed.
     if (table().isSealed) return;
+    this.#endLeases(now, this.#room);
     this.#endDue(now);
     const mayLog = table().level >= timeLimitsLevel && this.#proposedTimeRecords === 0;
-    if (mayLog && this.#schedule.isDue(limitClock(), now)) this.#log([Math.floor(now - limitClock().recordedAt)]);
+    const ms = Math.floor(now - limitClock().recordedAt);
+    const areManyUnlogged = ms >= 1 && table().timeLimits.unlogged >= unloggedStepsMax * this.#deps.timeLimitsPerStep;
+    if (mayLog && (areManyUnlogged || this.#schedule.isDue(limitClock(), now))) this.#log([ms]);
   }
 
   /**
@@ -94,20 +145,62 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     }
     // After the time records, because the end of a hold can start a lock delay.
     this.#endDue(now);
+    this.#endLeases(now, endsPerSweepMax);
     this.#whenLogged.push(done);
     return true;
   }
 
-  #endDue(now: number): void {
-    for (const limit of this.#deadlines.takeDue(now, endsPerSweepMax)) {
-      this.#schedule.delete(limit);
-      this.#deps.propose(endOf(limit), () => this.#enqueue(limit));
+  get #hasBacklog(): boolean {
+    return this.#isBehind || this.#unread !== undefined;
+  }
+
+  get #room(): number {
+    return Math.max(0, this.#deps.timeLimitsPerStep - this.#ending.size);
+  }
+
+  #read(count: number): void {
+    for (let left = count; left > 0 && this.#unread !== undefined; left -= 1) {
+      const next = this.#unread.next();
+      if (next.done === true) this.#unread = undefined;
+      else if (!this.#ending.has(next.value)) this.#add(next.value);
     }
+    if (this.#unread !== undefined) this.#deps.wake();
+  }
+
+  #endDue(now: number): void {
+    for (const limit of this.#deadlines.takeDue(now, endsPerSweepMax)) this.#end(limit);
+  }
+
+  #endLeases(now: number, countMax: number): void {
+    const due = this.#unawaitedLeases.takeDue(now, countMax);
+    this.#isBehind = due.length === countMax;
+    for (const limit of due) this.#end(limit);
+  }
+
+  #end(limit: Readonly<TimeLimit>): void {
+    this.#schedule.delete(limit);
+    this.#dequeue(limit);
+    this.#ending.add(limit);
+    this.#deps.propose(endOf(limit), () => this.#enqueue(limit));
+  }
+
+  #add(limit: Readonly<TimeLimit>): void {
+    this.#schedule.add(limit);
+    this.#enqueue(limit);
   }
 
   #enqueue(limit: Readonly<TimeLimit>): void {
     const clock = this.#deps.limitClock();
-    if (clock.isRunning(limit)) this.#deadlines.set(limit, clock.deadlineOf(limit));
+    if (!clock.isRunning(limit)) return;
+    this.#dequeue(limit);
+    const queue = this.#deps.table().views.isUnawaitedLease(limit) ? this.#unawaitedLeases : this.#deadlines;
+    queue.set(limit, clock.deadlineOf(limit));
+  }
+
+  #dequeue(limit: Readonly<TimeLimit>): void {
+    this.#ending.delete(limit);
+    this.#unawaitedLeases.delete(limit);
+    this.#deadlines.delete(limit);
   }
 
   /** Proposes a time record for each of these consecutive periods. */
@@ -124,4 +217,11 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     this.#proposedTimeRecords = Math.max(0, this.#proposedTimeRecords - 1);
     if (this.#proposedTimeRecords === 0) for (const done of this.#whenLogged.splice(0)) done();
   }
+}
+
+function namesIn(whole: Command): readonly string[] {
+  const command = withoutGuard(whole);
+  const guards = whole.kind === 'guarded' ? [whole.guard.name] : [];
+  if (command.kind === 'acquire-all') return [...guards, ...command.parts.map(({ name }) => name)];
+  return 'name' in command ? [...guards, command.name] : guards;
 }

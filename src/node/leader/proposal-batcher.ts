@@ -40,6 +40,8 @@ export interface ProposalBatcherDeps {
   /** Has the requests of the sessions that are attached to this node. */
   readonly requests: Pick<PendingRequests, 'takeOutbox' | 'receipt'>;
   readonly enqueueDelay: Pick<EnqueueDelay, 'delays'>;
+  /** Sees the commands of sessions first, and can add others ahead of them. */
+  readonly beforeProposing: (commands: readonly Command[]) => void;
   /** The feature level of the cluster. */
   readonly level: () => number;
   /** The commands that their senders must repeat later; undefined if all are accepted at the moment. */
@@ -66,6 +68,7 @@ export class ProposalBatcher {
     if (this.#deps.core.role !== 'leader') return handler('try-there');
     const isRefused = this.#deps.refused();
     const accepted = isRefused === undefined ? commands : commands.filter((command) => !isRefused(command));
+    this.#deps.beforeProposing(accepted);
     this.add(accepted, handler, from);
     // This may come before or after the receipt for the accepted commands. In both cases the refused ones are sent
     // again later.

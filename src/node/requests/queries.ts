@@ -1,7 +1,7 @@
 import { levelHold } from '../../commands/index.ts';
 import { type Query, type QueryOutcome, sealedCluster } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
-import type { Table } from '../../table/index.ts';
+import type { Steps, Table } from '../../table/index.ts';
 import { EventPolls } from '../events/event-polls.ts';
 import type { Applier } from '../state/applier.ts';
 import { BackupPages } from '../state/backup-pages.ts';
@@ -70,24 +70,14 @@ export class Queries {
   }
 
   #flushDue(now: number, reads: ReadBarriers, replica: QueriedReplica): void {
-    const { applier } = replica;
     if (!this.#waiting.some(({ from }) => from <= now)) return;
     const due = this.#waiting.filter(({ asked, from }) => from <= now && this.#open.has(asked));
     this.#waiting = this.#waiting.filter(({ from }) => from > now);
-    const answer = (asked: PendingQuery): void => {
-      const { table, head } = applier;
-      const { query } = asked;
-      if (replica.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
-      if (query.kind === 'backup' && query.from === 0 && isBehind(query, table)) return this.#settle(asked, behind);
-      const present = Math.round(this.#clock.wall());
-      const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, replica, present);
-      this.#settle(asked, { ok: true, value, appliedIndex: head.position.index });
-    };
     const answerInTurn = (asked: PendingQuery): void => {
-      if (!isExpensive(asked.query)) return answer(asked);
+      if (!isExpensive(asked.query)) return this.#answer(asked, replica);
       // The time limit is for the quorum, which has done its part.
       asked.timer.cancel();
-      if (this.#open.has(asked)) this.#slices.add(() => answer(asked));
+      if (this.#open.has(asked)) this.#slices.add(this.#answerInSteps(asked, replica));
     };
     const linearizable: PendingQuery[] = [];
     for (const { asked } of due) {
@@ -100,6 +90,31 @@ export class Queries {
       const from = this.#clock.now() + retryMs;
       for (const asked of linearizable) this.#waiting.push({ asked, from });
     });
+  }
+
+  *#answerInSteps(asked: PendingQuery, replica: QueriedReplica): Steps<void> {
+    const { query } = asked;
+    if (query.kind === 'backup' && query.from === 0 && !replica.isSealed) {
+      if (isBehind(query, replica.applier.table)) return this.#settle(asked, behind);
+      yield* this.#backups.take(query.backup, replica.applier);
+    }
+    while (query.kind === 'list' && !replica.isSealed) {
+      const { applier, limitClock } = replica;
+      const { table } = applier;
+      const value = yield* table.views.listInSteps(query, () => Math.round(this.#clock.wall()), limitClock);
+      // Otherwise a snapshot has replaced the table meanwhile.
+      if (applier.table === table)
+        return this.#settle(asked, { ok: true, value, appliedIndex: applier.head.position.index });
+    }
+    this.#answer(asked, replica);
+  }
+
+  #answer(asked: PendingQuery, replica: QueriedReplica): void {
+    const { query } = asked;
+    if (replica.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
+    const present = Math.round(this.#clock.wall());
+    const value = query.kind === 'backup' ? this.#backups.read(query) : answerTo(query, replica, present);
+    this.#settle(asked, { ok: true, value, appliedIndex: replica.applier.head.position.index });
   }
 
   /** Fails all unanswered queries. */

@@ -1,5 +1,6 @@
 import type { Query } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
+import type { Steps } from '../../table/index.ts';
 
 export interface QuerySlicesDeps {
   readonly clock: Clock;
@@ -12,6 +13,9 @@ export interface QuerySlicesDeps {
 
 /** Long enough for a request to be committed and answered, in milliseconds. */
 const pauseMs = 5;
+
+/** A query is interrupted after this many slices. With fewer, a busy node could miss the time limit of a backup's first page. */
+const slicesPerQueryMax = 3;
 
 const aboutOneName: ReadonlySet<Query['kind']> = new Set([
   'inspect',
@@ -32,7 +36,7 @@ export const isExpensive = (query: Query): boolean =>
  */
 export class QuerySlices {
   readonly #deps: QuerySlicesDeps;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting: Steps<void>[] = [];
   /** The time that queries have taken since the last pause, in milliseconds. */
   #spentMs = 0;
   #isPaused = false;
@@ -47,21 +51,22 @@ export class QuerySlices {
     return this.#waiting.length;
   }
 
-  /** Calls `execute` now or within a later `advance`. */
-  add(execute: () => void): void {
-    this.#waiting.push(execute);
+  /** Runs the steps now or within later calls of `advance`. */
+  add(query: Steps<void>): void {
+    this.#waiting.push(query);
     this.advance();
   }
 
   advance(): void {
     const { clock, sliceMs } = this.#deps;
     while (!this.#isPaused) {
-      const execute = this.#waiting.shift();
-      if (execute === undefined) return;
+      const query = this.#waiting.shift();
+      if (query === undefined) return;
       const startedAt = clock.now();
-      execute();
+      const isDone = query.next().done === true;
+      if (!isDone) this.#waiting.unshift(query);
       this.#spentMs += clock.now() - startedAt;
-      if (this.#spentMs >= sliceMs) this.#beginPause();
+      if (this.#spentMs >= (isDone ? sliceMs : slicesPerQueryMax * sliceMs)) this.#beginPause();
     }
   }
 

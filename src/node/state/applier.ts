@@ -109,12 +109,12 @@ export class Applier {
     this.eventBuffer.reached(this.#position.index);
   }
 
-  /** The rows changed since the last call, encoded so that later changes do not affect them. */
-  takeChanges(): readonly RowChange[] {
+  /** See `Table.takeChanges`. The rows are encoded, so that later changes do not affect them. */
+  takeChanges(countMax: number): readonly RowChange[] {
     this.#entriesSinceCheckpoint = 0;
     this.#commandsSinceCheckpoint = 0;
     this.#bytesSinceCheckpoint = 0;
-    return this.#table.takeChanges().map(rowChangeOf);
+    return this.#table.takeChanges(countMax).map(rowChangeOf);
   }
 
   /** Replaces the table by that of a snapshot. */

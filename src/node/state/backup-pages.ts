@@ -1,8 +1,7 @@
-import type { Position } from '../../../raft/index.ts';
 import { type Fact, factText, levelOfFacts } from '../../commands/index.ts';
 import type { BackupPage } from '../../gateway/index.ts';
 import { BoundedMap, type Clock, type Timer } from '../../platform/index.ts';
-import type { Table } from '../../table/index.ts';
+import type { Steps } from '../../table/index.ts';
 import type { Applier } from './applier.ts';
 
 interface Snapshot extends Omit<BackupPage, 'facts' | 'hasMore'> {
@@ -22,7 +21,7 @@ const keptMs = 30_000;
  */
 const pageBytesMax = 256 * 1024;
 
-/** Answers queries for backups. All pages of a backup show the table at the time of the first, whatever happens since. */
+/** Answers queries for backups. All pages of a backup show the table at one position in the log, whatever happens since. */
 export class BackupPages {
   readonly #clock: Clock;
   readonly #snapshots = new BoundedMap<string, Snapshot>(snapshotsMax, ({ timer }) => timer.cancel());
@@ -31,12 +30,16 @@ export class BackupPages {
     this.#clock = clock;
   }
 
+  /** Copies the table for a new backup, as of a moment during these steps. */
+  *take(backup: string, applier: Pick<Applier, 'table' | 'head'>): Steps<void> {
+    const copy = yield* copyOf(applier);
+    this.#drop(backup);
+    this.#snapshots.set(backup, { ...copy, timer: this.#expiry(backup) });
+  }
+
   /** Null: this node does not have the backup any more, or never had it. */
-  read(
-    { backup, from }: { readonly backup: string; readonly from: number },
-    { table, head }: Pick<Applier, 'table' | 'head'>,
-  ): BackupPage | null {
-    const snapshot = from === 0 ? this.#take(backup, table, head.position) : this.#snapshots.get(backup);
+  read({ backup, from }: { readonly backup: string; readonly from: number }): BackupPage | null {
+    const snapshot = this.#snapshots.get(backup);
     if (snapshot === undefined) return null;
     snapshot.timer.cancel();
     snapshot.timer = this.#expiry(backup);
@@ -57,15 +60,6 @@ export class BackupPages {
     for (const backup of [...this.#snapshots.keys()]) this.#drop(backup);
   }
 
-  #take(backup: string, table: Table, { term, index }: Position): Snapshot {
-    this.#drop(backup);
-    const { counters, others, sessionTtlMax } = table.facts();
-    const facts = [counters, ...others];
-    const snapshot = { level: levelOfFacts(others), term, index, sessionTtlMax, facts, timer: this.#expiry(backup) };
-    this.#snapshots.set(backup, snapshot);
-    return snapshot;
-  }
-
   #expiry(backup: string): Timer {
     return this.#clock.after(keptMs, () => this.#drop(backup));
   }
@@ -73,5 +67,18 @@ export class BackupPages {
   #drop(backup: string): void {
     this.#snapshots.get(backup)?.timer.cancel();
     this.#snapshots.delete(backup);
+  }
+}
+
+function* copyOf(applier: Pick<Applier, 'table' | 'head'>): Steps<Omit<Snapshot, 'timer'>> {
+  for (;;) {
+    const { table } = applier;
+    const sorting = yield* table.scanFacts();
+    // The leader's snapshot has replaced the table meanwhile, so the position is not that of the facts.
+    if (applier.table !== table) continue;
+    const { term, index } = applier.head.position;
+    const { counters, others, sessionTtlMax } = yield* sorting;
+    const first: readonly Fact[] = [counters];
+    return { level: levelOfFacts(others), term, index, sessionTtlMax, facts: first.concat(others) };
   }
 }

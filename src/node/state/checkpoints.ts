@@ -7,6 +7,8 @@ interface CheckpointHandlers {
   /** A checkpoint at this position is durable. */
   written(head: SnapshotHead): void;
   failed(error: Error): void;
+  /** Requests a turn. */
+  wake(): void;
 }
 
 /** A checkpoint of up to this many rows costs little beside `checkpointCommands` commands: by default there are 64 for each row. */
@@ -15,8 +17,11 @@ const cheapRowsMax = 512;
 /** The most times that `checkpointCommands` is multiplied, before the stagger. A larger value makes a start after a burst slower. */
 const postponementMax = 8;
 
+/** Over how many turns `checkpointRows` rows are encoded. More turns are shorter, but more rows change again meanwhile. */
+const turnsPerCheckpoint = 10;
+
 /**
- * Decides when changed rows of the table are written to disk. The rows are encoded at one applied index, and written
+ * Decides when changed rows of the table are written to disk. The rows show one applied index, and are written
  * only when this node's own log is durable up to that index: a checkpoint must never be ahead of the log on the same
  * disk.
  */
@@ -26,6 +31,8 @@ export class Checkpoints {
   readonly #handlers: CheckpointHandlers;
   /** From 1 to 1.5. Busy nodes postpone by different amounts, so that a majority goes on while one writes. */
   readonly #stagger: number;
+  /** The rows that are encoded so far, and how many changed rows the last turn has left. */
+  #gathering: { readonly rows: RowChange[]; readonly left: number } | undefined;
   #frozen: { readonly head: SnapshotHead; readonly rows: readonly RowChange[] } | undefined;
   #isWriting = false;
   #isClosed = false;
@@ -41,14 +48,13 @@ export class Checkpoints {
   /** Starts a checkpoint if one is due. Call it once per turn. */
   consider(applier: Applier, durableIndex: number): void {
     if (this.#isWriting || this.#isClosed) return;
-    if (this.#frozen === undefined && this.#isDue(applier)) {
-      this.#frozen = { head: applier.head, rows: applier.takeChanges() };
-    }
+    if (this.#frozen === undefined && (this.#gathering !== undefined || this.#isDue(applier))) this.#gather(applier);
     if (this.#frozen !== undefined && durableIndex >= this.#frozen.head.position.index) this.#write(this.#frozen);
   }
 
   /** A snapshot was installed, so rows that wait to be written belong to the replaced table. */
   forget(): void {
+    this.#gathering = undefined;
     this.#frozen = undefined;
   }
 
@@ -70,6 +76,21 @@ export class Checkpoints {
       applier.bytesSinceCheckpoint >= this.#limits.checkpointBytes ||
       changedRows >= this.#limits.checkpointRows
     );
+  }
+
+  /**
+   * Encodes some of the changed rows. One that changes again is encoded again, and the store keeps the later version. Each turn
+   * leaves fewer than the one before, however many were added. The checkpoint has the position at which none is left.
+   */
+  #gather(applier: Applier): void {
+    const { table } = applier;
+    const { rows, left } = this.#gathering ?? { rows: [], left: table.changedRows };
+    const added = Math.max(0, table.changedRows - left);
+    const step = Math.ceil(this.#limits.checkpointRows / turnsPerCheckpoint);
+    for (const row of applier.takeChanges(added + step)) rows.push(row);
+    this.#gathering = table.changedRows > 0 ? { rows, left: table.changedRows } : undefined;
+    if (this.#gathering === undefined) this.#frozen = { head: applier.head, rows };
+    else this.#handlers.wake();
   }
 
   #write(checkpoint: { readonly head: SnapshotHead; readonly rows: readonly RowChange[] }): void {

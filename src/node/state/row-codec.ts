@@ -10,7 +10,7 @@ const scratch: Buffer = Buffer.alloc(256);
 
 /** Encodes a row of the table for the store. */
 export function rowChangeOf(row: RowTuple): RowChange {
-  const value = row.value === undefined ? undefined : new Uint8Array(packr.pack(row.value));
+  const value = row.value === undefined ? undefined : Buffer.from(packr.pack(row.value));
   return { key: Buffer.from(row.key, 'utf8'), value };
 }
 

@@ -22,6 +22,7 @@ export class LimitClock implements TimeLimitWatcher {
   readonly loadedAt: number;
   readonly #limits: RunningLimits;
   readonly #clock: Pick<Clock, 'now'>;
+  /** Without the limits that were loaded with the table. */
   readonly #startedAt = new ChurnMap<Readonly<TimeLimit>, number>();
   /** When this node applied the latest extension of a limit, and when all that it has applied will have passed. */
   readonly #extensions = new Map<Readonly<TimeLimit>, { readonly latestAt: number; readonly endAt: number }>();
@@ -33,7 +34,6 @@ export class LimitClock implements TimeLimitWatcher {
     this.#clock = clock;
     this.loadedAt = clock.now();
     this.#recordedAt = this.loadedAt;
-    for (const limit of limits.running) this.#startedAt.set(limit, this.loadedAt);
     limits.watch(this);
   }
 
@@ -43,14 +43,14 @@ export class LimitClock implements TimeLimitWatcher {
   }
 
   isRunning(limit: Readonly<TimeLimit>): boolean {
-    return this.#startedAt.has(limit);
+    return this.#limits.isRunning(limit);
   }
 
   /** When this node applied the start of a running limit. */
   startOf(limit: Readonly<TimeLimit>): number {
     const startedAt = this.#startedAt.get(limit);
-    invariant(startedAt !== undefined, 'only a running time limit is counted');
-    return startedAt;
+    invariant(startedAt !== undefined || this.isRunning(limit), 'only a running time limit is counted');
+    return startedAt ?? this.loadedAt;
   }
 
   /** When a running limit will certainly have passed. */
@@ -71,7 +71,7 @@ export class LimitClock implements TimeLimitWatcher {
   /** When this node last applied the start or an extension of a limit that still runs. Undefined if none runs. */
   latestChangeAt(): number | undefined {
     let latestAt: number | undefined;
-    for (const limit of this.#startedAt.keys()) {
+    for (const limit of this.#limits.running) {
       const startedAt = this.startOf(limit);
       const changedAt = this.#extensions.get(limit)?.latestAt ?? startedAt;
       latestAt = Math.max(latestAt ?? changedAt, changedAt);
@@ -79,10 +79,9 @@ export class LimitClock implements TimeLimitWatcher {
     return latestAt;
   }
 
-  /** Tells `leader` of the running limits, the oldest first, and then of each change until `unwatch`. */
+  /** Tells `leader` of each change until `unwatch`. */
   watch(leader: TimeLimitWatcher): void {
     this.#leader = leader;
-    for (const limit of this.#startedAt.keys()) leader.started(limit);
   }
 
   unwatch(): void {

@@ -22,6 +22,9 @@ export interface RowForm<T> {
   readonly value: (row: T) => RowValue;
 }
 
+/** Called within a command, which can still change the record. */
+type RowWatcher<T> = (row: T, exists: boolean) => void;
+
 /**
  * Tracks the rows of one kind that changed since the last checkpoint. A record that is created and removed between two
  * checkpoints is never written, so short-lived locks cause no writes.
@@ -29,7 +32,8 @@ export interface RowForm<T> {
 export class ChangedRows<T extends Persisted> {
   readonly #form: RowForm<T>;
   readonly #changed = new ChurnSet<T>();
-  #gone: string[] = [];
+  readonly #gone: string[] = [];
+  #watchers: readonly RowWatcher<T>[] = [];
 
   constructor(form: RowForm<T>) {
     this.#form = form;
@@ -41,27 +45,34 @@ export class ChangedRows<T extends Persisted> {
 
   put(row: T): void {
     this.#changed.add(row);
+    for (const watcher of this.#watchers) watcher(row, true);
   }
 
   /** Must be called while the record still has the key under which it was added. */
   remove(row: T): void {
     this.#changed.delete(row);
+    for (const watcher of this.#watchers) watcher(row, false);
     if (!row.isPersisted) return;
     this.#gone.push(this.#form.key(row));
     row.isPersisted = false;
   }
 
-  /**
-   * Appends the changes to `rows` and clears them. The cost depends on the number of changes, not on the size of the
-   * table.
-   */
-  takeInto(rows: RowTuple[]): void {
-    for (const key of this.#gone) rows.push({ key, value: undefined });
+  /** Tells `watcher` of each change, until the returned function is called. */
+  watch(watcher: RowWatcher<T>): () => void {
+    this.#watchers = [...this.#watchers, watcher];
+    return () => {
+      this.#watchers = this.#watchers.filter((each) => each !== watcher);
+    };
+  }
+
+  /** Moves changes to `rows`, until that has `lengthMax`. All deletions go first, because a new record can have the key of one. */
+  takeInto(rows: RowTuple[], lengthMax: number): void {
+    for (const key of this.#gone.splice(0, lengthMax - rows.length)) rows.push({ key, value: undefined });
     for (const row of this.#changed) {
+      if (rows.length >= lengthMax) return;
       rows.push({ key: this.#form.key(row), value: this.#form.value(row) });
       row.isPersisted = true;
+      this.#changed.delete(row);
     }
-    this.#gone = [];
-    this.#changed.clear();
   }
 }

@@ -1,9 +1,16 @@
 import { FieldError, positive } from '../../commands/index.ts';
 
+const digitsOfUnit = (unit: number): string => unit.toString(16).padStart(4, '0');
+
+const latinDigits: readonly string[] = Array.from({ length: 256 }, (_, unit) => digitsOfUnit(unit));
+
 /** Builds an ASCII key that sorts like the name: each code unit becomes four hex digits. */
 export function nameKey(letter: string, name: string): string {
   let key = letter;
-  for (let at = 0; at < name.length; at += 1) key += name.charCodeAt(at).toString(16).padStart(4, '0');
+  for (let at = 0; at < name.length; at += 1) {
+    const unit = name.charCodeAt(at);
+    key += latinDigits[unit] ?? digitsOfUnit(unit);
+  }
   return key;
 }
 

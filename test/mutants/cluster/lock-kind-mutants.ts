@@ -117,7 +117,7 @@ const semaphores: readonly Mutant[] = [
     id: 'limit-forgotten',
     guard: 'a changed limit is part of checkpoint and snapshot',
     in: 'Table',
-    find: '    changes.limits.takeInto(rows);\n',
+    find: '    changes.limits.takeInto(rows, countMax);\n',
     plant: '',
     killer: table,
   },

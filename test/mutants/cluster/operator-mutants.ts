@@ -50,7 +50,7 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-losses-are-not-written',
     guard: 'losses are part of checkpoints',
     in: 'Table',
-    find: '    changes.losses.takeInto(rows);\n',
+    find: '    changes.losses.takeInto(rows, countMax);\n',
     plant: '',
     killer: table,
   },

@@ -99,7 +99,7 @@ export const readMutants: readonly Mutant[] = [
     guard: 'a new sealed cluster refuses reads before it has applied its seal',
     in: 'Queries',
     find: 'replica.isSealed &&',
-    plant: 'table.isSealed &&',
+    plant: 'replica.applier.table.isSealed &&',
     killer: { tests: ['test/backup/nodes.test.ts'] },
   },
 ];

@@ -91,7 +91,7 @@ export const tableMutants: readonly Mutant[] = [
     id: 'answers-not-persisted',
     guard: 'answers are part of checkpoint and snapshot (S67, S81)',
     in: 'Table',
-    find: '    changes.requests.takeInto(rows);\n',
+    find: '    changes.requests.takeInto(rows, countMax);\n',
     plant: '',
     killer: { ...table, seeds: 100 },
   },

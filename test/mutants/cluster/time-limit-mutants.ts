@@ -15,8 +15,8 @@ export const timeLimitMutants: readonly Mutant[] = [
   {
     id: 'time-limit-forgotten-by-a-new-leader',
     guard: 'a new leader ends the limits of earlier terms',
-    in: 'LimitClock',
-    find: 'for (const limit of this.#startedAt.keys()) leader.started(limit);',
+    in: 'LimitDeadlines',
+    find: 'this.#unread = this.#deps.table().timeLimits.running[Symbol.iterator]();',
     plant: '',
     killer,
   },

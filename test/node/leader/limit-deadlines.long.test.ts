@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Command, leaseLimitMs, leaseTtlMs, timeLimitsLevel } from '../../../src/commands/index.ts';
+import {
+  type Command,
+  leaseLimitMs,
+  leaseTtlMs,
+  type RequestBody,
+  timeLimitsLevel,
+  withHeader,
+} from '../../../src/commands/index.ts';
 import { LimitDeadlines } from '../../../src/node/leader/limit-deadlines.ts';
 import { LimitClock } from '../../../src/node/time-limits/limit-clock.ts';
 import { secretOf } from '../../table/choices.ts';
@@ -16,6 +23,8 @@ import {
 } from '../../table/table-harness.ts';
 import { type LimitKind, limitCommands, limitKinds } from '../time-limits/limit-commands.ts';
 
+const timeLimitsPerStep = 8;
+
 const hour = 3_600_000;
 
 /** A table with its clock, and a leader whose proposals are applied when the test says so. */
@@ -24,6 +33,7 @@ class Leader {
   readonly proposed: { readonly command: Command; readonly refused: () => void }[] = [];
   readonly recordsAt: number[] = [];
   now = 0;
+  #sequence = 0;
   #clock = new LimitClock(this.harness.table.timeLimits, { now: () => this.now });
   #duty: LimitDeadlines | undefined;
 
@@ -49,6 +59,8 @@ class Leader {
     this.#duty = new LimitDeadlines({
       table: () => this.harness.table,
       limitClock: () => this.#clock,
+      wake: () => undefined,
+      timeLimitsPerStep,
       propose: (command, refused) => this.proposed.push({ command, refused }),
     });
     this.#duty.caughtUp();
@@ -67,6 +79,21 @@ class Leader {
   sweepAt(now: number): void {
     this.now = now;
     this.#duty?.sweep(now);
+  }
+
+  flush(): void {
+    this.#duty?.flush(this.now);
+  }
+
+  /** Commits a request of session 1, after all that was proposed before it. */
+  ask(body: RequestBody): string {
+    this.#sequence += 1;
+    const command = withHeader(body, { session: 1, sequence: this.#sequence, mark: 0 });
+    this.#duty?.beforeProposing([command]);
+    this.commit();
+    const answer = this.harness.ask(command);
+    this.#duty?.onEvent({ kind: 'answered', session: 1, sequence: this.#sequence, answer });
+    return answer.kind;
   }
 
   commit(): void {
@@ -364,5 +391,95 @@ describe('time records', () => {
     leader.sweepAt(4_000);
 
     expect(leader.proposed.map(({ command }) => command)).toEqual([{ kind: 'time-passed', fromMs: 0, ms: 4_000 }]);
+  });
+});
+
+describe('many leases', () => {
+  const take = (at: number, ttlMs = 500): RequestBody => ({ kind: 'take-lease', name: `${at}`, id: 'i', ttlMs });
+  const dueAt = leaseLimitMs(500);
+
+  function withLeases(count: number): Leader {
+    const leader = new Leader();
+    leader.harness.open(1);
+    for (let at = 0; at < count; at += 1) leader.ask(take(at));
+    return leader;
+  }
+
+  it.each([
+    [63, []],
+    [64, [100]],
+  ])('get an early time record from eight steps on: %i', (count, recordsAt) => {
+    const leader = withLeases(count);
+
+    leader.run(500);
+
+    expect(leader.recordsAt).toEqual(recordsAt);
+  });
+
+  it('end in steps, each as soon as the last was applied', () => {
+    const leader = withLeases(20);
+    leader.sweepAt(dueAt);
+
+    const left = [1, 2, 3].map(() => {
+      leader.flush();
+      leader.flush();
+      leader.commit();
+      return leader.running;
+    });
+
+    expect(left).toEqual([12, 4, 0]);
+  });
+
+  it('end faster than new ones are taken', () => {
+    const leader = withLeases(60);
+    leader.sweepAt(dueAt);
+    for (let at = 60; at < 90; at += 1) leader.ask(take(at));
+
+    leader.flush();
+
+    expect(leader.proposed).toHaveLength(30 + timeLimitsPerStep);
+  });
+
+  it('end at once if they have waiters', () => {
+    const leader = withLeases(60);
+    for (let at = 20; at < 50; at += 1) leader.ask({ kind: 'acquire', name: `${at}`, mode: 'X', waits: true });
+
+    leader.sweepAt(dueAt);
+    leader.commit();
+
+    expect(leader.harness.table.views.counts().waiters).toBe(0);
+  });
+
+  it('are free for a caller exactly when they are due, and all end, through refusals and changes of leader', () => {
+    const step = fc.oneof(fc.nat(59), fc.constantFrom('sweep', 'sweep', 'flush', 'commit', 'refuse', 'elect'));
+    let endedForCallers = 0;
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 60 }), (steps) => {
+        const leader = withLeases(60);
+        const ends = new Map<number, number>();
+        for (const each of steps) {
+          if (each === 'elect') {
+            leader.stepDown();
+            leader.proposed.length = 0;
+          }
+          if (each === 'refuse') for (const { refused } of leader.proposed.splice(0)) refused();
+          else if (each === 'sweep') leader.sweepAt(leader.now + 400);
+          else if (typeof each === 'string') leader[each]();
+          else {
+            leader.sweepAt(leader.now);
+            leader.commit();
+            const isDue = leader.now >= (ends.get(each) ?? dueAt);
+            if (isDue && leader.harness.table.views.leaseAt(`${each}`) !== undefined) endedForCallers += 1;
+            expect(leader.ask(take(each))).toBe(isDue ? 'leased' : 'busy');
+            if (isDue) ends.set(each, leader.now + dueAt);
+          }
+        }
+        for (let turn = 0; turn < 10; turn += 1) leader.flush();
+        leader.run(2_000);
+        expect(leader.running).toBe(0);
+      }),
+    );
+
+    expect(endedForCallers).toBeGreaterThan(50);
   });
 });

@@ -18,6 +18,7 @@ const batcherOf = (core: Core, clock: Clock, logger: Logger = silentLogger): Pro
     requests: idleHandlers.requests,
     level: () => 1,
     refused: () => undefined,
+    beforeProposing: () => undefined,
     lacksSpace: () => false,
     delayed: () => undefined,
   });

@@ -82,6 +82,7 @@ describe('messages of a leader with the largest possible backlog (S114)', () => 
       requests: idleHandlers.requests,
       level: () => 1,
       refused: () => undefined,
+      beforeProposing: () => undefined,
       lacksSpace: () => false,
       delayed: () => undefined,
     });

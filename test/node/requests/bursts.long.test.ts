@@ -133,7 +133,7 @@ it('a holder releases behind 9,000 of its own waiters, which get the lock in the
 });
 
 describe('expensive queries', () => {
-  it('pause after each slice of time, and go on in order', () => {
+  it('pause after each slice of time, or three within one query, and go on in order', () => {
     const clock = new VirtualClock();
     const startedAt = clock.now();
     const starts: (readonly [string, number])[] = [];
@@ -144,15 +144,18 @@ describe('expensive queries', () => {
       wake: () => slices.advance(),
     });
 
-    for (const name of ['a', 'b', 'c', 'd']) {
-      slices.add(() => {
+    function* query(...steps: readonly string[]): Generator<undefined, void> {
+      for (const [at, name] of steps.entries()) {
+        if (at > 0) yield;
         starts.push([name, clock.now() - startedAt]);
         clock.block(3);
-      });
+      }
     }
+
+    for (const each of [query('a'), query('b'), query('c'), query(...'defgh'), query('i')]) slices.add(each);
     clock.pass(100);
 
-    expect(Object.fromEntries(starts)).toEqual({ a: 0, b: 3, c: 11, d: 14 });
+    expect(Object.fromEntries(starts)).toEqual({ a: 0, b: 3, c: 11, d: 14, e: 17, f: 20, g: 23, h: 31, i: 34 });
   });
 
   it('do not pause in a cluster without requests', () => {

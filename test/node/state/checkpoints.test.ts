@@ -32,6 +32,7 @@ function node(limits: Partial<NodeLimits> = { checkpointEntries: 1 }, incarnatio
   const taken: number[] = [];
   const checkpoints = new Checkpoints(store, { ...defaultNodeLimits, ...limits }, incarnation, {
     written: ({ position }) => taken.push(position.index),
+    wake: () => {},
     failed: (error) => {
       throw error;
     },
@@ -121,4 +122,35 @@ it('a postponed checkpoint is taken as soon as the rows of the burst are gone', 
   const run = busyNode(3_000);
 
   expect(run(2_000, (at) => ({ kind: 'close', session: at + 1 }))).toBe(true);
+});
+
+it('a large checkpoint takes several turns, ends however fast rows change, and has the position of its last turn', () => {
+  const { checkpoints, applier, taken, apply, end } = node({ checkpointRows: 100 });
+  const left: number[] = [];
+
+  for (let index = 1; index <= 10; index += 1) {
+    apply(
+      index,
+      Array.from({ length: 99 }, (_, at) => open(100 * index + at)),
+    );
+    checkpoints.consider(applier, index);
+    left.push(applier.table.changedRows);
+    end();
+  }
+
+  expect(left).toEqual([90, 80, 70, 60, 50, 40, 30, 20, 10, 0]);
+  expect(taken).toEqual([10]);
+});
+
+it('a checkpoint that is partly encoded is dropped when a snapshot replaces the table', () => {
+  const { checkpoints, applier, taken, apply, end } = node({ checkpointRows: 2 });
+  apply(1);
+  checkpoints.consider(applier, 1);
+
+  checkpoints.forget();
+  applier.replaceBy({ head: applier.head, table: new Table(defaultNodeLimits.table) });
+  checkpoints.consider(applier, 1);
+  end();
+
+  expect(taken).toEqual([]);
 });

@@ -98,6 +98,7 @@ export const rareEvents: readonly string[] = [
   ...absenceEvents,
   ...queueEvents,
   'checkpoints after many commands in few entries',
+  'checkpoints whose rows changed while they were encoded',
   ...nodeWorkloadEvents,
   'extended holds that met a change of members',
   'extended holds that met the loss of all disks',

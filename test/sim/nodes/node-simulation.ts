@@ -3,6 +3,7 @@ import type { RemoteGateway } from '../../../src/client/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
+import type { Checkpoint } from '../../../storage/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
 import { InvariantChecker } from '../invariant-checker.ts';
@@ -391,8 +392,8 @@ export class NodeSimulation extends World {
           this.observers.get(nodeId)?.wrote(write);
           this.onCrashPoint(nodeId);
         },
-        saving: () => {
-          this.#countCheckpoint(nodeId);
+        saving: ({ rows }: Checkpoint) => {
+          this.#countCheckpoint(nodeId, rows);
           this.onCrashPoint(nodeId);
         },
       };
@@ -400,9 +401,11 @@ export class NodeSimulation extends World {
     };
   }
 
-  #countCheckpoint(nodeId: string): void {
+  #countCheckpoint(nodeId: string, rows: Checkpoint['rows']): void {
     const [observer, { limits }] = [this.observers.get(nodeId), this.conditions];
     this.count('checkpoints');
+    const written = rows.filter(({ value }) => value !== undefined).map(({ key }) => key.toString());
+    if (new Set(written).size < written.length) this.count('checkpoints whose rows changed while they were encoded');
     if (observer === undefined) return;
     const { entries, answers } = observer.unsaved;
     if (entries < limits.checkpointEntries && answers >= limits.checkpointCommands)
