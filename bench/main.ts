@@ -17,11 +17,20 @@ import { Revision } from './revisions/worktree.ts';
 import { sickSuite } from './sick/suite.ts';
 import { soakSuite } from './soak/suite.ts';
 import { type Run, recordFailure, type SharedSettings, type Suite } from './suite.ts';
+import { tableSuite } from './table/suite.ts';
 import { threadSuite } from './thread/suite.ts';
 
 // The benchmark: reads the command line, runs one suite, and prints its results.
 
-const suites: readonly Suite<object>[] = [locksSuite, threadSuite, clientsSuite, overloadSuite, sickSuite, soakSuite];
+const suites: readonly Suite<object>[] = [
+  locksSuite,
+  threadSuite,
+  clientsSuite,
+  overloadSuite,
+  tableSuite,
+  sickSuite,
+  soakSuite,
+];
 
 const formerNames: ReadonlyMap<string, string> = new Map([['fleet', 'clients']]);
 

@@ -25,6 +25,8 @@ const programs = [
   'bench/sick/case/main',
   'bench/sick/host/main',
   'bench/soak/process/main',
+  'bench/table/node/main',
+  'bench/table/replicas/main',
 ];
 
 /** No file imports these lists: `test/mutants/catalogue.ts` finds them in its folder. */
