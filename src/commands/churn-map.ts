@@ -73,10 +73,6 @@ export class ChurnSet<T> {
     return this.#items.size;
   }
 
-  has(item: T): boolean {
-    return this.#items.has(item);
-  }
-
   add(item: T): void {
     this.#items.set(item, undefined);
   }

@@ -1,7 +1,10 @@
-import { ChurnSet, FieldError, field, type RowCell, type TimePassed } from '../commands/index.ts';
+import { FieldError, field, type RowCell, type TimePassed } from '../commands/index.ts';
+import { SerialMap } from './collections/serial-map.ts';
 
 /** A time that is running: the `maxHold` of a hold, a lease, a lock delay, or the `keepFor` of a result. */
 export interface TimeLimit {
+  /** Only for `SerialMap`. It is not stored, and differs between nodes. */
+  readonly serial: number;
   /** With `name` and `token`, the command by which the leader ends it. */
   readonly endedBy: 'overdue' | 'delay-over' | 'result-over';
   readonly name: string;
@@ -58,15 +61,16 @@ export type RunningLimits = Pick<
  *   5. A time record adds 10 s. At most 5 s remain of the limit and 12 s of the extension, so the limit now runs to 127 s.
  */
 export class TimeLimits {
-  readonly #running = new ChurnSet<TimeLimit>();
+  readonly #running = new SerialMap<TimeLimit, undefined>();
   /** The limits that were started or extended since the latest time record, each with a function that marks its row as changed. */
   readonly #unlogged = new Map<TimeLimit, () => void>();
+  #lastSerial = 0;
   #loggedMs = 0;
   #watcher: TimeLimitWatcher | undefined;
 
   /** The oldest first. An iteration also finds the limits that start meanwhile. */
   get running(): Iterable<Readonly<TimeLimit>> {
-    return this.#running;
+    return this.#running.keys();
   }
 
   isRunning(limit: Readonly<TimeLimit>): boolean {
@@ -94,8 +98,11 @@ export class TimeLimits {
   }
 
   /** Starts a limit, or goes on with a stored one. `rowChanged` is called when it gets its `loggedFromMs`. */
-  start(limit: TimeLimit, rowChanged: () => void): TimeLimit {
-    this.#running.add(limit);
+  start(given: Omit<TimeLimit, 'serial'>, rowChanged: () => void): TimeLimit {
+    const { endedBy, name, token, ms, loggedFromMs, extensions, extensionMs } = given;
+    this.#lastSerial += 1;
+    const limit = { serial: this.#lastSerial, endedBy, name, token, ms, loggedFromMs, extensions, extensionMs };
+    this.#running.set(limit, undefined);
     if (limit.loggedFromMs === undefined || limit.extensionMs > 0) this.#unlogged.set(limit, rowChanged);
     this.#watcher?.started(limit);
     return limit;

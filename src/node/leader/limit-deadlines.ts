@@ -59,7 +59,6 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
 
   close(): void {
     this.#deps.limitClock().unwatch();
-    this.#unread?.return?.();
     for (const done of this.#whenLogged.splice(0)) done();
   }
 

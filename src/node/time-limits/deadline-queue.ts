@@ -1,4 +1,4 @@
-import { ChurnMap } from '../../commands/index.ts';
+import { type Serial, SerialMap } from '../../table/index.ts';
 
 interface Entry<T> {
   readonly item: T;
@@ -7,9 +7,9 @@ interface Entry<T> {
 }
 
 /** Items in the order of their deadlines: a binary heap from which any item can be deleted. */
-export class DeadlineQueue<T> {
+export class DeadlineQueue<T extends Serial> {
   readonly #heap: Entry<T>[] = [];
-  readonly #entries = new ChurnMap<T, Entry<T>>();
+  readonly #entries = new SerialMap<T, Entry<T>>();
 
   /** Adds an item, or changes its deadline. */
   set(item: T, deadline: number): void {

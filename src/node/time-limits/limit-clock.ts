@@ -1,6 +1,5 @@
-import { ChurnMap } from '../../commands/index.ts';
 import { type Clock, invariant } from '../../platform/index.ts';
-import type { RunningLimits, TimeLimit, TimeLimitWatcher } from '../../table/index.ts';
+import { type RunningLimits, SerialMap, type TimeLimit, type TimeLimitWatcher } from '../../table/index.ts';
 
 /**
  * Counts the time limits of one table by the clock of this node, in every role. So a new leader goes on counting.
@@ -23,9 +22,9 @@ export class LimitClock implements TimeLimitWatcher {
   readonly #limits: RunningLimits;
   readonly #clock: Pick<Clock, 'now'>;
   /** Without the limits that were loaded with the table. */
-  readonly #startedAt = new ChurnMap<Readonly<TimeLimit>, number>();
+  readonly #startedAt = new SerialMap<Readonly<TimeLimit>, number>();
   /** When this node applied the latest extension of a limit, and when all that it has applied will have passed. */
-  readonly #extensions = new Map<Readonly<TimeLimit>, { readonly latestAt: number; readonly endAt: number }>();
+  readonly #extensions = new SerialMap<Readonly<TimeLimit>, { readonly latestAt: number; readonly endAt: number }>();
   #recordedAt: number;
   #leader: TimeLimitWatcher | undefined;
 

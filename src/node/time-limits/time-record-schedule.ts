@@ -1,5 +1,4 @@
-import { ChurnSet } from '../../commands/index.ts';
-import type { TimeLimit } from '../../table/index.ts';
+import { SerialMap, type TimeLimit } from '../../table/index.ts';
 import type { LimitClock } from './limit-clock.ts';
 
 /** More time records cost log entries. Fewer make a limit end later, because each restart can lose one interval. */
@@ -16,13 +15,13 @@ const intervalMsMax = 180_000;
  */
 export class TimeRecordSchedule {
   /** The running limits by their interval, the oldest first. Intervals are whole seconds, so there are few. */
-  readonly #byIntervalMs = new Map<number, ChurnSet<Readonly<TimeLimit>>>();
+  readonly #byIntervalMs = new Map<number, SerialMap<Readonly<TimeLimit>, undefined>>();
 
   /** Limits must be added in the order of their starts. */
   add(limit: Readonly<TimeLimit>): void {
     const intervalMs = intervalMsOf(limit);
-    const limits = this.#byIntervalMs.get(intervalMs) ?? new ChurnSet();
-    limits.add(limit);
+    const limits = this.#byIntervalMs.get(intervalMs) ?? new SerialMap();
+    limits.set(limit, undefined);
     this.#byIntervalMs.set(intervalMs, limits);
   }
 
@@ -35,7 +34,8 @@ export class TimeRecordSchedule {
    * been running before: after a start, time records are due at 1, 2, 4 and 8 s, and so on up to the interval.
    */
   isDue(clock: LimitClock, now: number): boolean {
-    for (const [intervalMs, [oldest]] of this.#byIntervalMs) {
+    for (const [intervalMs, limits] of this.#byIntervalMs) {
+      const [oldest] = limits.keys();
       if (oldest === undefined) {
         this.#byIntervalMs.delete(intervalMs);
         continue;

@@ -76,7 +76,11 @@ function runSteps(
 }
 
 const limitsIn = ({ table: { timeLimits } }: TableHarness) =>
-  Array.from(timeLimits.running, (limit) => ({ ...limit, remainingMs: timeLimits.remainingMsOf(limit) }));
+  Array.from(timeLimits.running, (limit) => ({
+    ...limit,
+    serial: undefined,
+    remainingMs: timeLimits.remainingMsOf(limit),
+  }));
 
 /** The table merges extensions and the model does not, so only the time that remains of all is compared. */
 const limitTexts = (limits: readonly Omit<Model['timeLimits'][number], 'of'>[]): readonly string[] =>
