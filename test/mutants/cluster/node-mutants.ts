@@ -125,6 +125,14 @@ export const nodeMutants: readonly Mutant[] = [
     killer: { ...nodes, seeds: 800 },
   },
   {
+    id: 'checkpoint-of-some-rows',
+    guard: 'a checkpoint is written only when no changed row is left',
+    in: 'Checkpoints',
+    find: 'table.changedRows > 0 ?',
+    plant: 'table.changedRows < 0 ?',
+    killer: nodes,
+  },
+  {
     id: 'compact-before-checkpoint',
     guard: 'the log is compacted only after the checkpoint that covers it',
     in: 'Checkpoints',
