@@ -14,8 +14,11 @@ export interface QuerySlicesDeps {
 /** Long enough for a request to be committed and answered, in milliseconds. */
 const pauseMs = 5;
 
-/** A query is interrupted after this many slices. With fewer, a busy node could miss the time limit of a backup's first page. */
+/** A query is interrupted after this many slices. */
 const slicesPerQueryMax = 3;
+
+/** A node that is short of CPU time gives a query more slices after a while, because a client waits only 10 s for its answer. */
+const lateQuery = { afterMs: 2_000, slicesMax: 50 };
 
 const aboutOneName: ReadonlySet<Query['kind']> = new Set([
   'inspect',
@@ -39,6 +42,8 @@ export class QuerySlices {
   readonly #waiting: Steps<void>[] = [];
   /** The time that queries have taken since the last pause, in milliseconds. */
   #spentMs = 0;
+  /** When the first step of the unfinished query began. */
+  #beganAt: number | undefined;
   #isPaused = false;
   #pauseTimer: Timer | undefined;
 
@@ -66,7 +71,10 @@ export class QuerySlices {
       const isDone = query.next().done === true;
       if (!isDone) this.#waiting.unshift(query);
       this.#spentMs += clock.now() - startedAt;
-      if (this.#spentMs >= (isDone ? sliceMs : slicesPerQueryMax * sliceMs)) this.#beginPause();
+      const beganAt = this.#beganAt ?? startedAt;
+      this.#beganAt = isDone ? undefined : beganAt;
+      const slicesMax = startedAt - beganAt < lateQuery.afterMs ? slicesPerQueryMax : lateQuery.slicesMax;
+      if (this.#spentMs >= (isDone ? sliceMs : slicesMax * sliceMs)) this.#beginPause();
     }
   }
 

@@ -158,6 +158,29 @@ describe('expensive queries', () => {
     expect(Object.fromEntries(starts)).toEqual({ a: 0, b: 3, c: 11, d: 14, e: 17, f: 20, g: 23, h: 31, i: 34 });
   });
 
+  it('finish two seconds of work in time for a client, although other work takes 200 ms of each turn', () => {
+    const clock = new VirtualClock();
+    const startedAt = clock.now();
+    let tookMs = Number.POSITIVE_INFINITY;
+    const wake = (): void => {
+      clock.block(200);
+      slices.advance();
+    };
+    const slices: QuerySlices = new QuerySlices({ clock, sliceMs: 5, expectsRequests: () => true, wake });
+    function* query(): Generator<undefined, void> {
+      for (let step = 0; step < 400; step += 1) {
+        clock.block(5);
+        yield;
+      }
+      tookMs = clock.now() - startedAt;
+    }
+
+    slices.add(query());
+    clock.pass(60_000);
+
+    expect(tookMs).toBeLessThan(6_000);
+  });
+
   it('do not pause in a cluster without requests', () => {
     const { cluster, leader } = readyCluster({ limits: { querySliceMs: 0 } });
     let answered = 0;
