@@ -74,7 +74,10 @@ export class TableSteps {
   }
 
   async transfer(): Promise<void> {
-    await this.#stage.step('transfer', () => this.#job.transferLeader().then(() => pause(afterMs)));
+    const leader = await this.#stage.nodes.leader();
+    // Without a name, the leader stays if the others are throttled.
+    const successor = this.#stage.nodes.alive.find((node) => node !== leader)?.name;
+    await this.#stage.step('transfer', () => this.#job.transferLeader(successor).then(() => pause(afterMs)));
   }
 
   /** A quarter as many leases again, which is what the quota has left. */
