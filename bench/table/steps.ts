@@ -125,10 +125,10 @@ export class TableSteps {
     // Enough entries to leave the node behind, and then enough changed rows for a checkpoint.
     await many(300, 1, pair);
     await stage.step('checkpoint', () => this.#hold(2 * holdsPerSession).then(() => pause(afterMs)));
-    const node = await stage.nodes.start(nodeId);
-    await stage.step('snapshot', () =>
-      until('a snapshot', async () => (await node.ask('status', {})).snapshots > 0, 120_000),
-    );
+    await stage.step('snapshot', async () => {
+      const node = await stage.nodes.start(nodeId);
+      await until('a snapshot', async () => (await node.ask('status', {})).snapshots > 0, 120_000);
+    });
   }
 
   async #hold(count: number): Promise<void> {

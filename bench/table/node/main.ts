@@ -14,8 +14,8 @@ let snapshots = 0;
 const logger = lineLogger('info', (line) => {
   if (line.includes('a snapshot was installed')) snapshots += 1;
 });
-const node = await Holdfast.open({ ...options, listen: options.members[options.nodeId], logger });
 const turns = options.thread ? undefined : new TurnWatch();
+const node = await Holdfast.open({ ...options, listen: options.members[options.nodeId], logger });
 
 answerCommands<NodeCommands, NodeAnswers>({
   status: async () => {
