@@ -31,8 +31,8 @@ export class Checkpoints {
   readonly #handlers: CheckpointHandlers;
   /** From 1 to 1.5. Busy nodes postpone by different amounts, so that a majority goes on while one writes. */
   readonly #stagger: number;
-  /** The rows that are encoded so far, and how many changed rows the last turn has left. */
-  #gathering: { readonly rows: RowChange[]; readonly left: number } | undefined;
+  /** The rows that are encoded so far, how many changed rows the last turn has left, and how many new ones the next makes up for. */
+  #gathering: { readonly rows: RowChange[]; readonly left: number; readonly addedMax: number } | undefined;
   #frozen: { readonly head: SnapshotHead; readonly rows: readonly RowChange[] } | undefined;
   #isWriting = false;
   #isClosed = false;
@@ -80,15 +80,17 @@ export class Checkpoints {
 
   /**
    * Encodes some of the changed rows. One that changes again is encoded again, and the store keeps the later version. Each turn
-   * leaves fewer than the one before, however many were added. The checkpoint has the position at which none is left.
+   * also makes up for the rows that were added, up to a cap, because one command can add very many. The cap doubles whenever it
+   * was too low, so the turns overtake any lasting rate. The checkpoint has the position at which none is left.
    */
   #gather(applier: Applier): void {
     const { table } = applier;
-    const { rows, left } = this.#gathering ?? { rows: [], left: table.changedRows };
-    const added = Math.max(0, table.changedRows - left);
     const step = Math.ceil(this.#limits.checkpointRows / turnsPerCheckpoint);
-    for (const row of applier.takeChanges(added + step)) rows.push(row);
-    this.#gathering = table.changedRows > 0 ? { rows, left: table.changedRows } : undefined;
+    const { rows, left, addedMax } = this.#gathering ?? { rows: [], left: table.changedRows, addedMax: step };
+    const added = Math.max(0, table.changedRows - left);
+    for (const row of applier.takeChanges(Math.min(added, addedMax) + step)) rows.push(row);
+    const next = { rows, left: table.changedRows, addedMax: added > addedMax ? 2 * addedMax : addedMax };
+    this.#gathering = table.changedRows > 0 ? next : undefined;
     if (this.#gathering === undefined) this.#frozen = { head: applier.head, rows };
     else this.#handlers.wake();
   }

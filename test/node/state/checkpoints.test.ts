@@ -128,7 +128,7 @@ it('a large checkpoint takes several turns, ends however fast rows change, and h
   const { checkpoints, applier, taken, apply, end } = node({ checkpointRows: 100 });
   const left: number[] = [];
 
-  for (let index = 1; index <= 10; index += 1) {
+  for (let index = 1; index <= 50 && taken.length === 0; index += 1) {
     apply(
       index,
       Array.from({ length: 99 }, (_, at) => open(100 * index + at)),
@@ -138,8 +138,29 @@ it('a large checkpoint takes several turns, ends however fast rows change, and h
     end();
   }
 
-  expect(left).toEqual([90, 80, 70, 60, 50, 40, 30, 20, 10, 0]);
-  expect(taken).toEqual([10]);
+  expect([left[0], left.at(-1)]).toEqual([90, 0]);
+  expect(taken).toEqual([left.length]);
+});
+
+it('the rows of one large entry during a checkpoint are encoded over many turns', () => {
+  const { checkpoints, applier, apply } = node({ checkpointRows: 100 });
+  apply(
+    1,
+    Array.from({ length: 99 }, (_, at) => open(at)),
+  );
+  checkpoints.consider(applier, 1);
+  apply(
+    2,
+    Array.from({ length: 1_000 }, (_, at) => open(100 + at)),
+  );
+
+  const encoded = [1, 2, 3].map(() => {
+    const before = applier.table.changedRows;
+    checkpoints.consider(applier, 2);
+    return before - applier.table.changedRows;
+  });
+
+  expect(encoded).toEqual([20, 10, 10]);
 });
 
 it('a checkpoint that is partly encoded is dropped when a snapshot replaces the table', () => {
