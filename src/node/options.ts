@@ -34,7 +34,13 @@ export interface NodeLimits {
   readonly burstSlowdownMax: number;
   /** For how many milliseconds expensive queries may occupy the node before others get a turn; see `QuerySlices`. */
   readonly querySliceMs: number;
-  /** How many time limits a new leader reads in one turn, and how many expired leases it ends at a time; see `LimitDeadlines`. */
+  /** After how many names a page of `list` can be interrupted. */
+  readonly namesPerStep: number;
+  /** After how many records the copy for a backup can be interrupted. */
+  readonly factsPerStep: number;
+  /** How many time limits a new leader reads in one turn. With fewer, those that are due end later. */
+  readonly timeLimitsPerRead: number;
+  /** How many expired leases a leader ends at a time between its sweeps; see `LimitDeadlines`. */
   readonly timeLimitsPerStep: number;
   /** A checkpoint is taken after this many changed rows. */
   readonly checkpointRows: number;
@@ -67,6 +73,9 @@ export const defaultNodeLimits: NodeLimits = {
   aloneInProgressMax: 2_048,
   burstSlowdownMax: 3,
   querySliceMs: 5,
+  namesPerStep: 4_096,
+  factsPerStep: 1_024,
+  timeLimitsPerRead: 16_384,
   timeLimitsPerStep: 512,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,

@@ -79,7 +79,7 @@ export class Runtime implements Gateway {
     this.#pendingRequests = new PendingRequests({ clock, limits, wake, level: () => this.level });
     const expectsRequests = (): boolean => this.#pendingRequests.isClusterInUse;
     this.#slices = new QuerySlices({ clock, wake, expectsRequests, sliceMs: limits.querySliceMs });
-    this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, this.#slices);
+    this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, this.#slices, limits);
     this.#watches = new ContentionWatches({
       clock: options.clock,
       perSessionMax: options.limits.table.holdsPerSessionMax,

@@ -139,12 +139,13 @@ export class TableReader {
     { prefix = '', limit = 1_000, after }: ListQuery,
     wallClock: () => number,
     times?: LimitTimes,
+    namesPerStep?: number,
   ): Steps<readonly LockSummary[]> {
     const { locks } = this.#state;
     const isSingle = limit === 0 && prefix !== '';
     const count = isSingle ? 1 : pageSize(limit);
     // One name more, in case the hold of the feature level is among them. It is stored as a semaphore, but is no lock.
-    const names = isSingle ? [prefix] : yield* firstNames(locks, rangeOf(prefix, after), count + 1);
+    const names = isSingle ? [prefix] : yield* firstNames(locks, rangeOf(prefix, after), count + 1, namesPerStep);
     const present = wallClock();
     const summaries = names.flatMap((name) => {
       const lock = locks.get(name);

@@ -14,6 +14,8 @@ export const smallBounds = {
   inProgressMax: 1,
   aloneInProgressMax: 2,
   querySliceMs: 0,
+  namesPerStep: 1,
+  factsPerStep: 1,
 } as const satisfies Partial<NodeLimits>;
 
 export const hasSmallBounds = (seed: number): boolean => new RandomStream(seed, 'bounds').chance(0.35);

@@ -84,7 +84,8 @@ export class LeaderDuties {
       serves: (session) => bootstrap.serves(session),
     });
     this.absences = new Absences(deps);
-    this.limits = new LimitDeadlines({ ...deps, timeLimitsPerStep: deps.options.limits.timeLimitsPerStep });
+    const { timeLimitsPerRead, timeLimitsPerStep } = deps.options.limits;
+    this.limits = new LimitDeadlines({ ...deps, timeLimitsPerRead, timeLimitsPerStep });
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);

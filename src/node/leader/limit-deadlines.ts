@@ -10,10 +10,14 @@ export interface LimitDeadlinesDeps extends Pick<DutyDeps, 'table' | 'propose' |
   readonly limitClock: () => LimitClock;
   /** See `NodeLimits`. */
   readonly timeLimitsPerStep: number;
+  readonly timeLimitsPerRead: number;
 }
 
 /** The most limits that are ended in one sweep, so that many that are due at once do not block the event loop. */
 const endsPerSweepMax = 4_096;
+
+/** At least this many steps of expired leases end with each sweep or since the last, however long a commit takes. */
+const stepsPerSweepMin = 8;
 
 /** A time record changes the row of each limit that has started since the last one. So it is due when this many steps of them have. */
 const unloggedStepsMax = 8;
@@ -25,8 +29,8 @@ const endOf = ({ endedBy: kind, name, token, extensions }: Readonly<TimeLimit>):
  * Ends holds with `maxHold`, leases, lock delays and kept results when `LimitClock` says that their time has passed, and logs
  * time records while they run.
  *
- * The leases of a batch job can expire together, and nobody waits for most of them. Those end in small steps, each after the last
- * was applied, so that other calls pass in between. A lease that a request names does not wait for its step.
+ * The leases of a batch job can expire together, and nobody waits for most of them. What a sweep leaves of those ends in
+ * small steps, each after the last was applied. A lease that a request names does not wait for its step.
  */
 export class LimitDeadlines implements Duty, TimeLimitWatcher {
   readonly #deps: LimitDeadlinesDeps;
@@ -39,12 +43,13 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   readonly #whenLogged: (() => void)[] = [];
   #proposedTimeRecords = 0;
   #isCaughtUp = false;
-  /** The running limits that a new leader has yet to put into its queues. */
+  /** The running limits that a new leader has yet to read. Until it has, only reading adds to the schedule, which keeps that in order. */
   #unread: Iterator<Readonly<TimeLimit>> | undefined;
-  /** Whether the last step may have left expired leases. */
+  /** Whether the last step has left expired leases. */
   #isBehind = false;
   /** Each limit that starts makes the next step larger, so that the steps keep up with any rate of calls. */
   #startsSinceStep = 0;
+  #endsSinceSweep = 0;
 
   constructor(deps: LimitDeadlinesDeps) {
     this.#deps = deps;
@@ -54,7 +59,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     this.#deps.limitClock().watch(this);
     this.#isCaughtUp = true;
     this.#unread = this.#deps.table().timeLimits.running[Symbol.iterator]();
-    this.#read(this.#deps.timeLimitsPerStep);
+    this.#read(this.#deps.timeLimitsPerRead);
   }
 
   close(): void {
@@ -64,7 +69,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
 
   started(limit: Readonly<TimeLimit>): void {
     if (this.#hasBacklog) this.#startsSinceStep += 1;
-    if (this.#unread === undefined) this.#add(limit);
+    this.#add(limit);
   }
 
   renamed(limit: Readonly<TimeLimit>): void {
@@ -109,16 +114,20 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     if (!this.#hasBacklog) return;
     const starts = Math.min(endsPerSweepMax, this.#startsSinceStep);
     this.#startsSinceStep = 0;
-    this.#read(this.#deps.timeLimitsPerStep + starts);
-    if (this.#isBehind) this.#endLeases(now, this.#room + starts);
+    const wasReading = this.#unread !== undefined;
+    this.#read(this.#deps.timeLimitsPerRead + starts);
+    if (this.#deps.table().isSealed) return;
+    if (wasReading && this.#ending.size < endsPerSweepMax) this.#endDue(now);
+    this.#endLeases(now, this.#room + starts);
   }
 
   sweep(now: number): void {
     const { table, limitClock } = this.#deps;
     // The holds of a restore get their full time when the cluster is unsealed.
     if (table().isSealed) return;
-    this.#endLeases(now, this.#room);
     this.#endDue(now);
+    this.#endLeases(now, Math.max(this.#room, stepsPerSweepMin * this.#deps.timeLimitsPerStep - this.#endsSinceSweep));
+    this.#endsSinceSweep = 0;
     const mayLog = table().level >= timeLimitsLevel && this.#proposedTimeRecords === 0;
     const ms = Math.floor(now - limitClock().recordedAt);
     const areManyUnlogged = ms >= 1 && table().timeLimits.unlogged >= unloggedStepsMax * this.#deps.timeLimitsPerStep;
@@ -142,6 +151,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
       if (ms < 1) return false;
       this.#log(isAllApplied && firstMs < ms ? [firstMs, ms - firstMs] : [ms]);
     }
+    this.#read(Number.POSITIVE_INFINITY);
     // After the time records, because the end of a hold can start a lock delay.
     this.#endDue(now);
     this.#endLeases(now, endsPerSweepMax);
@@ -161,7 +171,10 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     for (let left = count; left > 0 && this.#unread !== undefined; left -= 1) {
       const next = this.#unread.next();
       if (next.done === true) this.#unread = undefined;
-      else if (!this.#ending.has(next.value)) this.#add(next.value);
+      else {
+        this.#schedule.add(next.value);
+        if (!this.#ending.has(next.value)) this.#enqueue(next.value);
+      }
     }
     if (this.#unread !== undefined) this.#deps.wake();
   }
@@ -172,19 +185,20 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
 
   #endLeases(now: number, countMax: number): void {
     const due = this.#unawaitedLeases.takeDue(now, countMax);
-    this.#isBehind = due.length === countMax;
+    this.#isBehind = this.#unawaitedLeases.hasDue(now);
+    this.#endsSinceSweep += due.length;
     for (const limit of due) this.#end(limit);
   }
 
   #end(limit: Readonly<TimeLimit>): void {
-    this.#schedule.delete(limit);
+    if (this.#unread === undefined) this.#schedule.delete(limit);
     this.#dequeue(limit);
     this.#ending.add(limit);
     this.#deps.propose(endOf(limit), () => this.#enqueue(limit));
   }
 
   #add(limit: Readonly<TimeLimit>): void {
-    this.#schedule.add(limit);
+    if (this.#unread === undefined) this.#schedule.add(limit);
     this.#enqueue(limit);
   }
 

@@ -3,6 +3,7 @@ import { type Query, type QueryOutcome, sealedCluster } from '../../gateway/inde
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Steps, Table } from '../../table/index.ts';
 import { EventPolls } from '../events/event-polls.ts';
+import type { NodeLimits } from '../options.ts';
 import type { Applier } from '../state/applier.ts';
 import { BackupPages } from '../state/backup-pages.ts';
 import type { LimitClock } from '../time-limits/limit-clock.ts';
@@ -39,16 +40,18 @@ export class Queries {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #slices: QuerySlices;
+  readonly #limits: NodeLimits;
   readonly #open = new Set<PendingQuery>();
   /** Unanswered queries for which no read is under way, with the time from which on they can be read. */
   #waiting: { readonly asked: PendingQuery; readonly from: number }[] = [];
 
-  constructor(clock: Clock, timeoutMs: number, slices: QuerySlices) {
+  constructor(clock: Clock, timeoutMs: number, slices: QuerySlices, limits: NodeLimits) {
     this.events = new EventPolls(clock);
     this.#backups = new BackupPages(clock);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#slices = slices;
+    this.#limits = limits;
   }
 
   ask(query: TableQuery, done: (outcome: QueryOutcome) => void): void {
@@ -96,12 +99,17 @@ export class Queries {
     const { query } = asked;
     if (query.kind === 'backup' && query.from === 0 && !replica.isSealed) {
       if (isBehind(query, replica.applier.table)) return this.#settle(asked, behind);
-      yield* this.#backups.take(query.backup, replica.applier);
+      yield* this.#backups.take(query.backup, replica.applier, this.#limits.factsPerStep);
     }
     while (query.kind === 'list' && !replica.isSealed) {
       const { applier, limitClock } = replica;
       const { table } = applier;
-      const value = yield* table.views.listInSteps(query, () => Math.round(this.#clock.wall()), limitClock);
+      const value = yield* table.views.listInSteps(
+        query,
+        () => Math.round(this.#clock.wall()),
+        limitClock,
+        this.#limits.namesPerStep,
+      );
       // Otherwise a snapshot has replaced the table meanwhile.
       if (applier.table === table)
         return this.#settle(asked, { ok: true, value, appliedIndex: applier.head.position.index });

@@ -31,8 +31,8 @@ export class BackupPages {
   }
 
   /** Copies the table for a new backup, as of a moment during these steps. */
-  *take(backup: string, applier: Pick<Applier, 'table' | 'head'>): Steps<void> {
-    const copy = yield* copyOf(applier);
+  *take(backup: string, applier: Pick<Applier, 'table' | 'head'>, factsPerStep?: number): Steps<void> {
+    const copy = yield* copyOf(applier, factsPerStep);
     this.#drop(backup);
     this.#snapshots.set(backup, { ...copy, timer: this.#expiry(backup) });
   }
@@ -70,10 +70,10 @@ export class BackupPages {
   }
 }
 
-function* copyOf(applier: Pick<Applier, 'table' | 'head'>): Steps<Omit<Snapshot, 'timer'>> {
+function* copyOf(applier: Pick<Applier, 'table' | 'head'>, factsPerStep?: number): Steps<Omit<Snapshot, 'timer'>> {
   for (;;) {
     const { table } = applier;
-    const sorting = yield* table.scanFacts();
+    const sorting = yield* table.scanFacts(factsPerStep);
     // The leader's snapshot has replaced the table meanwhile, so the position is not that of the facts.
     if (applier.table !== table) continue;
     const { term, index } = applier.head.position;

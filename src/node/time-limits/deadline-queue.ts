@@ -32,6 +32,10 @@ export class DeadlineQueue<T extends Serial> {
     this.#moveDown(last);
   }
 
+  hasDue(now: number): boolean {
+    return (this.#heap[0]?.deadline ?? Number.POSITIVE_INFINITY) <= now;
+  }
+
   /** Removes and returns at most `countMax` items whose deadline is not after `now`, the earliest first. */
   takeDue(now: number, countMax: number): readonly T[] {
     const due: T[] = [];

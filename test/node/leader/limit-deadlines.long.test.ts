@@ -61,6 +61,7 @@ class Leader {
       limitClock: () => this.#clock,
       wake: () => undefined,
       timeLimitsPerStep,
+      timeLimitsPerRead: 2 * timeLimitsPerStep,
       propose: (command, refused) => this.proposed.push({ command, refused }),
     });
     this.#duty.caughtUp();
@@ -417,7 +418,7 @@ describe('many leases', () => {
   });
 
   it('end in steps, each as soon as the last was applied', () => {
-    const leader = withLeases(20);
+    const leader = withLeases(76);
     leader.sweepAt(dueAt);
 
     const left = [1, 2, 3].map(() => {
@@ -430,10 +431,44 @@ describe('many leases', () => {
     expect(left).toEqual([12, 4, 0]);
   });
 
-  it('end faster than new ones are taken', () => {
-    const leader = withLeases(60);
+  it('end at eight steps a sweep while no commit returns', () => {
+    const leader = withLeases(200);
+
     leader.sweepAt(dueAt);
-    for (let at = 60; at < 90; at += 1) leader.ask(take(at));
+    leader.sweepAt(dueAt + 100);
+
+    expect(leader.proposed.filter(({ command }) => command.kind === 'overdue')).toHaveLength(16 * timeLimitsPerStep);
+  });
+
+  it('do not delay the end of one that starts while a new leader reads them', () => {
+    const leader = withLeases(0);
+    for (let at = 0; at < 60; at += 1) leader.ask(take(at, hour));
+    leader.stepDown();
+    leader.elect();
+    leader.ask(take(60));
+
+    leader.sweepAt(dueAt);
+    leader.commit();
+
+    expect(leader.running).toBe(60);
+  });
+
+  it('end in the turn in which a new leader reads them, if they are due and have waiters', () => {
+    const leader = withLeases(32);
+    leader.ask({ kind: 'acquire', name: '31', mode: 'X', waits: true });
+    leader.stepDown();
+    leader.now = dueAt;
+    leader.elect();
+
+    leader.flush();
+
+    expect(leader.proposed[0]?.command).toMatchObject({ kind: 'overdue', name: '31' });
+  });
+
+  it('end faster than new ones are taken', () => {
+    const leader = withLeases(120);
+    leader.sweepAt(dueAt);
+    for (let at = 120; at < 150; at += 1) leader.ask(take(at));
 
     leader.flush();
 
@@ -441,8 +476,8 @@ describe('many leases', () => {
   });
 
   it('end at once if they have waiters', () => {
-    const leader = withLeases(60);
-    for (let at = 20; at < 50; at += 1) leader.ask({ kind: 'acquire', name: `${at}`, mode: 'X', waits: true });
+    const leader = withLeases(200);
+    for (let at = 20; at < 150; at += 1) leader.ask({ kind: 'acquire', name: `${at}`, mode: 'X', waits: true });
 
     leader.sweepAt(dueAt);
     leader.commit();
@@ -455,7 +490,7 @@ describe('many leases', () => {
     let endedForCallers = 0;
     fc.assert(
       fc.property(fc.array(step, { minLength: 60 }), (steps) => {
-        const leader = withLeases(60);
+        const leader = withLeases(200);
         const ends = new Map<number, number>();
         for (const each of steps) {
           if (each === 'elect') {
@@ -474,7 +509,7 @@ describe('many leases', () => {
             if (isDue) ends.set(each, leader.now + dueAt);
           }
         }
-        for (let turn = 0; turn < 10; turn += 1) leader.flush();
+        for (let turn = 0; turn < 20; turn += 1) leader.flush();
         leader.run(2_000);
         expect(leader.running).toBe(0);
       }),

@@ -335,7 +335,7 @@ function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
       uncommittedEntriesMax: stream.pick([2, 20, 65_536]),
     },
     ...(isCompacted ? { ...drawn, checkpointCommands: 2 * drawn.checkpointEntries } : {}),
-    ...(isCompacted && drawn.checkpointRows === 5 ? { timeLimitsPerStep: 1 } : {}),
+    ...(isCompacted && drawn.checkpointRows === 5 ? { timeLimitsPerRead: 1, timeLimitsPerStep: 1 } : {}),
   };
 }
 
