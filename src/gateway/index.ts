@@ -58,9 +58,9 @@ export {
   type FailureKind,
   failureCodes,
   mayBeCutOff,
+  nodeFull,
   openFailures,
   withdrawnQuery,
-  nodeFull,
 } from './failure.ts';
 export {
   admissionNeedsLeader,

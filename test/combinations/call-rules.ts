@@ -1,9 +1,9 @@
 import { maxHoldMargin } from '../../src/session/index.ts';
 import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts';
 import { mayShareErrorOf } from './flights.ts';
+import { mayBeForced } from './hold-rules.ts';
 import { checkSettled } from './leftovers.ts';
 import type { Process } from './process.ts';
-import { mayBeForced } from './hold-rules.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
 
 /** How to make a call, and what to do with its result. */
