@@ -216,15 +216,22 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
       if (isHandedOver) failed(failure);
     };
     const start = async (): Promise<NodeHost | undefined> => {
-      if (mustBeBlank && (await memberDataIn(await dataDir).catch(() => 'unreadable')) !== 'none') return undefined;
       // The health port belongs to the process, and outlives its nodes.
       const forNode = { ...settings.node({ founds, members }), dataDir: await dataDir, healthListen: undefined };
-      return await NodeHost.start(forNode, await lockFor(forNode), { failed: failedLater, metrics: () => undefined });
+      const lock = await lockFor(forNode);
+      if (mustBeBlank && (await memberDataIn(forNode.dataDir).catch(() => 'unreadable')) !== 'none') {
+        await lock.close();
+        return undefined;
+      }
+      return await NodeHost.start(forNode, lock, { failed: failedLater, metrics: () => undefined });
     };
     start().then(
       (node) => {
         if (node === undefined) return done({ ok: false, failure: foundAfterLoss });
-        if (node.stoppedBy === undefined) mustBeBlank = false;
+        // Only a member notices that its data are replaced.
+        node.runtime.whenReady(({ ok }) => {
+          if (ok && node.stoppedBy === undefined) mustBeBlank = false;
+        });
         done({ ok: true, node });
         isHandedOver = true;
         if (node.stoppedBy !== undefined) failed(node.stoppedBy);
