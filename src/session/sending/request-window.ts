@@ -36,7 +36,10 @@ const ttlShareMax = 0.2;
 /** A request has had a fair chance if this part of its caller's time was left when it was sent. */
 const fairShare = 0.75;
 
-/** Only a sudden silence raises the base latency beyond this. Silences that grow step by step are those of ever larger batches. */
+/**
+ * Only a sudden silence raises the base latency beyond this, and only when it ends. Until then it may be a stall, and silences
+ * that grow step by step are those of ever larger batches.
+ */
 const gradualBaseMsMax = 333;
 
 /** A burst begins with so many requests: `perMs` for each millisecond that an answer takes, so that distance does not slow it. */
@@ -97,7 +100,7 @@ export class RequestWindow {
     const { length, head } = this.#unanswered;
     const burstSize = now < this.#burstUntil ? first.perMs * this.#times.shortestMs : 0;
     if (length >= Math.max(this.#size, burstSize) || this.#areManyGivenUp) return true;
-    return length > few && head !== undefined && now - head.sentAt > timelyMsFor(this.#baseMsAt(now));
+    return length > few && head !== undefined && now - head.sentAt > timelyMsFor(this.#baseMsAt(now, gradualBaseMsMax));
   }
 
   /** Whether requests are under way, and the last sign was that they are too many. */
@@ -169,7 +172,8 @@ export class RequestWindow {
     const silentMs = now - this.#silentSince(now);
     const endsStall = silentMs > this.#timelyMs;
     if (endsStall) this.#stall = { from: now - silentMs, to: now };
-    this.#baseMs = count <= few ? tookMs : Math.min(tookMs, this.#baseMsAt(now));
+    this.#baseMs =
+      count <= few ? tookMs : Math.min(tookMs, this.#baseMsAt(now, endsStall ? silentMs : gradualBaseMsMax));
     this.#answeredAt = now;
     this.#idleMsBefore = this.#clock.idleMs?.() ?? 0;
     while (request.ahead !== undefined) this.remove(request.ahead);
@@ -222,14 +226,11 @@ export class RequestWindow {
    * A silence can also be the time that a large batch takes, and excusing that would make batches larger still. So it does not
    * count once a queue has shown, and counts in full only if this process was idle for half of it.
    */
-  #baseMsAt(now: number): number {
+  #baseMsAt(now: number, silentMsMax: number): number {
     const silentMs = now - this.#silentSince(now);
     if (this.#hasQueued || silentMs <= this.#baseMs) return this.#baseMs;
     const idleMs = (this.#clock.idleMs?.() ?? Number.POSITIVE_INFINITY) - this.#idleMsBefore;
-    return Math.max(
-      this.#baseMs,
-      Math.min(silentMs, 2 * idleMs, silentMs > this.#timelyMs ? silentMs : gradualBaseMsMax),
-    );
+    return Math.max(this.#baseMs, Math.min(silentMs, 2 * idleMs, silentMsMax));
   }
 
   get #areManyGivenUp(): boolean {
