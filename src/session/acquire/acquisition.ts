@@ -121,11 +121,11 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return !this.continuesWork;
   }
 
-  /** The hold that it was to enter has ended. If that hold guards it, the cluster refuses it once it is sent. */
+  /** The hold that it was to enter has ended. Once the request is sent, its answer tells whether it had entered in time. */
   missedHold(): void {
     const { enters } = this;
     this.#deps.changes.tell(() => {
-      if (enters !== undefined && (this.isUnsent || !this.#isGuardedByItsHold)) this.fail(this.#missedError(enters));
+      if (enters !== undefined && (this.isUnsent || this.#isTooLate)) this.fail(this.#missedError(enters));
     });
   }
 
@@ -194,8 +194,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     const { request, enters } = this;
     if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
     for (const { grant } of this.#reentries) grant.checkDeadline();
-    const isLost = enters?.cause !== undefined && !this.#isGuardedByItsHold;
-    if (enters !== undefined && (this.#reentries[0]?.grant !== enters || isLost)) {
+    if (enters !== undefined && (this.#reentries[0]?.grant !== enters || this.#isTooLate)) {
       this.putBack();
       return { kind: 'failed', error: this.#missedError(enters) };
     }
@@ -250,6 +249,11 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   /** A request that has waited in the queue starts a hold of its own. */
   get #mayReenter(): boolean {
     return this.request.kind === 'acquire-all' && this.request.reenters && !this.wasQueued;
+  }
+
+  /** Its hold is overdue, so entering it is of no use. A request that this hold guards asks again, and is then fenced. */
+  get #isTooLate(): boolean {
+    return this.enters?.cause?.reason === 'overdue' && !this.#isGuardedByItsHold;
   }
 
   get #isGuardedByItsHold(): boolean {

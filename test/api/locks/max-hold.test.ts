@@ -137,7 +137,7 @@ describe('a handle with a maximum hold', () => {
     clock.pass(ttlMs);
     await releasing;
 
-    expect((await entering).fencingToken).toBeGreaterThan(first.fencingToken);
+    await expect(entering).rejects.toMatchObject({ code: 'LOCK_LOST', reason: 'overdue' });
   });
 
   it('does not run the function of use if it is lost before that can start', async () => {

@@ -155,7 +155,7 @@ describe('a client whose endpoints belong to another cluster', () => {
     readEvents();
 
     expect(ended(cluster, call, 8_000)).toMatchObject(wrongCluster('close this client and connect again'));
-    expect(client.ask(waitFor('next')).outcome).toMatchObject(wrongCluster('connect again'));
+    expect(ended(cluster, client.ask(waitFor('next')), 1)).toMatchObject(wrongCluster('connect again'));
     readEvents();
     cluster.time.advance(1);
     expect(outcomes).toMatchObject(Array(2).fill({ failure: { code: 'WRONG_CLUSTER' } }));

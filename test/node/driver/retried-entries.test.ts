@@ -33,14 +33,17 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
 
   it('does not ask again while its process closes', () => {
     const { cluster, pool, outcomes, enter } = setUp();
-    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000 })]);
+    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000, delayMs: 100 })]);
+    const parts = [{ name: 'z', mode: 'X', permits: 1, limit: 0 }] as const;
+    const [other] = holdsOf(cluster, pool, [{ ...reentrant, name: 'z', parts }]);
     let isIdle = false;
     pool.retire(() => {
       isIdle = true;
     });
-    cluster.time.advance((first?.remainingMs ?? 0) - 1);
+    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
 
     enter();
+    other?.release(() => {});
     cluster.time.advance(ttlMs);
 
     expect(outcomes).toMatchObject([{ kind: 'given-up', why: { kind: 'closing' } }]);
@@ -67,7 +70,7 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
     pool.acquire({ request, limitMs: undefined }, () => {}).giveUp(aborted);
     cluster.time.advance(500);
     const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000 })]);
-    cluster.time.advance(first?.remainingMs ?? 0);
+    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
 
     const next = ask(pool, [reentrant]);
     cluster.time.advance(ttlMs);
