@@ -35,6 +35,10 @@ async function open(
   );
 }
 
+/** Time limits go on counting, so their remaining time need only be within 50 s of the recorded one. */
+const whileTimeRuns = (answer: object): object =>
+  JSON.parse(JSON.stringify(answer), (key, value) => (key === 'expiresIn' ? expect.closeTo(value, -5) : value));
+
 describe('nodes on the data of a release', () => {
   it.each(plainDirectories)('keep its holds, and continue with higher tokens: $release $name', async (directories) => {
     using copy = new DirectoriesCopy(directories);
@@ -48,10 +52,10 @@ describe('nodes on the data of a release', () => {
       const found = await node.list();
       return found.locks.length <= answers.locks.length && found;
     });
-    expect(locks).toMatchObject(answers.locks);
+    expect(locks).toMatchObject(whileTimeRuns(answers.locks));
     expect((await node.sessions()).sessions).toMatchObject(answers.sessions);
     for (const [lock, inspection] of Object.entries(answers.inspections)) {
-      expect(await node.inspect(lock)).toMatchObject(inspection);
+      expect(await node.inspect(lock)).toMatchObject(whileTimeRuns(inspection));
     }
     const { value, version, token } = answers.register;
     expect(await node.createRegister('kept').get()).toMatchObject({ value, version, token });

@@ -150,7 +150,8 @@ test.each([false, true])(
     renameSync(at('next'), at('current'));
     await host.close();
 
-    expect([await handle.verify(), guest.role, readdirSync(at('two'))]).toEqual([true, 'host', []]);
+    await until('the guest hosts', () => guest.role === 'host');
+    expect([await handle.verify(), readdirSync(at('two'))]).toEqual([true, []]);
   },
 );
 
