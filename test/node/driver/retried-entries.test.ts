@@ -61,22 +61,22 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
 
     expect(outcomes).toMatchObject([{ kind: 'failed', error: { outcome: 'not-applied' } }]);
   });
+});
 
-  it('gets the hold of an aborted take-over, which has no limit in the cluster', () => {
-    const { cluster, leader, pool } = setUp();
-    const secret = 'ab'.repeat(16);
-    holdsOf(cluster, poolAt(cluster, leader), [{ ...entry({ secret }), reenters: false }]);
-    const request = { kind: 'take-over', name: 'x', secret, token: undefined } as const;
-    pool.acquire({ request, limitMs: undefined }, () => {}).giveUp(aborted);
-    cluster.time.advance(500);
-    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000 })]);
-    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
+it('frees the hold of an aborted take-over at the deadline of a reentry, although the cluster has no limit for it', () => {
+  const { cluster, leader, pool } = setUp();
+  const secret = 'ab'.repeat(16);
+  holdsOf(cluster, poolAt(cluster, leader), [{ ...entry({ secret }), reenters: false }]);
+  const request = { kind: 'take-over', name: 'x', secret, token: undefined } as const;
+  pool.acquire({ request, limitMs: undefined }, () => {}).giveUp(aborted);
+  cluster.time.advance(500);
+  const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000 })]);
+  cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
 
-    const next = ask(pool, [reentrant]);
-    cluster.time.advance(ttlMs);
+  const next = ask(pool, [reentrant]);
+  cluster.time.advance(ttlMs);
 
-    expect(next[0]?.isHeld).toBe(true);
-  });
+  expect(next[0]?.isHeld).toBe(true);
 });
 
 it('lets a closing process finish when its last hold, which has a lock delay, is overdue', () => {
