@@ -192,6 +192,7 @@ function hasMissedItsHold(world: ScenarioWorld, call: Call, { code }: Failure): 
   // The answer to the reentry can come before the news of the loss, or after the last release.
   const mayBeEnded = handles.some((hold) => {
     const { maxHold = Number.POSITIVE_INFINITY } = hold.call.terms;
+    if (code === 'LOCK_LOST' && Number.isFinite(maxHold) && hold.process.jumpedAtMs >= hold.grantedAtMs) return true;
     return (
       mayBeForced(world, hold) ||
       world.now - hold.grantedAtMs >= maxHold - maxHoldMargin(maxHold, world.ttlMs) - slackMs

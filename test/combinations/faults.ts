@@ -70,6 +70,7 @@ function disturbHost(world: ScenarioWorld, step: Extract<Fault, { readonly host:
     case 'jump clock':
       if (world.holds.some((hold) => hold.process === process && hold.isInUse))
         journal.count('clock jumps under a hold');
+      process.jumpedAtMs = world.now;
       return void world.hosts.clock(host).stepWall(step.ms);
     case 'disconnect':
       world.isPartitioned = true;
@@ -85,6 +86,7 @@ function disturbHost(world: ScenarioWorld, step: Extract<Fault, { readonly host:
       return void world.faults.crash(host);
     default:
       if (step.kind === 'suspend' && process.isBlocked) journal.count('suspend in a block');
+      if (step.kind === 'suspend') process.jumpedAtMs = world.now;
       process.stop(step.kind);
       return step.kind === 'suspend' ? world.advance(suspendMsMin) : undefined;
   }
