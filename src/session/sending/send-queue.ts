@@ -322,7 +322,9 @@ export class SendQueue<Session> {
     const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
     const patienceMs = now + leftMs - next.since;
     const displacesNewer = next !== turn && line.patienceMs !== undefined && line.waiting.length > line.window.room;
-    if (leftMs < line.window.neededMs(displacesNewer ? patienceMs : 0)) {
+    // After a stall, the window soon has room for the newer ones too.
+    const yields = displacesNewer && !line.window.wasMostlySilent(next.since, now);
+    if (leftMs < line.window.neededMs(yields ? patienceMs : 0)) {
       this.#leaveLine(next);
       notePatience(this.#lineOf(request), patienceMs);
       return true;

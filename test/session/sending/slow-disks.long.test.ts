@@ -16,3 +16,20 @@ it.each([
     expect([...new Set(calls.map(({ outcome }) => outcome)), lostLocks]).toEqual(['success', 0]);
   },
 );
+
+it('after a stall of all disks, the callers of a semaphore that still have time for an answer succeed', async () => {
+  const callers = { clients: 1, callsPerSecond: 10, limit: 'timeout', limitMs: 2_000, kinds: ['semaphore'] } as const;
+  const situation = {
+    ...callers,
+    networkDelayMs: 40,
+    writeMs: [1, 5],
+    fault: 'all disks hang',
+    faultMs: 3_000,
+  } as const;
+
+  const { calls } = await run(TestCluster, situation, 1_073_984_592);
+
+  // The calls of the stall's first half have no such time left.
+  const stalled = calls.filter(({ isDuringFault }) => isDuringFault);
+  expect(stalled.filter(({ outcome }) => outcome === 'success').length / stalled.length).toBeGreaterThan(0.4);
+});
