@@ -185,21 +185,23 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
 }
 
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */
-function hasMissedItsHold(world: ScenarioWorld, call: Call, { code }: Failure): boolean {
+function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
   const handles = world.holds.filter((hold) => hold.process === call.process && hold.token === call.enters?.token);
   if (handles.length === 0) return false;
   if (handles.some(({ signal }) => signal.reason?.code === 'LOCK_LOST')) return code === 'LOCK_LOST';
+  const isReleased = handles.every(({ isEnding }) => isEnding);
+  const blamesJump = isReleased && message.includes('the clocks jumped');
   // The answer to the reentry can come before the news of the loss, or after the last release.
   const mayBeEnded = handles.some((hold) => {
     const { maxHold = Number.POSITIVE_INFINITY } = hold.call.terms;
-    if (code === 'LOCK_LOST' && Number.isFinite(maxHold) && hold.process.jumpedAtMs >= hold.grantedAtMs) return true;
+    if (blamesJump && Number.isFinite(maxHold) && hold.process.jumpedAtMs >= hold.grantedAtMs) return true;
     return (
       mayBeForced(world, hold) ||
       world.now - hold.grantedAtMs >= maxHold - maxHoldMargin(maxHold, world.ttlMs) - slackMs
     );
   });
   if (code === 'LOCK_LOST') return mayBeEnded;
-  return code === 'NOT_HELD' && handles.every(({ isEnding }) => isEnding) && (mayBeEnded || world.wasDisturbed);
+  return code === 'NOT_HELD' && isReleased && (mayBeEnded || world.wasDisturbed);
 }
 
 /** Whether the cluster can rightly count another hold or request for the owner of this call. A lost hold is none. */

@@ -70,7 +70,7 @@ function disturbHost(world: ScenarioWorld, step: Extract<Fault, { readonly host:
     case 'jump clock':
       if (world.holds.some((hold) => hold.process === process && hold.isInUse))
         journal.count('clock jumps under a hold');
-      process.jumpedAtMs = world.now;
+      if (step.ms > 0) process.jumpedAtMs = world.now;
       return void world.hosts.clock(host).stepWall(step.ms);
     case 'disconnect':
       world.isPartitioned = true;

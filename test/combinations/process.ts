@@ -15,7 +15,7 @@ export class Process {
   /** When `close` was first called, by `runMs`. */
   closingSince: number | undefined;
   end: 'closed' | 'killed' | undefined;
-  /** When its clock was last stepped, or its machine suspended. Both end a hold with `maxHold`. */
+  /** When its clock was last stepped forward, or its machine suspended. Both end a hold with `maxHold`. */
   jumpedAtMs: number = Number.NEGATIVE_INFINITY;
   readonly #world: World;
   /** Since when the event loop of the application is stopped. */
