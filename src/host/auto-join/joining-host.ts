@@ -229,8 +229,8 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
       (node) => {
         if (node === undefined) return done({ ok: false, failure: foundAfterLoss });
         // Only a member notices that its data are replaced.
-        node.runtime.whenReady(({ ok }) => {
-          if (ok && node.stoppedBy === undefined) mustBeBlank = false;
+        whenMember(node, () => {
+          mustBeBlank = false;
         });
         done({ ok: true, node });
         isHandedOver = true;
@@ -239,6 +239,17 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
       (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
     );
   };
+}
+
+/** Calls `done` once the node belongs to a cluster, unless the node has stopped by then. */
+function whenMember(node: NodeHost, done: () => void): void {
+  const check = (): void => {
+    if (node.stoppedBy !== undefined || node.runtime.status().clusterId === undefined) return;
+    endWatch();
+    done();
+  };
+  const endWatch = node.runtime.watchStatus(check);
+  check();
 }
 
 const ifDisksAreLost =
