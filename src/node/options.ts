@@ -75,7 +75,7 @@ export const defaultNodeLimits: NodeLimits = {
   querySliceMs: 5,
   namesPerStep: 4_096,
   factsPerStep: 1_024,
-  timeLimitsPerRead: 16_384,
+  timeLimitsPerRead: 8_192,
   timeLimitsPerStep: 512,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,

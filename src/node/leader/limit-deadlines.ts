@@ -16,9 +16,6 @@ export interface LimitDeadlinesDeps extends Pick<DutyDeps, 'table' | 'propose' |
 /** The most limits that are ended in one sweep, so that many that are due at once do not block the event loop. */
 const endsPerSweepMax = 4_096;
 
-/** At least this many steps of expired leases end with each sweep or since the last, however long a commit takes. */
-const stepsPerSweepMin = 8;
-
 /** A time record changes the row of each limit that has started since the last one. So it is due when this many steps of them have. */
 const unloggedStepsMax = 8;
 
@@ -126,7 +123,8 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     // The holds of a restore get their full time when the cluster is unsealed.
     if (table().isSealed) return;
     this.#endDue(now);
-    this.#endLeases(now, Math.max(this.#room, stepsPerSweepMin * this.#deps.timeLimitsPerStep - this.#endsSinceSweep));
+    // One step for each sweep, however long a commit takes. More could exceed what a busy node applies, and delay all calls.
+    this.#endLeases(now, Math.max(this.#room, this.#deps.timeLimitsPerStep - this.#endsSinceSweep));
     this.#endsSinceSweep = 0;
     const mayLog = table().level >= timeLimitsLevel && this.#proposedTimeRecords === 0;
     const ms = Math.floor(now - limitClock().recordedAt);

@@ -418,7 +418,7 @@ describe('many leases', () => {
   });
 
   it('end in steps, each as soon as the last was applied', () => {
-    const leader = withLeases(76);
+    const leader = withLeases(20);
     leader.sweepAt(dueAt);
 
     const left = [1, 2, 3].map(() => {
@@ -431,13 +431,13 @@ describe('many leases', () => {
     expect(left).toEqual([12, 4, 0]);
   });
 
-  it('end at eight steps a sweep while no commit returns', () => {
+  it('end at one step a sweep while no commit returns', () => {
     const leader = withLeases(200);
 
     leader.sweepAt(dueAt);
     leader.sweepAt(dueAt + 100);
 
-    expect(leader.proposed.filter(({ command }) => command.kind === 'overdue')).toHaveLength(16 * timeLimitsPerStep);
+    expect(leader.proposed.filter(({ command }) => command.kind === 'overdue')).toHaveLength(2 * timeLimitsPerStep);
   });
 
   it('do not delay the end of one that starts while a new leader reads them', () => {
