@@ -14,8 +14,11 @@ let snapshots = 0;
 const logger = lineLogger('info', (line) => {
   if (line.includes('a snapshot was installed')) snapshots += 1;
 });
+const node = await Holdfast.open({ ...options, listen: options.members[options.nodeId], logger, waitForLeader: false });
+// After the modules are loaded, which has nothing to do with the table, and before a snapshot can arrive.
 const turns = options.thread ? undefined : new TurnWatch();
-const node = await Holdfast.open({ ...options, listen: options.members[options.nodeId], logger });
+const grant = (): Promise<number> => node.createLock(`first/${options.nodeId}`).use(nowMs);
+await grant();
 
 answerCommands<NodeCommands, NodeAnswers>({
   status: async () => {
@@ -32,5 +35,5 @@ answerCommands<NodeCommands, NodeAnswers>({
     for await (const _ of node.backup()) lines += 1;
     return lines;
   },
-  grant: () => node.createLock(`first/${options.nodeId}`).use(nowMs),
+  grant,
 });
