@@ -38,6 +38,14 @@ export interface RemoteGatewayOptions extends ConnectionOptions {
   readonly served?: ((server: ServingNode | undefined, failure: Failure) => void) | undefined;
 }
 
+interface Submitted {
+  readonly request: SessionRequest;
+  /** Higher for a later request, in whichever session. */
+  readonly number: number;
+  /** The sequence number of its cancel, if it was cancelled. */
+  cancel: Sequence | undefined;
+}
+
 interface Opening {
   readonly request: OpenRequest;
   readonly listener: SessionListener;
@@ -80,14 +88,15 @@ export class RemoteGateway implements Gateway {
   readonly #repeats: RepeatWatch;
   readonly #leaderInquiry = new LeaderInquiry();
   readonly #delayed = new Set<Timer>();
-  /** For a request that was cancelled, the sequence number of the cancel. */
-  readonly #cancels = new WeakMap<SessionRequest, Sequence>();
   readonly #served: RemoteGatewayOptions['served'];
   #blockage: { readonly failure: Failure; readonly until: number } | undefined;
   readonly #routeWatchers: (() => void)[] = [];
   /** The route and the leader of which the watchers know. */
   #knownRoute = '';
   #ids = 0;
+  #submissions = 0;
+  /** From a change of node until all sessions are attached there. Requests and closes wait for that. */
+  #isAttaching = false;
   #isClosed = false;
   #whenConnected: (() => void) | undefined;
 
@@ -97,7 +106,7 @@ export class RemoteGateway implements Gateway {
     this.#random = options.random;
     this.#repeats = new RepeatWatch(options.clock, options.logger);
     const lost = (): void => {
-      this.#repeats.lost(() => [...this.#sessions.values()].flatMap(({ open }) => [...open.values()]));
+      this.#repeats.lost(() => this.#openRequests);
       options.lost?.();
       this.#served?.(undefined, this.failure);
       this.#reviewRoute();
@@ -158,8 +167,7 @@ export class RemoteGateway implements Gateway {
   }
 
   get route(): Route {
-    if (this.view?.isReady !== true) return 'down';
-    for (const { isAttached } of this.#sessions.values()) if (!isAttached) return 'down';
+    if (this.view?.isReady !== true || this.#isAttaching) return 'down';
     return this.#reportedBlockage === undefined ? 'open' : 'disk-full';
   }
 
@@ -241,10 +249,10 @@ export class RemoteGateway implements Gateway {
   submit(request: SessionRequest): void {
     const session = this.#sessions.get(request.session);
     if (session === undefined) return;
-    session.open.set(request.sequence, request);
+    session.open.set(request.sequence, { request, number: ++this.#submissions, cancel: undefined });
     const target = request.kind === 'cancel' ? session.open.get(request.target) : undefined;
-    if (target !== undefined) this.#cancels.set(target, request.sequence);
-    if (session.isAttached) this.#sendRequest(request);
+    if (target !== undefined) target.cancel = request.sequence;
+    if (!this.#isAttaching) this.#sendRequest(request);
     this.#connection.requested();
   }
 
@@ -267,7 +275,7 @@ export class RemoteGateway implements Gateway {
     if (known === undefined) return;
     known.unacknowledgedBeat = undefined;
     known.closesWith ??= isLost ? 'abandon' : 'end';
-    if (known.isAttached) this.#sendEnd(known);
+    if (!this.#isAttaching) this.#sendEnd(known);
   }
 
   watchHold(session: SessionId, hold: HoldName): void {
@@ -299,6 +307,14 @@ export class RemoteGateway implements Gateway {
     this.#administration.administer(request, done);
   }
 
+  /** Those of all sessions, in the order in which they were made. */
+  get #openRequests(): readonly SessionRequest[] {
+    return [...this.#sessions.values()]
+      .flatMap(({ open }) => [...open.values()])
+      .sort((one, other) => one.number - other.number)
+      .map(({ request }) => request);
+  }
+
   get #timeLeftMs(): number {
     const now = this.#clock.now();
     const deadlines = [...this.#sessions.values()]
@@ -322,6 +338,7 @@ export class RemoteGateway implements Gateway {
   #dismissed(failure: Failure): void {
     const [sessions, openings] = [[...this.#sessions.values()], [...this.#openings.values()]];
     this.#sessions.clear();
+    this.#isAttaching = false;
     this.#openings.clear();
     this.#queries.failAll(failure);
     for (const { listener } of sessions) listener.ended('unknown');
@@ -333,6 +350,7 @@ export class RemoteGateway implements Gateway {
     this.#administration.connected();
     const ended = isOtherCluster ? [...this.#sessions.values()] : [];
     for (const { id } of ended) this.#sessions.delete(id);
+    this.#isAttaching = this.#sessions.size > 0;
     // Attach existing sessions before new ones are opened: the node closes the connection if it has no room to attach
     // one.
     for (const session of this.#sessions.values()) {
@@ -373,6 +391,7 @@ export class RemoteGateway implements Gateway {
         const session = this.#sessions.get(message.session);
         this.#sessions.delete(message.session);
         this.#repeats.settled(message.session);
+        this.#resumeIfAttached();
         // If the answer to the close was lost with its connection, the next node does not know the session.
         const end = message.end === 'unknown' && session?.isEndSent === true ? 'closed' : message.end;
         session?.listener.ended(end, message.by);
@@ -410,15 +429,23 @@ export class RemoteGateway implements Gateway {
     if (session === undefined) return;
     session.isAttached = true;
     if (session.unacknowledgedBeat !== undefined) this.beat(id, session.unacknowledgedBeat);
-    for (const request of session.open.values()) {
+    this.#resumeIfAttached();
+    for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });
+    this.#reviewRoute();
+  }
+
+  /** Waits for all sessions, because a write in one must stay ahead of the release of its guard in another. */
+  #resumeIfAttached(): void {
+    if (!this.#isAttaching || [...this.#sessions.values()].some(({ isAttached }) => !isAttached)) return;
+    this.#isAttaching = false;
+    for (const request of this.#openRequests) {
+      const { session, sequence } = request;
       const answer = answerToMalformed(request);
       this.#repeats.repeated(request, this.view?.nodeId);
       if (answer === undefined) this.#sendRequest(request);
-      else this.#clock.soon(() => this.#answered({ kind: 'answer', session: id, sequence: request.sequence, answer }));
+      else this.#clock.soon(() => this.#answered({ kind: 'answer', session, sequence, answer }));
     }
-    for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });
-    this.#sendEnd(session);
-    this.#reviewRoute();
+    for (const session of this.#sessions.values()) this.#sendEnd(session);
   }
 
   #acknowledged(id: SessionId, counter: number): void {
@@ -451,9 +478,9 @@ export class RemoteGateway implements Gateway {
     const timer = this.#clock.after(waitMs, () => {
       this.#delayed.delete(timer);
       const known = this.#sessions.get(session);
-      const request = known?.open.get(sequence);
-      if (known?.isAttached !== true || request === undefined) return;
-      const cancel = this.#cancels.get(request);
+      const submitted = known?.open.get(sequence);
+      if (this.#isAttaching || known === undefined || submitted === undefined) return;
+      const { request, cancel } = submitted;
       if (cancel !== undefined && known.open.has(cancel)) this.#repeatLater(session, sequence, laterMs);
       else this.#sendRequest(request);
     });
@@ -512,7 +539,7 @@ class RemoteSession {
   /** When the newest acknowledged one was made. It only paces the dials: `SessionLiveness` has the exact deadline. */
   confirmedAt: number;
   /** Requests without a final answer, in the order in which they were made. */
-  readonly open: ChurnMap<Sequence, SessionRequest> = new ChurnMap();
+  readonly open: ChurnMap<Sequence, Submitted> = new ChurnMap();
   /** By token: holds whose handles listen for `contended`. */
   readonly watched: Map<number, HoldName> = new Map();
   /** Whether the session is attached to the node that serves this client. */

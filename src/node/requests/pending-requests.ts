@@ -29,6 +29,8 @@ import { type Lane, RequestLanes } from './request-lanes.ts';
 /** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
 export interface PendingRequest {
   command: Command;
+  /** Higher for a request that came to this node later. */
+  readonly number: number;
   /**
    * When to send it again. `Infinity` while it waits in its lane, and once the table has the request in a queue, so that
    * only the final answer is missing.
@@ -120,6 +122,9 @@ export class PendingRequests {
   /** Whether the table has executed the command `started` of this process. */
   #hasStarted = false;
   #outbox: PendingRequest[] = [];
+  /** Whether requests were put into the outbox session by session. */
+  #isOutboxUnordered = false;
+  #arrivals = 0;
   #beats: SessionHeartbeat[] = [];
   #openCount = 0;
   /** When the present leader last answered `no-space`. */
@@ -229,7 +234,7 @@ export class PendingRequests {
     if (attachment.lane === undefined || attachment.open.size === 0) attachment.lane = this.#lanes.of(sender);
     const known = attachment.open.get(request.sequence);
     if (known !== undefined) return this.#repeat(known, request, attachment.lane);
-    const pending = pendingOf(request, attachment.isResuming);
+    const pending = pendingOf(request, ++this.#arrivals, attachment.isResuming);
     this.#openCount += 1;
     attachment.open.set(request.sequence, pending);
     if (request.kind === 'cancel') this.#holdBackTarget(pending, attachment.open.get(request.target), attachment.lane);
@@ -304,7 +309,7 @@ export class PendingRequests {
     for (const pending of open.values()) {
       if (lane?.isWaiting(pending) !== true) continue;
       lane.remove(pending);
-      if (!isAcquire(pending.command)) this.#resend(pending);
+      if (!isAcquire(pending.command)) this.#resendInOrder(pending);
     }
     attachment.closeRequest = this.#issue({ kind: isLost ? 'abandon-session' : 'close', session });
   }
@@ -313,6 +318,8 @@ export class PendingRequests {
   takeOutbox(): readonly PendingRequest[] {
     this.#lanes.advance();
     const outbox = this.#outbox;
+    if (this.#isOutboxUnordered) outbox.sort((one, other) => one.number - other.number);
+    this.#isOutboxUnordered = false;
     this.#outbox = [];
     return outbox;
   }
@@ -323,7 +330,7 @@ export class PendingRequests {
    */
   retry(now: number, log: LogProgress): void {
     for (const pending of this.#unsettled()) {
-      if (pending.due <= now && !this.#isOnlySlow(pending, now, log)) this.#resend(pending);
+      if (pending.due <= now && !this.#isOnlySlow(pending, now, log)) this.#resendInOrder(pending);
     }
   }
 
@@ -343,7 +350,7 @@ export class PendingRequests {
   resendAll(): void {
     this.#noSpaceAt = undefined;
     for (const pending of this.#unsettled()) {
-      if (pending.due !== Number.POSITIVE_INFINITY) this.#resend(pending);
+      if (pending.due !== Number.POSITIVE_INFINITY) this.#resendInOrder(pending);
     }
     this.resendBeats();
   }
@@ -434,7 +441,7 @@ export class PendingRequests {
   }
 
   #issue(command: Command): PendingRequest {
-    const pending = pendingOf(command, false);
+    const pending = pendingOf(command, ++this.#arrivals, false);
     this.#resend(pending);
     return pending;
   }
@@ -445,6 +452,12 @@ export class PendingRequests {
     pending.mayBeRepeated = true;
     if (lane.isInProgress(pending)) this.#resend(pending);
     else if (!lane.isWaiting(pending)) lane.add(pending);
+  }
+
+  /** A process can have several sessions. A write in one must stay ahead of the release of its guard in another. */
+  #resendInOrder(pending: PendingRequest): void {
+    this.#isOutboxUnordered = true;
+    this.#resend(pending);
   }
 
   #resend(pending: PendingRequest): void {
@@ -554,8 +567,9 @@ export class PendingRequests {
   }
 }
 
-const pendingOf = (command: Command, mayBeRepeated: boolean): PendingRequest => ({
+const pendingOf = (command: Command, number: number, mayBeRepeated: boolean): PendingRequest => ({
   command,
+  number,
   due: Number.POSITIVE_INFINITY,
   attempts: 0,
   mayBeRepeated,

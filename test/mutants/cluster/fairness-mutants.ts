@@ -49,7 +49,7 @@ export const fairnessMutants: readonly Mutant[] = [
     id: 'lane-overtaken-by-close',
     guard: 'releases and writes that wait in a lane are sent before the close of their session',
     in: 'PendingRequests',
-    find: '      if (!isAcquire(pending.command)) this.#resend(pending);\n',
+    find: '      if (!isAcquire(pending.command)) this.#resendInOrder(pending);\n',
     plant: '',
     killer: lanes,
   },
