@@ -22,7 +22,7 @@ import { canRaiseTtl } from './losses/diagnosis.ts';
 import { LossLog } from './losses/loss-log.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
-import { nameOf, namesOf } from './requests/acquire-request.ts';
+import { namesOf, reentryOf } from './requests/acquire-request.ts';
 import { afterDeliveries } from './requests/after-deliveries.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
 import type { PendingCall, TerminationCause } from './requests/reply-handler.ts';
@@ -31,6 +31,7 @@ import { openCallsMax, RequestLimits } from './sending/request-limits.ts';
 import { SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
 import { marginOf } from './session-liveness.ts';
+import { SessionTurnover } from './session-turnover.ts';
 import { StateChanges } from './state-changes.ts';
 import { UnreportedLosses } from './unreported-losses.ts';
 
@@ -44,14 +45,9 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
   readonly isShared?: boolean | undefined;
   /** Logs losses, and that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
+  /** See `SessionTurnover`. The simulator lowers it, because its processes make few calls. */
+  readonly pinnedMax?: number | undefined;
 }
-
-/**
- * While a request is open, such as a long wait, the cluster keeps its answers to all later requests of the same
- * session. When a session has this many, which is far below the cluster's limit, new requests use another session. That
- * is an earlier session if one has room again, so that many long waits do not need a session each.
- */
-const spanMax = 8_192;
 
 const replacedCluster = 'the session ended: a new cluster has taken the place of the former one';
 
@@ -71,9 +67,12 @@ export class SessionPool implements OutageSource {
   readonly #limits: RequestLimits;
   /** Sessions that may still exist in the cluster. */
   readonly #known = new Set<Session>();
+  readonly #turnover: SessionTurnover;
   #current: Session | undefined;
   /** Whether that has just been opened for requests that wait. They use it even if its first deadline has passed. */
   #isFresh = false;
+  /** Open or opening. It will take the place of the current session, which is used until then. */
+  #successor: Session | undefined;
   /** Makes the error for new requests. Set once the node or client is closed or has failed. */
   #refusal: ((outcome: LockOutcome) => LockError | RangeError) | undefined;
   #whenGone: (() => void) | undefined;
@@ -103,6 +102,7 @@ export class SessionPool implements OutageSource {
     if (gateway.inbox !== undefined) gateway.inbox.changes = changes;
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
+    this.#turnover = new SessionTurnover(clock, options.pinnedMax);
     this.#losses = new LossLog({ clock, changes, logger, label });
     const sessionFor = ({ body }: { readonly body: RequestBody }): RequestSession | undefined =>
       this.#openOrNone(this.#sessionFor(body));
@@ -327,10 +327,10 @@ export class SessionPool implements OutageSource {
 
   /** A reentrant acquire must use the session that has the owner's hold, even if new requests use another one. */
   #enteredBy(body: RequestBody): Grant | undefined {
-    const request = body.kind === 'guarded' ? body.request : body;
-    if (request.kind !== 'acquire-all' || !request.reenters || request.owner === undefined) return undefined;
+    const reentry = reentryOf(body);
+    if (reentry === undefined) return undefined;
     for (const { isOpen, grants } of this.#known) {
-      const grant = isOpen ? grants.heldBy(request.owner, nameOf(request)) : undefined;
+      const grant = isOpen ? grants.heldBy(reentry.owner, reentry.name) : undefined;
       if (grant !== undefined) return grant;
     }
     return undefined;
@@ -365,7 +365,14 @@ export class SessionPool implements OutageSource {
   }
 
   #sessionFor(body: RequestBody): RequestSession | undefined {
-    return this.#enteredBy(body)?.session ?? this.#usable();
+    return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#usable();
+  }
+
+  /** A reentrant acquire follows an open request that may give its owner the lock. In another session, it would wait for that owner. */
+  #entering(body: RequestBody): Session | undefined {
+    const reentry = reentryOf(body);
+    if (reentry === undefined) return undefined;
+    return [...this.#known].find((each) => this.#isFit(each) && each.grants.isRequestedBy(reentry.owner, reentry.name));
   }
 
   /** Returns the session if it is open. Without one, it opens one. */
@@ -431,32 +438,52 @@ export class SessionPool implements OutageSource {
       if (current.isIdle) current.finish('deadline', 'no heartbeat was acknowledged in time');
       else current.check();
     }
-    if (current?.isOpen === true && (current.requests.span >= spanMax || current.wasSuspendedTooLong)) {
-      this.#current = undefined;
-      current.retire();
+    if (current?.isOpen === true) {
+      if (this.#isFit(current)) this.#prepareSuccessor(current);
+      else this.#leave(current);
     }
+    if (this.#current !== current) return this.#usable();
     this.#current ??= this.#former();
     return this.#current;
   }
 
-  /**
-   * A retired session that is still open, because something is held or awaited in it, and has at least half of its room
-   * free.
-   */
-  #former(): Session | undefined {
-    for (const session of this.#known) {
-      if (!session.isOpen || session.requests.span > spanMax / 2 || session.wasSuspendedTooLong) continue;
-      if (!this.#isRetiring) session.reinstate();
-      return session;
-    }
-    return undefined;
+  /** Whether the session can take further requests. */
+  #isFit(session: Session): boolean {
+    return session.isOpen && this.#turnover.hasRoom(session.requests) && !session.wasSuspendedTooLong;
   }
 
-  #open(): void {
+  /** If a wait pins many answers, new requests move to another session. No call waits for its opening, or fails with it. */
+  #prepareSuccessor(current: Session): void {
+    if (this.#successor !== undefined || this.#isRetiring || this.#refusal !== undefined) return;
+    if (!this.#turnover.leavesEarly(current.requests, this.#known.size)) return;
+    this.#successor = this.#former();
+    if (this.#successor === undefined) this.#open('successor');
+    else this.#leave(current);
+  }
+
+  #leave(current: Session | undefined): void {
+    this.#promoteSuccessor();
+    current?.retire();
+  }
+
+  #promoteSuccessor(): void {
+    this.#current = this.#successor;
+    this.#successor = undefined;
+  }
+
+  /** A retired session that is still open, because something is held or awaited in it, and that keeps few answers. */
+  #former(): Session | undefined {
+    const session = [...this.#known].find((each) => this.#isFit(each) && this.#turnover.returnsTo(each.requests));
+    if (!this.#isRetiring) session?.reinstate();
+    return session;
+  }
+
+  #open(role: 'current' | 'successor' = 'current'): void {
     const { gateway, clock, random, ttlMs, label, isHome } = this.#options;
     const session: Session = new Session(this.#deps, {
       over: () => {
-        if (this.#current === session) this.#current = undefined;
+        if (this.#successor === session) this.#successor = undefined;
+        if (this.#current === session) this.#promoteSuccessor();
         this.#deps.changes.tell(() => this.#openIfNeeded());
         this.#notifyIfIdle();
       },
@@ -465,24 +492,29 @@ export class SessionPool implements OutageSource {
         this.#notifyIfGone();
       },
     });
-    this.#current = session;
+    if (role === 'current') this.#current = session;
+    else this.#successor = session;
     this.#known.add(session);
-    const askedAt = clock.now();
+    const [askedAt, askedIn] = [clock.now(), gateway.clusterId];
     gateway.open({ nonce: lapsingNonce(random.hex(16)), ttlMs, label, isHome }, session.listener, (outcome) =>
       this.#deps.changes.make(() => {
         if (!outcome.ok) return this.#notOpened(session, outcome.failure);
-        this.#sends.sessionOpened(askedAt);
-        this.#opened(session, outcome.session);
+        if (session !== this.#successor) this.#sends.sessionOpened(askedAt);
+        this.#opened(session, outcome.session, askedIn);
       }),
     );
   }
 
-  #opened(session: Session, id: SessionId): void {
+  #opened(session: Session, id: SessionId, askedIn: string | undefined): void {
     session.begin(id);
     if (this.#refusal !== undefined) return session.finish('closed', 'this node or client was closed');
     // A fleet can delay a session for longer than it takes to lapse, and its age counts from the request.
     const { fleetTtlMs = Number.POSITIVE_INFINITY, clusterId } = this.#options.gateway;
     if (session.heartbeatAgeMs > fleetTtlMs / 2) return session.finish('closed', 'it was opened too late');
+    if (session === this.#successor) {
+      const isUseless = this.#isRetiring || askedIn !== clusterId || !session.isSure;
+      return isUseless ? session.finish('closed', 'it was not needed any more') : this.#leave(this.#current);
+    }
     const replaced = (): LockError => new SessionExpiredError(replacedCluster, { outcome: 'unknown' });
     this.#isFresh = true;
     this.#sends.refuse((each) => ((this.#askedIn.get(each) ?? clusterId) === clusterId ? undefined : replaced));
@@ -499,9 +531,12 @@ export class SessionPool implements OutageSource {
   }
 
   #notOpened(session: Session, failure: Failure): void {
-    this.#current = undefined;
     this.#known.delete(session);
-    this.#sends.refuse(() => (outcome) => errorFor(failure, { outcome }));
+    if (session === this.#successor) this.#successor = undefined;
+    else {
+      this.#current = undefined;
+      this.#sends.refuse(() => (outcome) => errorFor(failure, { outcome }));
+    }
     this.#notifyIfIdle();
     this.#notifyIfGone();
   }

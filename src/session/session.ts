@@ -139,7 +139,7 @@ export class Session implements AcquiringSession {
   }
 
   /** How many requests have no final outcome yet, and how many answers the cluster has to keep. */
-  get requests(): Pick<SequenceTracker, 'open' | 'span'> {
+  get requests(): Pick<SequenceTracker, 'open' | 'span' | 'pinned'> {
     return this.#sequences;
   }
 
@@ -189,7 +189,7 @@ export class Session implements AcquiringSession {
       else handler.over(this.#termination);
       return 0;
     }
-    const sequence = this.#sequences.next();
+    const sequence = this.#sequences.next(body);
     this.#handlers.set(sequence, handler);
     this.deps.gateway.submit(requestOf(body, this.#id, { sequence, mark: this.#sequences.mark }));
     return sequence;
@@ -309,6 +309,7 @@ export class Session implements AcquiringSession {
     const handler = this.#handlers.get(sequence);
     if (handler === undefined) return;
     this.deps.sends.answered(handler);
+    this.#sequences.queue(sequence);
     handler.queued?.();
   }
 

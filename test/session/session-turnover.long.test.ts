@@ -1,7 +1,12 @@
-import { describe, expect, it } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
+import { defaultTableLimits } from '../../src/commands/index.ts';
+import { SequenceTracker } from '../../src/session/requests/sequence-tracker.ts';
 import { acquireParams } from '../acquire-params.ts';
-import type { VirtualClock } from '../api/virtual-clock.ts';
-import { type Process, simulatedProcesses } from './process.ts';
+import { VirtualClock } from '../api/virtual-clock.ts';
+import { runs } from '../linearizability/runs.ts';
+import { InstantCluster } from './instant-cluster.ts';
+import { Process, simulatedProcesses } from './process.ts';
 
 const busyNames = Array.from({ length: 50 }, (_, at) => `busy/${at}`);
 
@@ -100,20 +105,19 @@ describe('a session with a request that stays open', () => {
     const a = process();
     clock.pass(10);
     const early = a.acquire('first');
-    work(clock, a, 4_000);
     a.acquire('second');
     work(clock, a, 200);
     a.acquire('third');
     const own = cluster.table.views.sessions().length - 3;
 
-    first?.hold.release(() => undefined);
+    for (const each of [first, second]) each?.hold.release(() => undefined);
     clock.pass(10);
     work(clock, a, 4_200);
     const later = cluster.table.views.sessions().length - 3;
 
     expect([own, later]).toEqual([2, 2]);
     expect(early.summary).toBe('granted');
-    expect([second, third].map((each) => each?.hold.isHeld)).toEqual([true, true]);
+    expect(third?.hold.isHeld).toBe(true);
   });
 
   it('that was rotated out counts toward the limit of open requests per process', () => {
@@ -132,4 +136,154 @@ describe('a session with a request that stays open', () => {
 
     expect(next.summary).toBe('failed:OVERLOADED');
   });
+});
+
+/** A process beside another one that holds the lock `long`. */
+function besideHolder(sessionsMax = 1_000) {
+  const clock = new VirtualClock();
+  const limits = { table: { ...defaultTableLimits, sessionsMax } };
+  const cluster = new InstantCluster(['a'], { time: clock.time, limits });
+  const holder = new Process(cluster, clock).acquire('long');
+  clock.pass(10);
+  const answers = (): number => [...cluster.table.canonicalRows()].filter(({ key }) => key.startsWith('x')).length;
+  /** How many sessions the process has had, if its newest still exists. */
+  const opened = (): number => Math.max(...cluster.table.views.sessionIds()) - 1;
+  return { clock, cluster, holder, answers, opened, a: new Process(cluster, clock) };
+}
+
+describe('a long wait', () => {
+  it('keeps few answers of later calls in the table', () => {
+    const { clock, a, answers, opened } = besideHolder();
+    a.acquire('long');
+
+    work(clock, a, 1_000);
+
+    // This includes the 100 calls of the round in which the next session is opened.
+    expect(answers()).toBeLessThan(400);
+    expect(opened()).toBe(2);
+  });
+
+  it('counts the values of later calls by their size', () => {
+    const sequences = new SequenceTracker();
+    const publish = { kind: 'publish', name: 'x', token: 1, value: 'v'.repeat(25_600), keepMs: 0 } as const;
+    sequences.settle(sequences.next(publish));
+    sequences.queue(sequences.next());
+    const before = sequences.pinned;
+
+    sequences.settle(sequences.next(publish));
+
+    expect(sequences.pinned - before).toBe(101);
+  });
+
+  it('shares a few sessions with a thousand others', () => {
+    const { clock, a, opened } = besideHolder();
+
+    for (let round = 0; round < 50; round += 1) {
+      for (let wait = 0; wait < 20; wait += 1) a.acquire('long');
+      work(clock, a, 100);
+      clock.pass(5_000);
+    }
+
+    expect(opened()).toBeLessThanOrEqual(14);
+  });
+
+  it('keeps few answers beside eight others that began at different times', () => {
+    const { clock, a, answers } = besideHolder();
+    for (let wait = 0; wait < 9; wait += 1) {
+      a.acquire('long');
+      work(clock, a, 200);
+      clock.pass(10_000);
+    }
+
+    work(clock, a, 4_200);
+
+    expect(answers()).toBeLessThan(9 * 400);
+  });
+
+  it('delays no call while the next session is being opened', () => {
+    const { clock, a } = besideHolder();
+    a.acquire('long');
+    const open = vi.spyOn(a.gateway, 'open').mockImplementation(() => undefined);
+    work(clock, a, 200);
+
+    a.acquire('next');
+
+    expect([open.mock.calls.length, a.pool.unsentRequests]).toEqual([1, 0]);
+  });
+
+  it('fails no call if the cluster has no room for another session', () => {
+    const { clock, a, opened } = besideHolder(2);
+    a.acquire('long');
+
+    expect(() => work(clock, a, 500)).not.toThrow();
+    expect(opened()).toBe(1);
+  });
+
+  it('does not separate the overlapping reentrant acquires of an owner', () => {
+    const { clock, a, holder } = besideHolder();
+    const parts = [{ name: 'long', mode: 'X', permits: 1, limit: 0 }] as const;
+    const params = acquireParams({
+      name: 'long',
+      parts,
+      owner: 'ann',
+      reenters: true,
+      waits: true,
+      limitMs: undefined,
+    });
+    const outcomes: string[] = [];
+    a.pool.acquire(params, ({ kind }) => outcomes.push(kind));
+    work(clock, a, 200);
+
+    holder.hold.release(() => undefined);
+    a.pool.acquire(params, ({ kind }) => outcomes.push(kind));
+    clock.pass(10);
+
+    expect(outcomes).toEqual(['granted', 'granted']);
+  });
+
+  it('is granted in its turn or never, and leaves nothing behind, through changes of session and lost connections', () => {
+    const step = fc.constantFrom('wait', 'wait', 'brief wait', 'work', 'work', 'cut', 'heal', 'heal');
+    let changes = 0;
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 20 }), (steps) => {
+        const { clock, cluster, a, holder, opened } = besideHolder();
+        const granted: number[] = [];
+        const use = (name: string, limitMs?: number, work?: () => void): unknown =>
+          a.pool.acquire(acquireParams({ name, waits: true, limitMs }), (outcome) => {
+            if (outcome.kind !== 'granted') return;
+            work?.();
+            outcome.hold.release(() => undefined);
+          });
+        for (const [at, each] of steps.entries()) {
+          if (each === 'work') for (const name of busyNames) use(name);
+          else if (each === 'cut' || each === 'heal') a.gateway[each]();
+          else use('long', each === 'wait' ? undefined : 100, () => granted.push(at));
+          clock.pass(20);
+        }
+        a.gateway.heal();
+        clock.pass(1_000);
+        changes += opened() - 1;
+        holder.hold.release(() => undefined);
+        clock.pass(1_000);
+
+        expect(granted).toEqual(steps.flatMap((each, at) => (each === 'wait' ? [at] : [])));
+        expect(cluster.table.views.counts()).toMatchObject({ holds: 0, waiters: 0 });
+        expect(cluster.table.views.counts().sessions).toBeLessThanOrEqual(2);
+      }),
+      { numRuns: runs(25) },
+    );
+
+    expect(changes).toBeGreaterThan(12);
+  });
+});
+
+it('a busy process with many short waits opens few sessions', () => {
+  const { clock, a, opened } = besideHolder();
+
+  for (let round = 0; round < 20; round += 1) {
+    a.acquire('long', { limitMs: 40 });
+    work(clock, a, 200);
+  }
+
+  expect(opened()).toBeLessThanOrEqual(3);
 });

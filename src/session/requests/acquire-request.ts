@@ -1,4 +1,4 @@
-import type { Part, PlainBody } from '../../commands/index.ts';
+import type { Part, PlainBody, RequestBody } from '../../commands/index.ts';
 
 /** Asks for one lock, for several at once, for a lock that others hold, or for a hold that is transferred. */
 export type AcquireRequest = Extract<PlainBody, { readonly kind: 'acquire' | 'acquire-all' | 'steal' | 'take-over' }>;
@@ -28,3 +28,10 @@ export const nameOf = (request: AcquireRequest): string =>
 
 export const namesOf = (request: AcquireRequest): readonly string[] =>
   request.kind === 'acquire-all' ? request.parts.map(({ name }) => name) : [request.name];
+
+/** The lock that a reentrant acquire can enter again, with its owner. Undefined for any other request. */
+export function reentryOf(body: RequestBody): { readonly owner: string; readonly name: string } | undefined {
+  const request = body.kind === 'guarded' ? body.request : body;
+  if (request.kind !== 'acquire-all' || !request.reenters || request.owner === undefined) return undefined;
+  return { owner: request.owner, name: nameOf(request) };
+}
