@@ -228,6 +228,11 @@ export class LevelDbStore implements Store {
     if (this.#failure === undefined) this.#directory.start((error) => lost(this.#fail(error)));
   }
 
+  /** Checks the directory once, also after the store has closed and its own threads have ended. Never rejects. */
+  findLoss(): Promise<Error | undefined> {
+    return this.#known.findLoss(poolFiles);
+  }
+
   quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = new StorageError('CORRUPT_STORAGE', reason);

@@ -49,15 +49,15 @@ export class KnownFiles {
   }
 
   /** Compares each file with the first answer for it, and names the last one that differs. Never rejects. */
-  async findLoss(): Promise<StorageError | undefined> {
+  async findLoss(files: FileIds = this.#files): Promise<StorageError | undefined> {
     let loss: StorageError | undefined;
-    for (const path of this.#ids.keys()) loss = (await this.#lossOf(path)) ?? loss;
+    for (const path of this.#ids.keys()) loss = (await this.#lossOf(path, files)) ?? loss;
     return loss;
   }
 
-  async #lossOf(path: string): Promise<StorageError | undefined> {
+  async #lossOf(path: string, files: FileIds): Promise<StorageError | undefined> {
     try {
-      const id = await this.#files.fileId(path);
+      const id = await files.fileId(path);
       if (this.#ids.get(path) === undefined) this.#ids.set(path, id);
       return id === this.#ids.get(path) ? undefined : this.#loss('replaced', path, 'another file');
     } catch (error) {

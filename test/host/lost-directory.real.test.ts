@@ -1,9 +1,10 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Holdfast, type HoldfastNode, type LockHandle } from '../../src/index.ts';
 import { readIdentity } from '../../storage/directory/identity.ts';
 import { layoutOf } from '../../storage/directory/layout.ts';
+import { LevelDbStore } from '../../storage/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { quick } from '../support/quick.ts';
@@ -201,41 +202,56 @@ test('two nodes of three go on with their locks when the directory of the third 
   expect([a.status().role, await kept.verify(), await c.tryAcquireLock('kept')]).toEqual(['failed', true, null]);
 });
 
+async function expectNewMemberAfter(accident: (path: string) => unknown): Promise<void> {
+  using directory = temporaryDirectory();
+  const at = (path: string): string => join(directory.path, path);
+  for (const release of ['one', 'two']) mkdirSync(at(release));
+  symlinkSync('one', at('current'));
+  const founders = await threeAddresses();
+  const options = {
+    ...quick,
+    founders,
+    insecure: true,
+    sessionTtl: 10_000,
+    readyTimeout: 50_000,
+    logger: recordingLogger().logger,
+  };
+  const start = (nodeId: keyof typeof founders) =>
+    Holdfast.open({ ...options, join: 'auto', nodeId, listen: founders[nodeId], dataDir: at(`current/${nodeId}`) });
+  const processes = await Promise.all([start('a'), start('b'), start('c')]);
+  await using a = processes[0];
+  await using b = processes[1];
+  await using _c = processes[2];
+  const handle = await a.acquireLock('job');
+  await until('a votes', () => a.role === 'voter');
+  const before = await readIdentity(layoutOf(at('one/a')), { nodeId: 'a', levelMax: Number.POSITIVE_INFINITY });
+
+  symlinkSync('two', at('next'));
+  renameSync(at('next'), at('current'));
+  await accident(at('one/a'));
+
+  await until('its node has stopped', () => a.role === 'client');
+  await until('it hosts a node again', () => a.role !== 'client');
+  const after = await readIdentity(layoutOf(at('one/a')), { nodeId: 'a', levelMax: Number.POSITIVE_INFINITY });
+  expect(after?.clusterId).toBe(before?.clusterId);
+  expect(after?.incarnation).not.toBe(before?.incarnation);
+  expect([await handle.verify(), await b.tryAcquireLock('job'), readdirSync(at('two'))]).toEqual([true, null, []]);
+}
+
 test.each(['deleted', 'replaced file by file, as by rsync'])(
   'a process of a fleet keeps its lock, and returns as a new member behind a moved link, if its directory is %s',
-  async (accident) => {
-    using directory = temporaryDirectory();
-    const at = (path: string): string => join(directory.path, path);
-    for (const release of ['one', 'two']) mkdirSync(at(release));
-    symlinkSync('one', at('current'));
-    const founders = await threeAddresses();
-    const options = {
-      ...quick,
-      founders,
-      insecure: true,
-      sessionTtl: 10_000,
-      readyTimeout: 50_000,
-      logger: recordingLogger().logger,
-    };
-    const start = (nodeId: keyof typeof founders) =>
-      Holdfast.open({ ...options, join: 'auto', nodeId, listen: founders[nodeId], dataDir: at(`current/${nodeId}`) });
-    const processes = await Promise.all([start('a'), start('b'), start('c')]);
-    await using a = processes[0];
-    await using b = processes[1];
-    await using _c = processes[2];
-    const handle = await a.acquireLock('job');
-    await until('a votes', () => a.role === 'voter');
-    const before = await readIdentity(layoutOf(at('one/a')), { nodeId: 'a', levelMax: Number.POSITIVE_INFINITY });
+  (accident) => expectNewMemberAfter((path) => accidents[accident]?.(path)),
+);
 
-    symlinkSync('two', at('next'));
-    renameSync(at('next'), at('current'));
-    accidents[accident]?.(at('one/a'));
+it.skipIf(process.platform === 'win32')(
+  'a process of a fleet refuses a copy even if another error stops its node first',
+  async () => {
+    using watch = vi.spyOn(LevelDbStore.prototype, 'watchDirectory').mockImplementation(() => undefined);
 
-    await until('its node has stopped', () => a.role === 'client');
-    await until('it hosts a node again', () => a.role !== 'client');
-    const after = await readIdentity(layoutOf(at('one/a')), { nodeId: 'a', levelMax: Number.POSITIVE_INFINITY });
-    expect(after?.clusterId).toBe(before?.clusterId);
-    expect(after?.incarnation).not.toBe(before?.incarnation);
-    expect([await handle.verify(), await b.tryAcquireLock('job'), readdirSync(at('two'))]).toEqual([true, null, []]);
+    await expectNewMemberAfter(async (path) => {
+      accidents['replaced file by file, as by rsync']?.(path);
+      const losses = await Promise.all(watch.mock.contexts.map((store) => (store as LevelDbStore).findLoss()));
+      watch.mock.calls[losses.findIndex(Boolean)]?.[0](new Error('a write has failed'));
+    });
   },
 );

@@ -206,16 +206,22 @@ const foundAfterLoss: Failure = {
 /** After a node has lost its data, the next one must be blank. On an earlier copy, it would have forgotten votes and entries. */
 function starterOf(settings: JoiningSettings, dataDir: Promise<string>): JoiningProcessDeps['start'] {
   let mustBeBlank = false;
+  let lastCheck: Promise<void> | undefined;
   return (how, failed, done) => {
     const founds = how.kind === 'found';
     const members = founds ? settings.founders : { ...settings.founders, ...how.members };
     // The node runs before its port is bound, and can fail then. The process can stop it only once it has got it.
-    let isHandedOver = false;
+    let handedOver: NodeHost | undefined;
     const failedLater = (failure: Failure): void => {
       mustBeBlank ||= saysDataIsLost(failure.text);
-      if (isHandedOver) failed(failure);
+      // A write can fail because of a loss before the regular check has found that loss.
+      lastCheck = handedOver?.findLoss().then((loss) => {
+        mustBeBlank ||= loss !== undefined && saysDataIsLost(loss.message);
+      });
+      if (handedOver !== undefined) failed(failure);
     };
     const start = async (): Promise<NodeHost | undefined> => {
+      await lastCheck;
       // The health port belongs to the process, and outlives its nodes.
       const forNode = { ...settings.node({ founds, members }), dataDir: await dataDir, healthListen: undefined };
       const lock = await lockFor(forNode);
@@ -233,7 +239,7 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
           mustBeBlank = false;
         });
         done({ ok: true, node });
-        isHandedOver = true;
+        handedOver = node;
         if (node.stoppedBy !== undefined) failed(node.stoppedBy);
       },
       (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
@@ -248,7 +254,7 @@ function whenMember(node: NodeHost, done: () => void): void {
     endWatch();
     done();
   };
-  const endWatch = node.runtime.watchStatus(check);
+  const endWatch = node.serving.watchStatus(check);
   check();
 }
 

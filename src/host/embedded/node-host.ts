@@ -78,6 +78,7 @@ export class NodeHost implements Host {
   readonly gateway: Gateway;
   readonly serving: ServerNode;
   readonly #settings: NodeSettings;
+  readonly #store: LevelDbStore;
   readonly #owner: NodeOwner;
   readonly #service: LockService;
   readonly #health: Health | undefined;
@@ -113,20 +114,21 @@ export class NodeHost implements Host {
     const checkups = new HostCheckups({ settings, clock, listen, loopDelays: this.#watch.delays });
     const hasTls = settings.tls !== undefined;
     this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.serving });
+    this.#store = new LevelDbStore({
+      dataDir,
+      nodeId,
+      levelMax: knownLevels.max,
+      lock: { close: () => this.#unlock(parts) },
+      files: parts.files,
+      onLogMove: settings.application?.onLogMove,
+      after: (ms, fire) => clock.after(ms, fire),
+      reserveBytes: nodeLimits(settings).diskFreeBytesMin,
+      postponed: (reason) => logger.warn({}, reason),
+    });
     const runtime = new Runtime({
       nodeId,
       isShared: settings.shared,
-      store: new LevelDbStore({
-        dataDir,
-        nodeId,
-        levelMax: knownLevels.max,
-        lock: { close: () => this.#unlock(parts) },
-        files: parts.files,
-        onLogMove: settings.application?.onLogMove,
-        after: (ms, fire) => clock.after(ms, fire),
-        reserveBytes: nodeLimits(settings).diskFreeBytesMin,
-        postponed: (reason) => logger.warn({}, reason),
-      }),
+      store: this.#store,
       chainOf,
       transport: (handlers) => this.#open(handlers),
       clock,
@@ -268,6 +270,11 @@ export class NodeHost implements Host {
   /** Like `shutDown`, for owners that also run in virtual time, and so cannot wait for a promise. */
   stop(leftMs: number, done: () => void): void {
     void this.shutDown(leftMs).then(done);
+  }
+
+  /** See `LevelDbStore`. */
+  findLoss(): Promise<Error | undefined> {
+    return this.#store.findLoss();
   }
 
   #onFailed(failure: Failure): void {
