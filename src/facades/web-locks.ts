@@ -49,7 +49,7 @@ export interface WebLock {
 export interface WebLockInfo {
   readonly name: string;
   readonly mode: WebLockMode;
-  /** Identifies the session. All locks and requests of one node or client have the same value. */
+  /** Identifies the session. A node or client usually has one, and gets another if it makes many calls during a long wait. */
   readonly clientId: string;
 }
 

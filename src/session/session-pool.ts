@@ -71,7 +71,7 @@ export class SessionPool implements OutageSource {
   #current: Session | undefined;
   /** Whether that has just been opened for requests that wait. They use it even if its first deadline has passed. */
   #isFresh = false;
-  /** Open or opening. It will take the place of the current session, which is used until then. */
+  /** It takes the place of the current session as soon as it is open. */
   #successor: Session | undefined;
   /** Makes the error for new requests. Set once the node or client is closed or has failed. */
   #refusal: ((outcome: LockOutcome) => LockError | RangeError) | undefined;
@@ -365,6 +365,9 @@ export class SessionPool implements OutageSource {
   }
 
   #sessionFor(body: RequestBody): RequestSession | undefined {
+    // The cluster refuses to end a session of the caller only if the request comes from that very session.
+    if (body.kind === 'end-session')
+      return [...this.#known].find(({ id, isOpen }) => isOpen && id === body.target) ?? this.#usable();
     return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#usable();
   }
 
@@ -372,7 +375,7 @@ export class SessionPool implements OutageSource {
   #entering(body: RequestBody): Session | undefined {
     const reentry = reentryOf(body);
     if (reentry === undefined) return undefined;
-    return [...this.#known].find((each) => this.#isFit(each) && each.grants.isRequestedBy(reentry.owner, reentry.name));
+    return [...this.#known].find((each) => this.#isFit(each) && each.ownerRequests.has(reentry.owner, reentry.name));
   }
 
   /** Returns the session if it is open. Without one, it opens one. */
@@ -412,10 +415,13 @@ export class SessionPool implements OutageSource {
   #stop(reason: 'closed' | 'failed', text: string, refuse: (outcome: LockOutcome) => LockError | RangeError): void {
     this.#refusal ??= refuse;
     this.#outage?.close();
+    // No call needs it, so the close does not wait for its opening.
+    if (this.#successor !== undefined) this.#known.delete(this.#successor);
     const { changes } = this.#deps;
     changes.make(() => {
       const sessions = [...this.#known];
       if (reason === 'closed') this.#sends.flush(sessions.findLast(({ isOpen }) => isOpen));
+      if (reason === 'closed') for (const session of sessions.slice(1)) session.withdrawSticky();
       for (const session of sessions) if (session.isOpen) session.finish(reason, text, refuse);
       this.#sends.refuse(() => refuse);
       for (const listener of this.#onStop) {

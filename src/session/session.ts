@@ -15,6 +15,7 @@ import type { LossReason } from '../errors.ts';
 import { errorFor, type SessionListener } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import type { AcquiringSession } from './acquire/acquisition.ts';
+import { OwnerRequests } from './acquire/owner-requests.ts';
 import { Grants } from './holds/grants.ts';
 import { againstOtherCluster, diagnose } from './losses/diagnosis.ts';
 import { EvidenceRecord } from './losses/evidence-record.ts';
@@ -53,6 +54,7 @@ const jumped: TerminationCause = {
 export class Session implements AcquiringSession {
   readonly deps: SessionDeps;
   readonly grants: Grants;
+  readonly ownerRequests: OwnerRequests = new OwnerRequests();
   readonly #lifecycle: SessionLifecycleListener;
   readonly #liveness: SessionLiveness;
   readonly #evidence: EvidenceRecord;
@@ -205,6 +207,12 @@ export class Session implements AcquiringSession {
       this.#deliver(target, isGrant ? { kind: 'granted', token: answer.token, grantedAt: 0 } : answer);
     });
     this.send({ kind: 'cancel', target }, handler);
+  }
+
+  /** Call it before several sessions close. The first could pass a lock to a sticky request of the next, and nobody would release it. */
+  withdrawSticky(): void {
+    for (const [target, { isSticky }] of [...this.#handlers])
+      if (isSticky === true) this.send({ kind: 'cancel', target });
   }
 
   park(request: ParkedRequest): void {

@@ -103,6 +103,37 @@ it('a client that reconnects attaches its existing sessions before it opens new 
   expect(sent.map(({ kind }) => kind).filter((kind) => kind !== 'ping')).toEqual(['query', 'attach', 'open']);
 });
 
+it.each([
+  [{ kind: 'attached', session: 8 }, ['8/1', '7/1', '8/2', '7/2', 'end']],
+  [{ kind: 'ended', session: 8, end: 'expired' }, ['7/1', '7/2', 'end']],
+] as const)('a client repeats the requests of all its sessions in their order, after %o', (last, expected) => {
+  const { gateway, sent, hear, accept, lose, pass } = setUp();
+  const submit = (session: number, sequence: number) =>
+    gateway.submit({ kind: 'acquire', session, sequence, mark: 0, name: 'x', mode: 'X', waits: true });
+  accept();
+  for (const id of [1, 2]) {
+    gateway.open({ nonce: `${id}`.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, listener, () => {});
+    hear({ kind: 'opened', id, session: 6 + id });
+  }
+  submit(8, 1);
+  submit(7, 1);
+  submit(8, 2);
+  lose();
+  accept();
+  sent.length = 0;
+
+  hear({ kind: 'attached', session: 7 });
+  submit(7, 2);
+  gateway.end(7, false);
+  pass(0);
+  hear(last);
+
+  const shown = sent.map((each) =>
+    each.kind === 'submit' ? `${each.request.session}/${each.request.sequence}` : each.kind,
+  );
+  expect(shown).toEqual(expected);
+});
+
 it('a client pings a silent node once, and again only after it has heard from it', () => {
   const { gateway, sent, hear, accept, pass } = setUp();
   const pings = (): number => sent.filter(({ kind }) => kind === 'ping').length;

@@ -211,6 +211,19 @@ describe('a long wait', () => {
     expect([open.mock.calls.length, a.pool.unsentRequests]).toEqual([1, 0]);
   });
 
+  it('does not delay a close while the next session is being opened', () => {
+    const { clock, a } = besideHolder();
+    a.acquire('long');
+    vi.spyOn(a.gateway, 'open').mockImplementation(() => undefined);
+    work(clock, a, 200);
+    const closed = vi.fn();
+
+    a.pool.close(closed);
+    clock.pass(10);
+
+    expect(closed).toHaveBeenCalledOnce();
+  });
+
   it('fails no call if the cluster has no room for another session', () => {
     const { clock, a, opened } = besideHolder(2);
     a.acquire('long');

@@ -11,6 +11,7 @@ import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
 import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
+import type { OwnerRequests } from './owner-requests.ts';
 import type { WaitSurveys } from './wait-survey.ts';
 
 export interface AcquireParams {
@@ -33,6 +34,7 @@ export type AcquireOutcome<H = Hold> = Granted<H> | NotGranted;
 
 export interface AcquiringSession extends RequestSession {
   readonly grants: Grants;
+  readonly ownerRequests: OwnerRequests;
   resumeParked(): void;
 }
 
@@ -79,6 +81,8 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   readonly #done: (outcome: AcquireOutcome<HoldView>) => void;
   /** Those of the last grant, one for each lock. */
   #reentries: readonly Reentry[] = none;
+  /** Those of the session in which it was last sent. */
+  #countedIn: OwnerRequests | undefined;
 
   /** `startedAt`: when the caller asked for the lock, on the monotonic clock. `done` is called once. */
   constructor(
@@ -106,6 +110,10 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   get needsTerms(): boolean {
     return this.request.kind === 'take-over';
+  }
+
+  get isSticky(): boolean {
+    return this.request.kind === 'acquire-all' && this.request.options?.sticky === true;
   }
 
   override get continuesWork(): boolean {
@@ -158,10 +166,18 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   protected override settled(): void {
     this.enters?.entering?.delete(this);
+    this.#countIn(undefined);
   }
 
-  protected override prepare({ grants }: AcquiringSession): void {
+  protected override prepare({ grants, ownerRequests }: AcquiringSession): void {
     grants.setOpen(this, true);
+    if (this.request.kind !== 'acquire') this.#countIn(ownerRequests);
+  }
+
+  #countIn(requests: OwnerRequests | undefined): void {
+    this.#countedIn?.count(this.request, -1);
+    this.#countedIn = requests;
+    requests?.count(this.request, 1);
   }
 
   protected receive(session: AcquiringSession, answer: Answer): void {

@@ -26,7 +26,7 @@ export class Grants implements GrantRegistry {
   readonly #enterable = new Map<string, Grant>();
   /** Grants without reentries, each with the last request that can have entered it. In the order of those requests. */
   readonly #remembered = new Map<Grant, Sequence>();
-  /** The open requests that can give an owner a hold, by `keyOf`. */
+  /** The open requests that can give a hold a limit or a delay, by `keyOf`. */
   readonly #open = new Map<string, Set<OpenRequest>>();
   /** How many views each owner holds. */
   readonly #heldByOwner = new ChurnMap<string, number>();
@@ -63,11 +63,6 @@ export class Grants implements GrantRegistry {
   /** Whether a take-over is open. Only its answer tells the terms of the hold, which its owner may have entered again already. */
   isTakingOver(name: string): boolean {
     return this.#open.has(keyOf(name, undefined));
-  }
-
-  /** Whether an open request may give this owner the lock, or may have done so already. */
-  isRequestedBy(owner: string, name: string): boolean {
-    return this.#open.has(keyOf(name, owner)) || this.isTakingOver(name);
   }
 
   /** Notes that a request was sent, or that it has its final answer. */
@@ -155,12 +150,13 @@ export class Grants implements GrantRegistry {
 }
 
 /** A take-over does not know the owner. Names have no control characters. */
-const keyOf = (name: string, owner: string | undefined): string => (owner === undefined ? name : `${name}\n${owner}`);
+export const keyOf = (name: string, owner: string | undefined): string =>
+  owner === undefined ? name : `${name}\n${owner}`;
 
 const noKeys: readonly string[] = [];
 
 function keysOf(request: AcquireRequest): readonly string[] {
   if (request.kind === 'take-over') return [keyOf(request.name, undefined)];
-  if (request.kind !== 'acquire-all' || request.owner === undefined) return noKeys;
+  if (request.kind !== 'acquire-all' || request.owner === undefined || request.options === undefined) return noKeys;
   return partsOf(request).map(({ name }) => keyOf(name, request.owner));
 }
