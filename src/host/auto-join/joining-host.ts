@@ -206,7 +206,13 @@ const foundAfterLoss: Failure = {
 /** After a node has lost its data, the next one must be blank. On an earlier copy, it would have forgotten votes and entries. */
 function starterOf(settings: JoiningSettings, dataDir: Promise<string>): JoiningProcessDeps['start'] {
   let mustBeBlank = false;
-  let lastCheck: Promise<void> | undefined;
+  let failedNode: NodeHost | undefined;
+  let checkAtFailure: Promise<void> | undefined;
+  // A restore can fail a write before the regular check has found it, and can go on until the next start.
+  const checkFiles = async (): Promise<void> => {
+    const loss = await failedNode?.findLoss();
+    mustBeBlank ||= loss !== undefined && saysDataIsLost(loss.message);
+  };
   return (how, failed, done) => {
     const founds = how.kind === 'found';
     const members = founds ? settings.founders : { ...settings.founders, ...how.members };
@@ -214,21 +220,21 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
     let handedOver: NodeHost | undefined;
     const failedLater = (failure: Failure): void => {
       mustBeBlank ||= saysDataIsLost(failure.text);
-      // A write can fail because of a loss before the regular check has found that loss.
-      lastCheck = handedOver?.findLoss().then((loss) => {
-        mustBeBlank ||= loss !== undefined && saysDataIsLost(loss.message);
-      });
-      if (handedOver !== undefined) failed(failure);
+      if (handedOver === undefined) return;
+      failedNode = handedOver;
+      checkAtFailure = checkFiles();
+      failed(failure);
     };
     const start = async (): Promise<NodeHost | undefined> => {
-      await lastCheck;
       // The health port belongs to the process, and outlives its nodes.
       const forNode = { ...settings.node({ founds, members }), dataDir: await dataDir, healthListen: undefined };
       const lock = await lockFor(forNode);
+      await Promise.all([checkAtFailure, checkFiles()]);
       if (mustBeBlank && (await memberDataIn(forNode.dataDir).catch(() => 'unreadable')) !== 'none') {
         await lock.close();
         return undefined;
       }
+      failedNode = undefined;
       return await NodeHost.start(forNode, lock, { failed: failedLater, metrics: () => undefined });
     };
     start().then(
@@ -240,7 +246,7 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
         });
         done({ ok: true, node });
         handedOver = node;
-        if (node.stoppedBy !== undefined) failed(node.stoppedBy);
+        if (node.stoppedBy !== undefined) failedLater(node.stoppedBy);
       },
       (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
     );

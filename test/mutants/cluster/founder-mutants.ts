@@ -303,7 +303,7 @@ export const founderMutants: readonly Mutant[] = [
     id: 'failure-before-binding-ignored',
     guard: 'a process that joins by itself learns that its node has failed before its port was bound',
     in: 'starterOf',
-    find: 'if (node.stoppedBy !== undefined) failed(node.stoppedBy);',
+    find: 'if (node.stoppedBy !== undefined) failedLater(node.stoppedBy);',
     plant: '',
     killer: { tests: ['test/api/provider/early-open.real.test.ts'] },
   },
