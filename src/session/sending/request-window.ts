@@ -103,9 +103,13 @@ export class RequestWindow {
     return length > few && head !== undefined && now - head.sentAt > timelyMsFor(this.#baseMsAt(now, gradualBaseMsMax));
   }
 
-  /** Whether requests are under way, and the last sign was that they are too many. */
+  /**
+   * Whether requests are under way, and either were too many at the last sign, or the cluster has become much slower. The latter
+   * holds no call back. But it is all that a process with few requests sees of an overload by others.
+   */
   get isCongested(): boolean {
-    return !this.#wasTimely && !this.isEmpty;
+    const { typicalMs, shortestMs } = this.#times;
+    return !this.isEmpty && (!this.#wasTimely || typicalMs > timelyMsFor(shortestMs));
   }
 
   /**
@@ -129,7 +133,7 @@ export class RequestWindow {
   }
 
   isLate({ sentAt }: Unanswered, now: number): boolean {
-    return now - sentAt > this.#timelyMs;
+    return now - sentAt > timelyMsFor(this.#times.shortestMs);
   }
 
   /** Whether the cluster owed an answer and gave none for most of the time from `since` on. */
