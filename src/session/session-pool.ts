@@ -365,10 +365,13 @@ export class SessionPool implements OutageSource {
   }
 
   #sessionFor(body: RequestBody): RequestSession | undefined {
-    // The cluster refuses to end a session of the caller only if the request comes from that very session.
-    if (body.kind === 'end-session')
-      return [...this.#known].find(({ id, isOpen }) => isOpen && id === body.target) ?? this.#usable();
-    return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#usable();
+    return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#endedBy(body) ?? this.#usable();
+  }
+
+  /** The cluster refuses to end a session of the caller only if the request comes from that very session. */
+  #endedBy(body: RequestBody): Session | undefined {
+    if (body.kind !== 'end-session') return undefined;
+    return [...this.#known].find(({ id, isOpen }) => isOpen && id === body.target);
   }
 
   /** A reentrant acquire follows an open request that may give its owner the lock. In another session, it would wait for that owner. */
@@ -420,8 +423,7 @@ export class SessionPool implements OutageSource {
     const { changes } = this.#deps;
     changes.make(() => {
       const sessions = [...this.#known];
-      if (reason === 'closed') this.#sends.flush(sessions.findLast(({ isOpen }) => isOpen));
-      if (reason === 'closed') for (const session of sessions.slice(1)) session.withdrawSticky();
+      if (reason === 'closed') this.#sendLast(sessions.filter(({ isOpen }) => isOpen));
       for (const session of sessions) if (session.isOpen) session.finish(reason, text, refuse);
       this.#sends.refuse(() => refuse);
       for (const listener of this.#onStop) {
@@ -431,6 +433,16 @@ export class SessionPool implements OutageSource {
       }
     });
     this.#losses.flush();
+  }
+
+  /**
+   * Sessions end one after the other, so the first could pass a lock to a sticky request of the next, and nobody would release it.
+   * Those requests are withdrawn before. The newest goes first, because a withdrawal can let in those behind it.
+   */
+  #sendLast(open: readonly Session[]): void {
+    this.#sends.flush(({ body }) => this.#endedBy(body) ?? open.at(-1));
+    const sticky = open.length > 1 ? open.flatMap(({ stickyRequests }) => stickyRequests) : [];
+    for (const each of sticky.sort((one, other) => other.number - one.number)) each.leaveQueue();
   }
 
   /**
@@ -489,6 +501,7 @@ export class SessionPool implements OutageSource {
     const session: Session = new Session(this.#deps, {
       over: () => {
         if (this.#successor === session) this.#successor = undefined;
+        if (this.#current === session && this.#isRetiring) this.#current = undefined;
         if (this.#current === session) this.#promoteSuccessor();
         this.#deps.changes.tell(() => this.#openIfNeeded());
         this.#notifyIfIdle();

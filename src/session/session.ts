@@ -14,7 +14,7 @@ import {
 import type { LossReason } from '../errors.ts';
 import { errorFor, type SessionListener } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
-import type { AcquiringSession } from './acquire/acquisition.ts';
+import { type AcquiringSession, Acquisition } from './acquire/acquisition.ts';
 import { OwnerRequests } from './acquire/owner-requests.ts';
 import { Grants } from './holds/grants.ts';
 import { againstOtherCluster, diagnose } from './losses/diagnosis.ts';
@@ -209,10 +209,9 @@ export class Session implements AcquiringSession {
     this.send({ kind: 'cancel', target }, handler);
   }
 
-  /** Call it before several sessions close. The first could pass a lock to a sticky request of the next, and nobody would release it. */
-  withdrawSticky(): void {
-    for (const [target, { isSticky }] of [...this.#handlers])
-      if (isSticky === true) this.send({ kind: 'cancel', target });
+  /** The open requests for holds that would outlive the session. */
+  get stickyRequests(): readonly Acquisition[] {
+    return [...this.#handlers.values()].flatMap((each) => (each instanceof Acquisition && each.isSticky ? each : []));
   }
 
   park(request: ParkedRequest): void {

@@ -85,7 +85,7 @@ it.each(releases)(
     const follower = new Forwarder(asked, systemClock, handlers);
     follower.sendCommands(
       'b/2',
-      heard.commands.map((command) => ({ command, due: 0, attempts: 0 })),
+      heard.commands.map((command) => ({ command, number: 0, due: 0, attempts: 0 })),
     );
     follower.sendBeats('b/2', [
       { session: 1, counter: 7 },

@@ -1,4 +1,6 @@
+import type { Gateway } from '../../src/gateway/index.ts';
 import type { NodeLimits, Runtime } from '../../src/node/index.ts';
+import type { SessionPool } from '../../src/session/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 
 export type BacklogEvent =
@@ -7,6 +9,7 @@ export type BacklogEvent =
   | 'heartbeats beside a backlog'
   | 'closes behind a backlog'
   | 'connections that end with a backlog'
+  | 'sessions beside an open one'
   | 'queries that wait for a slice';
 
 /** With these limits, two calls of a process are like a burst of thousands, and each list is like one of a huge table. */
@@ -45,4 +48,13 @@ export function countBacklogEvents(runtime: Runtime, count: (event: BacklogEvent
         count('queries that wait for a slice');
       done(outcome);
     });
+}
+
+/** Counts the sessions that a process opens although it has one, as it does during a long wait. It wraps the gateway in place. */
+export function countFurtherSessions(gateway: Gateway, pool: SessionPool, count: (event: BacklogEvent) => void): void {
+  const open = gateway.open.bind(gateway);
+  gateway.open = (...args) => {
+    if (pool.heartbeatAgeMs !== undefined) count('sessions beside an open one');
+    open(...args);
+  };
 }

@@ -75,6 +75,21 @@ it('a close does not pass a lock from one session of a process to a sticky reque
   expect(await cluster.node('a').tryAcquireLock('mine')).not.toBeNull();
 });
 
+it('a close does not let in a sticky reader by withdrawing the writer ahead of it', async () => {
+  await using cluster = await createTestCluster();
+  const client = cluster.client('busy');
+  await holdInEarlierSession(cluster, client);
+  const reader = await cluster.settle(cluster.node('a').acquireReadLock('x'));
+  void codeOf(client.acquireWriteLock('x', { sticky: true }));
+  void codeOf(client.acquireReadLock('x', { sticky: true }));
+  await cluster.advance(1_000);
+
+  await cluster.settle(client.close());
+  await reader.release();
+
+  expect(await cluster.node('a').tryAcquireWriteLock('x')).not.toBeNull();
+});
+
 it('a process cannot close any of its own sessions', async () => {
   await using cluster = await createTestCluster();
   const client = cluster.client('busy');

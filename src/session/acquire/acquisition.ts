@@ -147,6 +147,12 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     this.#deps.changes.tell(() => onQueued(this.#askPosition(sent.session, sent.sequence, 'linearizable')));
   }
 
+  /** Takes the request out of its queue. Its session is about to end, which tells the caller. */
+  leaveQueue(): void {
+    const { sent } = this;
+    sent?.session.cancel(sent.sequence);
+  }
+
   closing(): void {
     if (!this.continuesWork) this.giveUp({ kind: 'closing' });
   }

@@ -40,8 +40,6 @@ export interface ReplyHandler extends SessionWait, Sendable {
   readonly needsTerms?: boolean;
   /** If this process ends the session, it still waits for its answer, until the cluster has ended the session too. */
   readonly outlastsSession?: boolean;
-  /** It asks for a hold that would outlive its session. */
-  readonly isSticky?: boolean;
   /** The request has to wait. May be called repeatedly. */
   queued?(): void;
   /** The final answer. This is the last call. */

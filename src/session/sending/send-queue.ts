@@ -201,10 +201,10 @@ export class SendQueue<Session> {
     this.wake();
   }
 
-  /** The process closes. Sends all requests but those for a hold, in their own sessions or in `open`. */
-  flush(open: Session | undefined): void {
+  /** The process closes. Sends all requests but those for a hold, in their own sessions or in those of `sessionFor`. */
+  flush(sessionFor: SendQueueDeps<Session>['sessionFor']): void {
     for (const request of this.#requests) {
-      const session = asksForHold(request.body) ? undefined : (request.session ?? open);
+      const session = asksForHold(request.body) ? undefined : (request.session ?? sessionFor(request));
       // One that has left its line may have been overtaken.
       if (session === undefined || this.#all.get(request)?.line === undefined) continue;
       this.remove(request);

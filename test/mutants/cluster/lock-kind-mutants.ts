@@ -301,7 +301,7 @@ const owners: readonly Mutant[] = [
     id: 'reenters-elsewhere',
     guard: 'a hold is reentered in the session that has it, even after a session rotation',
     in: 'SessionPool',
-    find: 'return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#usable();',
+    find: 'return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#endedBy(body) ?? this.#usable();',
     plant: 'return this.#usable() ?? this.#enteredBy(body)?.session;',
     killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },

@@ -78,7 +78,7 @@ it('receipts for accepted batches are sent periodically and together; other rece
     clock,
     handlers,
   );
-  const ticket = (kind: 'close'): PendingRequest => ({ command: { kind, session: 1 }, due: 0, attempts: 1 });
+  const ticket = (kind: 'close'): PendingRequest => ({ command: { kind, session: 1 }, number: 0, due: 0, attempts: 1 });
 
   for (let n = 0; n < 3; n += 1) asks.sendCommands(leader, [ticket('close')]);
   const atOnce = [...heard];
@@ -93,7 +93,7 @@ it('receipts for accepted batches are sent periodically and together; other rece
 it('requests whose receipts a former leader has not sent are not retained', async () => {
   const forwarder = new Forwarder({ send: () => undefined }, new NodeClock(new VirtualTime()), idleHandlers);
   const sent = Array.from({ length: 20 }, (_, session) => {
-    const request: PendingRequest = { command: { kind: 'close', session }, due: 0, attempts: 1 };
+    const request: PendingRequest = { command: { kind: 'close', session }, number: 0, due: 0, attempts: 1 };
     forwarder.sendCommands(leader, [request]);
     return new WeakRef(request);
   });
@@ -143,7 +143,12 @@ const largeRequests: Readonly<Record<string, (sequence: number) => Command>> = {
 };
 
 it.each(Object.entries(largeRequests))('%s are sent in messages that a peer can parse', (_name, command) => {
-  const tickets = Array.from({ length: 1_000 }, (_, at) => ({ command: command(at + 1), due: 0, attempts: 0 }));
+  const tickets = Array.from({ length: 1_000 }, (_, at) => ({
+    command: command(at + 1),
+    number: 0,
+    due: 0,
+    attempts: 0,
+  }));
   const sizes: number[] = [];
   const taken: number[] = [];
   const clock = new NodeClock(new VirtualTime());
@@ -183,7 +188,7 @@ it('commands follow others until the leader has sent the receipt of the last bat
   };
   const handlers = { ...idleHandlers, requests: { ...idleHandlers.requests, receipt: () => {} } };
   const forwarder = new Forwarder({ send }, new NodeClock(new VirtualTime()), handlers);
-  const batch: PendingRequest[] = [{ command: { kind: 'close', session: 1 }, due: 0, attempts: 0 }];
+  const batch: PendingRequest[] = [{ command: { kind: 'close', session: 1 }, number: 0, due: 0, attempts: 0 }];
 
   forwarder.sendCommands(leader, batch);
   forwarder.sendCommands(leader, batch);

@@ -81,6 +81,7 @@ export const expectedEvents: readonly string[] = [
   'requests beyond the fixed bound',
   'heartbeats beside a backlog',
   'queries that wait for a slice',
+  'sessions beside an open one',
 ];
 
 export const nodeWorkloadEvents: readonly string[] = [

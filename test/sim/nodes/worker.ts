@@ -9,6 +9,7 @@ import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
 import type { SimulatedThread } from '../../thread/simulated-thread.ts';
+import { countFurtherSessions } from '../backlogs.ts';
 import { ElectionWorker } from './election-worker.ts';
 import type { Claim, HolderProcess } from './lock-checker.ts';
 import { LossChecker } from './loss-checker.ts';
@@ -73,6 +74,7 @@ export class Worker implements HolderProcess {
     const streamFor = (what: string): RandomStream => new RandomStream(seed, `${what} ${who}`);
     const streams = { requests: streamFor('desires'), options: streamFor('options'), delays: streamFor('delays') };
     this.#generator = new RequestGenerator(simulation.conditions.kinds, streams);
+    const hasSmallBounds = simulation.conditions.faults.includes('small-bounds');
     this.#pool = new SessionPool({
       gateway: connection.gateway,
       clock: connection.thread?.gateway.clock ?? connection.clock,
@@ -80,7 +82,9 @@ export class Worker implements HolderProcess {
       ttlMs: ttl,
       label: connection.name,
       isHome: connection.isHome,
+      pinnedMax: hasSmallBounds ? 1 : undefined,
     });
+    if (hasSmallBounds) countFurtherSessions(connection.gateway, this.#pool, (event) => simulation.count(event));
     const access = { connection, pool: this.#pool, ask: (what: string) => this.#ask(what) };
     this.#registerWorker = new RegisterWorker(simulation, access);
     this.#resultWorker = new ResultWorker(simulation, access);

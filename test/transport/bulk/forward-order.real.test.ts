@@ -45,7 +45,7 @@ it('forwarded commands keep their order while they move to the bulk connection, 
     const actions = {
       send: () => {
         bulkQueues.mockClear();
-        forwarder.sendCommands(b.member, [{ command: { kind: 'close', session: 1 }, due: 0, attempts: 0 }]);
+        forwarder.sendCommands(b.member, [{ command: { kind: 'close', session: 1 }, number: 0, due: 0, attempts: 0 }]);
         const usesBulk = bulkQueues.mock.calls.some(([queue]) => queue === 'forward');
         if (usesBulk && usedBulk.at(-1) === false) reached.moved += 1;
         if (!usesBulk && mayUseBulk) reached.stayed += 1;
