@@ -200,7 +200,7 @@ async function setAside({ logger }: JoiningSettings['own'], dataDir: Promise<str
 
 const foundAfterLoss: Failure = {
   code: 'QUARANTINED',
-  text: 'other data have appeared in place of those that this process has lost. They are moved aside once the cluster serves it',
+  text: 'other data have appeared in place of those that this process has lost. They are moved aside once the cluster serves it. If they are its own latest data, restart the process',
 };
 
 /** After a node has lost its data, the next one must be blank. On an earlier copy, it would have forgotten votes and entries. */
@@ -234,12 +234,12 @@ function starterOf(settings: JoiningSettings, dataDir: Promise<string>): Joining
         await lock.close();
         return undefined;
       }
-      failedNode = undefined;
       return await NodeHost.start(forNode, lock, { failed: failedLater, metrics: () => undefined });
     };
     start().then(
       (node) => {
         if (node === undefined) return done({ ok: false, failure: foundAfterLoss });
+        failedNode = undefined;
         // Only a member notices that its data are replaced.
         whenMember(node, () => {
           mustBeBlank = false;
