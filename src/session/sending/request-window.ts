@@ -109,7 +109,8 @@ export class RequestWindow {
    */
   get isCongested(): boolean {
     const { typicalMs, shortestMs } = this.#times;
-    return !this.isEmpty && (!this.#wasTimely || typicalMs > timelyMsFor(shortestMs));
+    const isRecent = this.#clock.now() - this.#answeredAt < slowdownMax * typicalMs;
+    return !this.isEmpty && (!this.#wasTimely || (isRecent && typicalMs > timelyMsFor(shortestMs)));
   }
 
   /**

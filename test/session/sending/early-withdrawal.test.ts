@@ -124,6 +124,18 @@ describe('a request that is withdrawn early', () => {
   });
 });
 
+it.each([
+  [0, false],
+  [60_000, true],
+])('%i ms after the cluster was much slower than before, a timeout asks for the holder: %s', (idleMs, asks) => {
+  const process = new ScriptedProcess();
+  process.measure(400);
+  process.clock.pass(idleMs);
+  process.acquire('under way');
+
+  expect(process.pool.surveys.holdersOf(['x']) !== undefined).toBe(asks);
+});
+
 describe('the queries for the holder and the position', () => {
   it('are left out while callers give up before their answers', () => {
     const { p } = waiting();
