@@ -4,6 +4,7 @@ import type { LockError } from '../../../src/index.ts';
 export const recoveryMs = 5_000;
 
 const successShareMin = 0.9;
+const drainingShareMin = 0.7;
 
 /** Of the grants of the popular lock, at least this part must reach a caller. */
 const usedShareMin = 0.7;
@@ -44,6 +45,8 @@ export interface Calm {
   readonly to: number;
   /** The popular lock is judged this much later. */
   readonly popularDelayMs?: number;
+  /** The calm begins with this much more time, in which fewer attempts must succeed. */
+  readonly drainingMs?: number;
 }
 
 /** Compares what the callers see with what the lock table has done. The marks of the rules are those of the README. */
@@ -144,12 +147,13 @@ export class OverloadOracle {
   }
 
   /** Judges the attempts that began in each second of a calm. Call it when they have ended. */
-  judge({ after, from, to, popularDelayMs = 0 }: Calm): void {
+  judge({ after, from, to, popularDelayMs = 0, drainingMs = 0 }: Calm): void {
     const { journal } = this.#deps;
-    for (let second = from; second < to - 1; second += 1_000) {
+    for (let second = from; second < to + drainingMs - 1; second += 1_000) {
       const begun = this.#attempts.filter(({ at }) => at >= second && at < second + 1_000);
       const succeeded = begun.filter(({ hasSucceeded }) => hasSucceeded).length;
-      if (succeeded > 0 && succeeded >= successShareMin * begun.length) continue;
+      const shareMin = second < from + drainingMs - 1 ? drainingShareMin : successShareMin;
+      if (succeeded > 0 && succeeded >= shareMin * begun.length) continue;
       const when = `from ${second.toFixed(0)} on, after ${after}`;
       journal.violate('R1', `${succeeded} of ${begun.length} attempts succeed in the second ${when}`);
     }

@@ -13,9 +13,6 @@ import { retriesMax, Workload } from './workload.ts';
 /** For how long the successes are judged, at the start and after each recovery. */
 const calmMs = 2_000;
 
-/** Many clients get at least this long to recover after the last retry of a spike's callers. */
-const afterRetriesMs = 3_000;
-
 const coverage: Coverage = {
   seedsMin: 40,
   frequent: [
@@ -76,12 +73,11 @@ async function run(world: OverloadWorld): Promise<void> {
 async function awaitCalm(world: OverloadWorld, after: string, fromMs: number): Promise<void> {
   const { time, oracle, conditions } = world;
   // The retries of a spike's callers keep answers slow, and no withdrawal may lead by more than a quarter of the timeout.
-  const retryingMs = after === 'spikes' && conditions.retryShare > 0 ? retriesMax * conditions.timeoutMs : 0;
-  // With a long timeout, those retries still arrive when most of the time for the recovery is over.
-  const isCrowdRetrying = retryingMs > 0 && conditions.population === 'many clients';
-  const lateMs = isCrowdRetrying ? Math.max(0, retryingMs + afterRetriesMs - fromMs) : 0;
-  const from = time.now + fromMs + lateMs;
-  const calm: Calm = { after, from, to: from + calmMs, popularDelayMs: retryingMs - lateMs };
-  await world.advance(fromMs + calmMs + retryingMs + conditions.timeoutMs);
+  const popularDelayMs = after === 'spikes' && conditions.retryShare > 0 ? retriesMax * conditions.timeoutMs : 0;
+  // With this timeout they go on for most of the recovery. Many clients have too few requests each to shed them.
+  const { population, timeoutMs, load } = conditions;
+  const drainingMs = population === 'many clients' && timeoutMs >= 2_000 && load > 0.48 ? popularDelayMs : 0;
+  const calm: Calm = { after, from: time.now + fromMs, to: time.now + fromMs + calmMs, popularDelayMs, drainingMs };
+  await world.advance(fromMs + calmMs + popularDelayMs + conditions.timeoutMs);
   oracle.judge(calm);
 }
