@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { drawChart } from './chart/draw.ts';
 import { clientsSuite } from './clients/suite.ts';
+import { everydaySuite } from './everyday/suite.ts';
 import { Figures } from './figures.ts';
 import { Journal, load1m, runEnvironment } from './journal.ts';
 import { locksSuite } from './locks/suite.ts';
@@ -24,6 +25,7 @@ import { threadSuite } from './thread/suite.ts';
 
 const suites: readonly Suite<object>[] = [
   locksSuite,
+  everydaySuite,
   threadSuite,
   clientsSuite,
   overloadSuite,

@@ -8,7 +8,7 @@ const workers = 4;
 const pairsPerCommand = 250;
 
 /** Acquires and releases `pairs` times, spread over all processes that load comes from. */
-export async function warmUp({ generators }: Deployment, pairs: number): Promise<void> {
+export async function warmUp({ generators }: Pick<Deployment, 'generators'>, pairs: number): Promise<void> {
   const share = Math.ceil(pairs / generators.length);
   await Promise.all(generators.map((generator, at) => warm(generator, { pairs: share, name: `warm/${at}` })));
 }

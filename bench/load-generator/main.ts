@@ -11,6 +11,7 @@ import { LoopDelay } from './loop-delay.ts';
 import type { Answers, Commands, LoadProcessSettings } from './messages.ts';
 import { Neighbour } from './neighbour.ts';
 import { drain, openLoop, saturate } from './open-loop.ts';
+import { pacedLoop } from './paced-loop.ts';
 import { Profiler } from './profiler.ts';
 import { timeReads } from './reads.ts';
 import { Watch } from './watch.ts';
@@ -44,6 +45,7 @@ const countLost = (): Answers['lost'] => ({
 const handlers: Handlers<Commands, Answers> = {
   load: (command) => closedLoop(client, command),
   warm,
+  pace: (command) => pacedLoop(client, command),
   batch: async ({ pairs, name }) => {
     const fromMs = nowMs();
     await warm({ pairs, workers: pairs, name });

@@ -31,6 +31,8 @@ export interface Commands {
   };
   /** Acquires and releases this many pairs, which let V8 and the service's runtime compile the code. */
   readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
+  /** Makes this many pairs one at a time, on average one every `gapMs`. Fails if one of them does. */
+  readonly pace: { readonly pairs: number; readonly gapMs: number; readonly name: string };
   /** Starts this many pairs at once. Answers when they began and when the last one ended. */
   readonly batch: { readonly pairs: number; readonly name: string };
   /** Makes one pair at a time, until `stopNeighbour`. */
@@ -88,6 +90,7 @@ export interface Commands {
 export interface Answers {
   readonly load: LoadReport;
   readonly warm: Record<never, never>;
+  readonly pace: Latency;
   readonly batch: Window;
   readonly startNeighbour: Record<never, never>;
   readonly stopNeighbour: Latency;

@@ -1,8 +1,6 @@
 import { count, counts, positives, someOf, toggle, word } from '../options.ts';
-import { holdfast } from '../subjects/holdfast.ts';
-import { peersOf } from '../subjects/peers.ts';
-import type { Subject } from '../subjects/subject.ts';
-import { chosenParts, type Run, type Suite } from '../suite.ts';
+import { installedSubjects } from '../subjects/choice.ts';
+import { chosenParts, type Suite } from '../suite.ts';
 import { faultParts } from './faults.ts';
 import { popular } from './popular.ts';
 import { defaults, embeddedPlaces, hotKinds, type Settings } from './settings.ts';
@@ -10,9 +8,6 @@ import { sweep } from './sweep.ts';
 import { steadySeconds } from './timeline.ts';
 
 const parts = [...faultParts, popular, sweep];
-
-/** One way to lock for each service. `--subjects` can name the others. */
-const usualSubjects: readonly string[] = ['holdfast', 'other', 'etcd', 'zookeeper', 'redlock-always', 'postgres'];
 
 /** ZooKeeper's JVM takes longer to reach its speed. */
 const peersDefaults = { warmMs: 8_000 } as const;
@@ -45,26 +40,7 @@ export const overloadSuite: Suite<Settings> = {
   defaults,
   defaultsFor: ({ peers }) => (peers === true ? peersDefaults : {}),
   measure: async (run, settings) => {
-    const subjects = chosenSubjects(run, settings).filter((subject) => isInstalled(run, subject));
+    const subjects = installedSubjects(run, settings, []);
     for (const part of chosenParts(run, parts)) await part.measure({ ...run, settings, subjects });
   },
 };
-
-function chosenSubjects({ root, otherRoot }: Run, { peers, subjects }: Settings): readonly Subject[] {
-  const all = [
-    holdfast('holdfast', root, []),
-    ...(otherRoot === undefined ? [] : [holdfast('other', otherRoot, [])]),
-    ...(peers ? peersOf(root) : []),
-  ];
-  const known = all.map(({ name }) => name);
-  const names = subjects === undefined ? usualSubjects : someOf(known, 'subjects').read(subjects, '--subjects');
-  return names.flatMap((name) => all.filter((subject) => subject.name === name));
-}
-
-function isInstalled({ journal, say }: Run, subject: Subject): boolean {
-  const reason = subject.missing?.();
-  if (reason === undefined) return true;
-  journal.write({ line: 'skipped', subject: subject.name, reason });
-  say(`${subject.name} skipped: ${reason}`);
-  return false;
-}

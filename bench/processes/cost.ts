@@ -32,8 +32,22 @@ export const costBetween = (before: Cost, after: Cost): Cost => ({
 });
 
 /** Processor time of the calling thread alone, in microseconds. Undefined unless this is Linux. */
-export function threadCpuUs(): number | undefined {
-  const nanoseconds = textOf('/proc/thread-self/schedstat')?.split(' ')[0];
+export const threadCpuUs = (): number | undefined => scheduledUs('/proc/thread-self');
+
+/** Processor time of each live thread of `pids`, in microseconds. Unlike `cpuUsOf`, it is fine enough for idle processes. */
+export function cpuUsByThread(pids: readonly number[]): ReadonlyMap<string, number> {
+  const times = new Map<string, number>();
+  for (const pid of pids) {
+    for (const thread of ifReadable(() => readdirSync(`/proc/${pid}/task`)) ?? []) {
+      const us = scheduledUs(`/proc/${pid}/task/${thread}`);
+      if (us !== undefined) times.set(thread, us);
+    }
+  }
+  return times;
+}
+
+function scheduledUs(threadFolder: string): number | undefined {
+  const nanoseconds = textOf(`${threadFolder}/schedstat`)?.split(' ')[0];
   return nanoseconds === undefined ? undefined : Number(nanoseconds) / 1_000;
 }
 
