@@ -16,9 +16,11 @@ const page = document('docs/production.md');
 
 const blocksAt = (from: Document, heading: string): readonly string[] => commandsOf(from, heading, 'embedded');
 
-/** Starts a release by the page that it came with. The only addition is a client `holder`, with a rule for its lock. */
-async function install(shop: Installation, commit: string, build: string): Promise<void> {
-  const text = execFileSync('git', ['show', `${commit}:${page.path}`], { cwd: present, encoding: 'utf8' });
+const pageAt = (commit: string): string =>
+  execFileSync('git', ['show', `${commit}:${page.path}`], { cwd: present, encoding: 'utf8' });
+
+/** Starts a build by the text of its page. The only addition is a client `holder`, with a rule for its lock. */
+async function install(shop: Installation, text: string, build: string): Promise<void> {
   const { rules } = JSON.parse(/^\{ "rules".*/m.exec(text)?.[0] ?? '');
   const permissions = { rules: [...rules, { who: 'holder', acquire: ['ledger'], inspect: ['ledger'] }] };
   writeFileSync(shop.pathOf('permissions.json'), JSON.stringify(permissions));
@@ -31,6 +33,20 @@ async function install(shop: Installation, commit: string, build: string): Promi
   await shop.type('npx holdfast cert client holder --dir production');
 }
 
+it('a new installation starts by the manual, and a rollout begins with the replica that is down', { timeout: 300_000 }, async () => {
+  needsLinux('several loopback addresses');
+  await using shop = new Installation(await freePorts(Installation.portCount));
+  await install(shop, page.text, present);
+  const [, rollout = ''] = blocksAt(page, '### Deploying');
+
+  await shop.type("remote c 'systemctl stop shop'");
+  expect(await shop.type('can_stop a /opt/shop/current || echo "refused with $?"')).toContain('refused with 69');
+  expect(await shop.type(rollout)).not.toContain('second-cluster');
+
+  expect(shop.builds).toEqual([present, present, present]);
+  expect(shop.failures).toEqual([]);
+});
+
 it.for(releases.slice(releases.indexOf('0.4.0')))(
   'a quiet installation of %s is upgraded, rolled back, upgraded and raised by the manual, and keeps a lock and its backup job',
   { timeout: 600_000 },
@@ -39,7 +55,7 @@ it.for(releases.slice(releases.indexOf('0.4.0')))(
     const former = await builtRelease(commitOf[release]);
     if ('missing' in former) return context.skip(former.missing);
     await using shop = new Installation(await freePorts(Installation.portCount));
-    await install(shop, commitOf[release], former.root);
+    await install(shop, pageAt(commitOf[release]), former.root);
     const { endpoints } = shop;
     const { Holdfast } = await entryOf(former.root);
     await using holder = await Holdfast.connect({
@@ -57,17 +73,19 @@ it.for(releases.slice(releases.indexOf('0.4.0')))(
       await shop.type(`rm -f last.jsonl && ${backUp}`);
       expect(readFileSync(shop.pathOf('last.jsonl'), 'utf8')).toContain('balanced');
     };
-    const [setJoin = '', upgrade = '', rollBack = '', raise = ''] = blocksAt(page, '### Upgrading Holdfast');
-    for (const block of [...blocksAt(page, '## On three machines'), setJoin]) await shop.type(block);
+    const [takeRelease = '', upgrade = '', rollBack = '', raise = ''] = blocksAt(page, '### Upgrading Holdfast');
+    const [writeSettings = ''] = blocksAt(page, '## On three machines');
+    const extraSteps = blocksAt(document('docs/upgrades.md'), '### From 0.4.0 on three machines');
+    const preparation = release === '0.4.0' ? [takeRelease, writeSettings, ...extraSteps] : [takeRelease];
+    for (const block of preparation) await shop.type(block);
 
     // A repeated rollout would stop a replica of the former layout that looks unhealthy.
-    await shop.type('ready 10.0.0.3');
+    await shop.type('ready c');
     expect(await shop.type(upgrade)).not.toContain('second-cluster');
     await expectWorking(present, levelOf[release]);
     await shop.type(rollBack);
     await expectWorking(former.root, levelOf[release]);
-    await shop.type(upgrade);
-    await shop.type(raise);
+    for (const block of ['npm install ./holdfast-NEW.tgz', upgrade, raise]) await shop.type(block);
     await expectWorking(present, knownLevels.max);
 
     expect(shop.failures).toEqual([]);
