@@ -4,7 +4,7 @@ import { run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 
-/** `npm run test:long` asks for many more, with a node's own limits. */
+/** `npm run test:catch-up` asks for many more, with a node's own limits. */
 const asked = process.env['HOLDFAST_TEST_ENTRIES'];
 const entries = Number(asked ?? 750);
 /** Otherwise a checkpoint comes soon, and little is kept behind it, so that this many are beyond the log all the same. */
