@@ -31,7 +31,7 @@ function classNamesOf(value: object): readonly unknown[] {
   return parent === null ? [] : [parent.constructor?.name, ...classNamesOf(parent)];
 }
 
-/** Marks the TypeErrors and RangeErrors that this package throws for wrong arguments. */
+/** Marks the TypeErrors and RangeErrors that this package throws for invalid arguments. */
 export interface InvalidArgument {
   readonly code: 'INVALID_ARGUMENT';
 }

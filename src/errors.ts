@@ -18,7 +18,7 @@ export interface LockErrorInit {
   readonly cause?: unknown;
 }
 
-/** One code for each error class. Switch over the code, not over messages. */
+/** One code for each error class. Switch on the code, not on messages. */
 export type LockErrorCode =
   | 'TIMEOUT'
   | 'CANCELLED'
@@ -363,8 +363,8 @@ export class KindMismatchError extends LockError {
 }
 
 /**
- * The semaphore has another limit than the call named, or the limit was lowered below the permits that the call
- * requested.
+ * The semaphore's limit differs from the one that the call passed, or the limit was lowered below the permits that the
+ * call requested.
  *
  * @example
  * ```ts
@@ -374,7 +374,7 @@ export class KindMismatchError extends LockError {
 export class SemaphoreLimitError extends LockError {
   readonly code = 'SEMAPHORE_LIMIT' as const;
   readonly retryable: boolean = false;
-  /** The number that the call named. */
+  /** The number that the call passed. */
   readonly wanted: number;
   /** The current limit. */
   readonly actual: number;
@@ -531,8 +531,8 @@ export class UpgradePendingError extends LockError {
 }
 
 /**
- * This node was removed from its cluster, so its data directory is of no more use. To let the node join again, delete
- * the directory.
+ * This node was removed from its cluster, so its data directory can no longer be used. To let the node join again,
+ * delete the directory.
  *
  * @example
  * ```ts
@@ -546,7 +546,7 @@ export class RemovedError extends LockError {
 
 /**
  * The node did not accept the certificate or token of this client, or its rules do not allow the call. The message says
- * who the client is for the node, and what it may do.
+ * how the node identified the client, and what that client may do.
  *
  * @example
  * ```ts

@@ -88,7 +88,7 @@ export class HoldfastNode extends Provider {
 
   /**
    * Reads the files of the options `tls` and `auth` at once, which otherwise happens every 10 seconds. It never
-   * rejects: if the files are wrong, the former ones stay in force, and the reason is logged.
+   * rejects: if the files are invalid, the previous ones stay in effect, and the reason is logged.
    *
    * @example
    * ```ts
@@ -100,7 +100,7 @@ export class HoldfastNode extends Provider {
   }
 
   /**
-   * Lets `/readyz` answer 503 from now on, while the node goes on serving. Call it some seconds before `close`, so that
+   * Makes `/readyz` answer 503 from now on, while the node keeps serving. Call it a few seconds before `close`, so that
    * load balancers choose other nodes in time.
    */
   drain(): void {
@@ -207,7 +207,7 @@ export const Holdfast: {
    * const members = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
    * await using node = await Holdfast.open({ dataDir: './.data/a', nodeId: 'a', listen: members.a, members });
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with a TypeError or RangeError for invalid options.
    * @throws Rejects with {@link NotReadyError} if there is no leader within `readyTimeout`.
    * @throws Rejects with {@link DataDirInUseError} if another process has the directory open.
    * @throws Rejects with another {@link LockError} if the node cannot start, such as {@link QuarantinedError} for
@@ -253,7 +253,7 @@ export const Holdfast: {
    * ```ts
    * await using client = await Holdfast.connect({ endpoints: ['127.0.0.1:7401', '127.0.0.1:7402'], label: 'billing' });
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with a TypeError or RangeError for invalid options.
    * @throws Rejects after `readyTimeout` with {@link ConnectionError}, {@link NotReadyError}, {@link WrongClusterError}
    * or {@link QuarantinedError}. The message has the result of each attempt.
    * @throws Rejects with {@link PermissionDeniedError} if the client and the nodes do not trust each other.

@@ -1,7 +1,7 @@
 import type { AccessRules } from './access/index.ts';
 import type { Logger } from './platform/index.ts';
 
-/** Options of an embedded node. Times are whole milliseconds. Unknown options are a TypeError. */
+/** Options of an embedded node. Times are whole milliseconds. Unknown options cause a TypeError. */
 export interface HoldfastOptions {
   /**
    * Directory of all data of the node, created with mode 0700 if absent. Each node needs its own, and only one process
@@ -10,12 +10,13 @@ export interface HoldfastOptions {
   readonly dataDir: string;
   /**
    * How long `open` waits for a data directory that another process or node uses, 0 to 3,600,000. Set it if the next
-   * process of a node starts before the former one has ended. Default 0: `open` rejects with `DATA_DIR_IN_USE` at once.
+   * process of a node starts before the previous one has exited. Default 0: `open` rejects with `DATA_DIR_IN_USE` at
+   * once.
    */
   readonly dataDirTimeout?: number | undefined;
   /**
-   * The locks of the network file system with `dataDir` exclude all machines that mount it, also after its server has
-   * restarted. Without this, a node on NFS or SMB logs a warning. Default false.
+   * Declares that file locks on the network file system of `dataDir` exclude all machines that mount it, even after its
+   * server has restarted. Without this, a node on NFS or SMB logs a warning. Default false.
    */
   readonly allowNetworkFileSystem?: boolean | undefined;
   /**
@@ -52,13 +53,13 @@ export interface HoldfastOptions {
    */
   readonly sessionTtl?: number | undefined;
   /**
-   * Runs the node in a worker thread, so that it goes on while the application blocks its event loop. See docs/threads.md.
-   * Default false.
+   * Runs the node in a worker thread, so that it keeps serving while the application blocks its event loop. See
+   * docs/threads.md. Default false.
    */
   readonly thread?: boolean | undefined;
   /**
-   * With `thread`: the locks of this process survive a block of its event loop for up to this long, 1 to 3,600,000. Those
-   * of a process that hangs are kept so long, too. Default: they survive as long as without a thread.
+   * With `thread`: the locks of this process survive a block of its event loop for up to this long, 1 to 3,600,000. A
+   * process that hangs keeps its locks for this long, too. Default: they survive as long as without a thread.
    */
   readonly maxEventLoopBlock?: number | undefined;
   /**
@@ -136,8 +137,8 @@ export interface HoldfastOptions {
 }
 
 /**
- * Options of a node that all processes of a machine share, such as the workers of PM2 or `node:cluster`. All of them give
- * the same options. Those of the node itself come from the process that hosts it.
+ * Options of a node that all processes of a machine share, such as the workers of PM2 or `node:cluster`. All of them
+ * must pass the same options. The node's own options come from the process that hosts it.
  */
 export interface SharedNodeOptions extends Omit<HoldfastOptions, 'shared'> {
   readonly shared: true;
@@ -145,12 +146,12 @@ export interface SharedNodeOptions extends Omit<HoldfastOptions, 'shared'> {
 
 /**
  * Options of a process that joins by itself. The cluster decides whether it hosts a node or uses those of other processes,
- * and this can change while it holds locks. Unknown options are a TypeError.
+ * and this can change while it holds locks. Unknown options cause a TypeError.
  */
 export interface JoiningOptions extends Omit<HoldfastOptions, 'join' | 'members' | 'shared'> {
   /** Selects this way of opening. See docs/fleets.md. */
   readonly join: 'auto';
-  /** Different for each process, for example its host name. A process that comes back should have the same as before. */
+  /** Different for each process, for example its host name. A process that comes back should keep its id. */
   readonly nodeId: string;
   /** The address of the node that this process may host. Port 0 selects a free port, but not for founders. */
   readonly listen: string;
@@ -160,8 +161,8 @@ export interface JoiningOptions extends Omit<HoldfastOptions, 'join' | 'members'
    */
   readonly founders: Readonly<Record<string, string>> | string;
   /**
-   * Finds further nodes of a cluster that exists: `dns:name:port`, or a function that returns addresses. After an empty or
-   * wrong answer it is asked again. Default: only the founders are asked.
+   * Finds further nodes of an existing cluster: `dns:name:port`, or a function that returns addresses. After an empty
+   * or wrong answer it is asked again. Default: only the founders are asked.
    */
   readonly discover?: string | (() => readonly string[] | Promise<readonly string[]>) | undefined;
   /**
@@ -171,7 +172,7 @@ export interface JoiningOptions extends Omit<HoldfastOptions, 'join' | 'members'
   readonly founded?: boolean | undefined;
   /**
    * Other processes become standbys or clients, but never voters. Set it if they can share a machine with a founder or with
-   * each other. The option of the leader counts, so give it to all processes. Default false.
+   * each other. Only the leader's setting applies, so set it in all processes. Default false.
    */
   readonly onlyFoundersVote?: boolean | undefined;
 }
@@ -206,11 +207,14 @@ export interface ClientTlsOptions {
  * nodes must apply each log entry with the same result.
  */
 export interface LimitOptions {
-  /** Unanswered requests of this node, sent or not, at which it refuses new work: 1 to 1,000,000. Default 50,000. */
+  /**
+   * The number of unanswered requests, sent or not, at which this node refuses new work from its own process: 1 to
+   * 1,000,000. Default 50,000.
+   */
   readonly openRequests?: number | undefined;
   /**
-   * Minimum of free bytes on the disk of `dataDir`. Below it, the node accepts no new locks and sessions. Default 64
-   * MiB.
+   * Minimum number of free bytes on the disk of `dataDir`. Below it, the node accepts no new locks and sessions.
+   * Default 64 MiB.
    */
   readonly freeDiskBytes?: number | undefined;
   /** Number of log entries after which the lock table is written to disk, 16 to 1,000,000. Default 8,192; 512 if `shared`. */
@@ -227,7 +231,7 @@ export interface LimitOptions {
   readonly keptEvents?: number | undefined;
 }
 
-/** Options of a client without a node of its own. Unknown options are a TypeError. */
+/** Options of a client without a node of its own. Unknown options cause a TypeError. */
 export interface ConnectOptions {
   /**
    * `host:port` of 1 to 64 nodes. One reachable node is enough: the client learns the addresses of the others from it.
@@ -240,8 +244,8 @@ export interface ConnectOptions {
   /** Runs the connection in a worker thread, which `maxEventLoopBlock` needs. See docs/threads.md. Default false. */
   readonly thread?: boolean | undefined;
   /**
-   * With `thread`: the locks of this client survive a block of its event loop for up to this long, 1 to 3,600,000 ms. Those
-   * of a process that hangs are kept so long, too. Default: they survive as long as without a thread.
+   * With `thread`: the locks of this client survive a block of its event loop for up to this long, 1 to 3,600,000 ms. A
+   * process that hangs keeps its locks for this long, too. Default: they survive as long as without a thread.
    */
   readonly maxEventLoopBlock?: number | undefined;
   /** Name of the client in views and events, at most 128 bytes without control characters. Default `client`. */

@@ -9,7 +9,7 @@ import { validateName } from '../commands/index.ts';
  */
 export type Permission = 'acquire' | 'inspect' | 'operate' | 'admin';
 
-/** Who may do what. Rules only allow: the rights of all rules that name a client are added up. */
+/** Who may do what. Rules only allow: a client has the combined rights of all rules that name it. */
 export interface AccessRules {
   /** The SHA-256 of each token, as `holdfast token` prints it, by the name of its owner. */
   readonly tokens?: Readonly<Record<string, string>> | undefined;

@@ -20,7 +20,7 @@ import { warn } from './warning.ts';
  *
  * new Cron('0 3 * * *', { catch: true }, oncePerTick(holdfast, 'report', () => work(), { at: 'end' }));
  * ```
- * @throws At once: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+ * @throws Synchronously: a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
  * @throws Rejects a call of the returned function like {@link HoldfastProvider.oncePerTick}. Without croner's option
  * `catch`, that ends the process.
  */

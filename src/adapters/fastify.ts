@@ -38,12 +38,12 @@ export interface RouteLock extends ReentrantOptions {
   readonly name: string;
   /**
    * Ends the wait for the lock if the response closes first, as when the client leaves. The handler then does not run.
-   * One that has begun keeps its lock. Default: false.
+   * A handler that has begun keeps its lock. Default: false.
    */
   readonly cancelOnDisconnect?: boolean | undefined;
 }
 
-/** The lock of a route whose name a function makes, where a template cannot. */
+/** The lock of a route whose name is computed by a function, for names that a template cannot express. */
 export interface ComputedRouteLock extends ReentrantOptions {
   /**
    * Returns the name of the lock for a request. It is a method, so that it can declare the types of its route's

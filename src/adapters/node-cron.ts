@@ -26,7 +26,7 @@ import { checkJob } from './scheduled-job.ts';
  *
  * cron.schedule('0 3 * * *', oncePerTick(holdfast, 'report', () => work(), { at: 'end' }));
  * ```
- * @throws At once: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+ * @throws Synchronously: a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
  * @throws Rejects a call of the returned function like {@link HoldfastProvider.oncePerTick}.
  */
 export function oncePerTick<T>(

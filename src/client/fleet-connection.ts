@@ -44,7 +44,7 @@ export interface FleetConnectionOptions {
   readonly roleChanged?: ((role: FleetRole) => void) | undefined;
 }
 
-/** The endpoint of the node in this process. It is no valid address, so no other node can have it. */
+/** The endpoint of the node in this process. It is not a valid address, so no other node can have it. */
 const here = 'this process';
 
 /**

@@ -24,8 +24,8 @@ export interface HolderView {
   /** Set if the hold is a lease. Its id is not shown. */
   readonly lease?: true;
   /**
-   * Milliseconds until the cluster ends a lease or a running `maxHold`. It is the estimate of the answering node: good for a
-   * `Retry-After`, and never for safety. Nodes up to release 0.5.0 leave it out.
+   * Milliseconds until the cluster ends a lease or a running `maxHold`. It is the estimate of the answering node: use
+   * it for a `Retry-After` header, but never rely on it for safety. Nodes up to release 0.5.0 leave it out.
    */
   readonly expiresIn?: number;
   /** The number of reentrant acquires that are not yet released; 1 for an ordinary hold. */

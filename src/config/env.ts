@@ -25,9 +25,9 @@ import type { Environment } from './variables.ts';
  * await using node = await Holdfast.open({ ...optionsFromEnv(), thread: true });
  * ```
  * @param env The variables. Default: `process.env`.
- * @throws At once a TypeError with the code `INVALID_ARGUMENT` that names the wrong or missing variable. It needs
- * `HOLDFAST_MEMBERS`, where a single node lists itself, or `HOLDFAST_FOUNDERS` with `HOLDFAST_JOIN=auto`. It also needs
- * `HOLDFAST_DATA_DIR`, and except for a single node `HOLDFAST_NODE_ID` and `HOLDFAST_LISTEN`.
+ * @throws Synchronously: a TypeError with the code `INVALID_ARGUMENT` that names the wrong or missing variable. It
+ * needs `HOLDFAST_MEMBERS`, where a single node lists itself, or `HOLDFAST_FOUNDERS` with `HOLDFAST_JOIN=auto`. It also
+ * needs `HOLDFAST_DATA_DIR`, and except for a single node `HOLDFAST_NODE_ID` and `HOLDFAST_LISTEN`.
  */
 export function optionsFromEnv(
   env: Readonly<Record<string, string | undefined>> = process.env,

@@ -46,8 +46,8 @@ export interface UiServer extends AsyncDisposable {
  * await using server = await serveUi(holdfast, { listen: '127.0.0.1:9400' });
  * console.log(server.url);
  * ```
- * @throws Rejects with a TypeError or RangeError for wrong arguments, and with the error of the operating system if the
- * port cannot be opened.
+ * @throws Rejects with a TypeError or RangeError for invalid arguments, and with the error of the operating system if
+ * the port cannot be opened.
  */
 export async function serveUi(provider: WatchedProvider, options: ServeUiOptions): Promise<UiServer> {
   checkKeys(options, ['listen', 'token', 'operate', 'hosts'], 'serveUi');

@@ -26,7 +26,7 @@ export interface UiOptions {
   readonly hosts?: readonly string[] | undefined;
 }
 
-/** Answers a request, also one of Express, Connect or Nest. It never throws or rejects. */
+/** Answers a request, including one from Express, Connect or Nest. It never throws or rejects. */
 export type UiHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** The most requests that are answered at the same time. */
@@ -57,7 +57,7 @@ const securityHeaders = {
  *
  * createServer(uiHandler(holdfast)).listen(9400, '127.0.0.1');
  * ```
- * @throws At once: a TypeError for wrong arguments.
+ * @throws Synchronously: a TypeError for invalid arguments.
  */
 export function uiHandler(provider: WatchedProvider, options: UiOptions = {}): UiHandler {
   return pageHandler(provider, options, { isAnyHost: false });

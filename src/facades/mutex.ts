@@ -14,7 +14,10 @@ import type { LockProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
 import { reasonOf, report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
 
-/** Releases the mutex that `acquire` returned it for. Like `LockHandle.release`, a second call has no effect. */
+/**
+ * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
+ * effect.
+ */
 export interface Releaser {
   (): Promise<void>;
   /** The handle of the lock, with its fencing token and its signal. */
@@ -43,7 +46,7 @@ export class Mutex {
   /**
    * Makes no network request. The mutex does not close the provider.
    *
-   * @throws At once: {@link InvalidNameError} for an invalid name.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name.
    */
   constructor(provider: LockProvider, name: string) {
     warnOfSurplus('new Mutex', arguments, 2, 'pass options to acquire or runExclusive');
@@ -68,7 +71,7 @@ export class Mutex {
    *   await release();
    * }
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options, and otherwise like
+   * @throws Rejects with a TypeError or RangeError for invalid options, and otherwise like
    * {@link DistributedLock.acquire}.
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
@@ -87,7 +90,7 @@ export class Mutex {
   }
 
   /**
-   * Acquires the mutex, runs `callback`, and releases the mutex in every case. Resolves to the result of the callback.
+   * Acquires the mutex, runs `callback`, and always releases the mutex. Resolves to the result of the callback.
    *
    * @example
    * ```ts

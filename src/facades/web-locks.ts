@@ -27,7 +27,7 @@ export interface WebLockOptions {
    */
   readonly ifAvailable?: boolean | undefined;
   /**
-   * Takes the lock from its holders immediately and ahead of all waiters. The requests of the former holders reject
+   * Takes the lock from its holders immediately and ahead of all waiters. The requests of the previous holders reject
    * with an `AbortError`. Default false.
    */
   readonly steal?: boolean | undefined;
@@ -125,7 +125,7 @@ export class WebLocks {
   /**
    * The object does not close the provider.
    *
-   * @throws At once: a TypeError if `prefix` is not a string.
+   * @throws Synchronously: a TypeError if `prefix` is not a string.
    */
   constructor(provider: LockProvider, settings: WebLocksSettings = {}) {
     warnOfUnknownOptions('new WebLocks', settings, ['prefix']);
@@ -145,8 +145,8 @@ export class WebLocks {
    *   if (lock !== null) await work(lock.signal);
    * });
    * ```
-   * @throws Rejects with a TypeError for wrong arguments, and with a `NotSupportedError` for names and combinations of
-   * options that the specification forbids.
+   * @throws Rejects with a TypeError for invalid arguments, and with a `NotSupportedError` for names and combinations
+   * of options that the specification forbids.
    * @throws Rejects with the reason of `signal` if it aborts before the grant.
    * @throws Rejects with an `AbortError` as soon as the lock is lost. Its `cause` says why, and the callback keeps
    * running.

@@ -38,7 +38,7 @@ export class Fence {
   /**
    * Starts without resources, or with those of `seen`.
    *
-   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Synchronously: a TypeError or RangeError for invalid options.
    */
   constructor(options: FenceOptions = {}) {
     warnOfUnknownOptions('a fence', options, ['seen', 'resourcesMax']);
@@ -62,9 +62,9 @@ export class Fence {
    * ```ts
    * fence.admit('invoices', handle.fencingToken, handle.turn);
    * ```
-   * @throws At once: {@link FencedError} for a lower token or turn.
-   * @throws At once: {@link LimitExceededError} if there are too many resources, and a TypeError or RangeError for
-   * wrong arguments.
+   * @throws Synchronously: {@link FencedError} for a lower token or turn.
+   * @throws Synchronously: {@link LimitExceededError} if there are too many resources, and a TypeError or RangeError
+   * for invalid arguments.
    */
   admit(resource: string, token: number, turn = 1): void {
     const highestSeen = this.highest(resource);
@@ -119,6 +119,6 @@ export class Fence {
  *
  * const fence = createFence({ resourcesMax: 1_000 });
  * ```
- * @throws At once: a TypeError or RangeError for wrong options.
+ * @throws Synchronously: a TypeError or RangeError for invalid options.
  */
 export const createFence = (options?: FenceOptions): Fence => new Fence(options);

@@ -7,7 +7,7 @@ export const fencingHeader = 'fencing-token';
 
 /**
  * Name of the header with the turn of the holder, in lower case as in Node. Without it the turn is 1. Only locks that are
- * acquired with `localHandOff` have others.
+ * acquired with `localHandOff` have higher turns.
  */
 export const fencingTurnHeader = 'fencing-turn';
 
@@ -51,7 +51,7 @@ export class FencingHeaderError extends Error {
 }
 
 /**
- * For the sender: returns the header for a token or a handle, and that with the turn if it is not 1.
+ * For the sender: returns the header for a token or a handle, and a second header with the turn if that is not 1.
  *
  * @example
  * ```ts
@@ -59,7 +59,7 @@ export class FencingHeaderError extends Error {
  *
  * await fetch('http://127.0.0.1:8080/invoices', { method: 'PUT', headers: fencingHeaders(handle) });
  * ```
- * @throws At once: a TypeError or RangeError for an invalid token or turn.
+ * @throws Synchronously: a TypeError or RangeError for an invalid token or turn.
  */
 export const fencingHeaders = (
   from: number | { readonly fencingToken: number } | { readonly fencingToken: number; readonly turn: number },
@@ -80,7 +80,7 @@ export const fencingHeaders = (
  *
  * await save(invoice, readFencingToken(request.headers));
  * ```
- * @throws At once: {@link FencingHeaderError} unless there is exactly one valid header.
+ * @throws Synchronously: {@link FencingHeaderError} unless there is exactly one valid header.
  */
 export const readFencingToken = (headers: HeadersLike): number => {
   const token = readNumber(headers, fencingHeader);
@@ -112,7 +112,7 @@ const readNumber = (headers: HeadersLike, header: string): number | undefined =>
  *
  * const token = admitRequest(fence, 'invoices', request.headers);
  * ```
- * @throws At once: the errors of both calls.
+ * @throws Synchronously: the errors of both calls.
  */
 export const admitRequest = (fence: Fence, resource: string, headers: HeadersLike): number => {
   const token = readFencingToken(headers);

@@ -64,7 +64,7 @@ export interface FenceParts {
  * const update = guardedUpdate({ dialect: 'postgresql', table: 'account', token, set: { cents: 90 }, where: { id: 7 } });
  * assertAdmitted(await execute(update.text, update.values), { token });
  * ```
- * @throws At once: a TypeError or RangeError for invalid names or values.
+ * @throws Synchronously: a TypeError or RangeError for invalid names or values.
  */
 export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
   const { dialect, table, token, fenceColumn = 'fence', set, where } = update;
@@ -92,7 +92,7 @@ export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
  * const upsert = guardedUpsert({ dialect: 'sqlite', table: 'account', token, key: { id: 7 }, set: { cents: 90 } });
  * assertAdmitted(await execute(upsert.text, upsert.values), { token });
  * ```
- * @throws At once: a TypeError or RangeError for invalid names or values.
+ * @throws Synchronously: a TypeError or RangeError for invalid names or values.
  */
 export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
   const { dialect, table, token, fenceColumn = 'fence', key, set } = upsert;
@@ -125,7 +125,7 @@ export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
  * const { set, where, values } = fenceParts({ dialect: 'postgresql', token: handle.fencingToken });
  * await execute(`UPDATE account SET cents = cents - 10, ${set} WHERE id = 7 AND ${where}`, values);
  * ```
- * @throws At once: a TypeError or RangeError for an invalid dialect, name, token or placeholder.
+ * @throws Synchronously: a TypeError or RangeError for an invalid dialect, name, token or placeholder.
  */
 export const fenceParts = (
   statement: Pick<GuardedStatement, 'dialect' | 'token' | 'fenceColumn'>,
@@ -158,7 +158,7 @@ export const fenceParts = (
  *
  * assertAdmitted(await execute('UPDATE ...', []), { token: handle.fencingToken });
  * ```
- * @throws At once: {@link FencedError} if no row was changed, and a TypeError if `rowsChanged` is no number.
+ * @throws Synchronously: {@link FencedError} if no row was changed, and a TypeError if `rowsChanged` is not a number.
  */
 export const assertAdmitted = (rowsChanged: number, { token }: { readonly token: number }): void => {
   if (typeof rowsChanged !== 'number') throw wrongType(`rowsChanged must be a number, not ${typeof rowsChanged}`);

@@ -15,7 +15,7 @@ import { checkTestClusterOptions, type TestClusterOptions } from './test-cluster
  * await using cluster = await createTestCluster({ nodes: 3 });
  * await using handle = await cluster.node('a').acquireLock('invoices');
  * ```
- * @throws Rejects with a TypeError or RangeError for wrong options.
+ * @throws Rejects with a TypeError or RangeError for invalid options.
  */
 export const createTestCluster = async (options: TestClusterOptions = {}): Promise<TestCluster> =>
   TestCluster.start(checkTestClusterOptions(options));

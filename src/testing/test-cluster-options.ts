@@ -7,7 +7,7 @@ import { readOptions } from '../settings.ts';
 import type { NodeClock } from './node-clock.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
-/** Options of a test cluster. Unknown options are a TypeError. */
+/** Options of a test cluster. Unknown options cause a TypeError. */
 export interface TestClusterOptions {
   /** The number of nodes, 1 to 9, named `a`, `b`, `c` and so on; or a list of node ids. Default 3. */
   readonly nodes?: number | readonly string[] | undefined;

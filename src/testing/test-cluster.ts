@@ -143,7 +143,7 @@ export class TestCluster implements AsyncDisposable {
    * ```ts
    * await cluster.advance(10_000);
    * ```
-   * @throws At once: a TypeError or RangeError unless `ms` is 0 to 2^53 - 1, and {@link ShuttingDownError} if the
+   * @throws Synchronously: a TypeError or RangeError unless `ms` is 0 to 2^53 - 1, and {@link ShuttingDownError} if the
    * cluster is closed.
    */
   advance(ms: number): Promise<void> {
@@ -181,7 +181,7 @@ export class TestCluster implements AsyncDisposable {
    * await cluster.until(() => cluster.leader !== undefined);
    * ```
    * @throws Rejects with {@link NotInTimeError} after `withinMs` milliseconds, by default 60,000.
-   * @throws Rejects with a TypeError or RangeError for wrong arguments, and with what `condition` throws.
+   * @throws Rejects with a TypeError or RangeError for invalid arguments, and with what `condition` throws.
    */
   async until(condition: () => boolean | PromiseLike<boolean>, withinMs: number = defaultTimeoutMs): Promise<void> {
     if (typeof condition !== 'function') throw wrongType('until(condition): condition must be a function');
@@ -265,8 +265,8 @@ export class TestCluster implements AsyncDisposable {
    * cluster.kill('a');
    * const node = await cluster.restart('a');
    * ```
-   * @throws At once: a RangeError if the node is running or unknown, and {@link ShuttingDownError} if the cluster is
-   * closed.
+   * @throws Synchronously: a RangeError if the node is running or unknown, and {@link ShuttingDownError} if the cluster
+   * is closed.
    * @throws Rejects with {@link NotReadyError} after 30 seconds.
    */
   restart(nodeId: string): Promise<HoldfastNode> {

@@ -220,7 +220,7 @@ describe('the replies of a thread', () => {
     expect(y.isHeld).toBe(false);
   });
 
-  it('that arrive while a listener runs have had theirs called, too, before isHeld reads the clock', () => {
+  it('reach their listeners before isHeld reads the clock, even if they arrive while another listener runs', () => {
     const boundary = new Boundary({ blockMsMax: 0 });
     const [x, y, z] = [boundary.hold('x'), boundary.hold('y'), boundary.hold('z')];
     const revoke = (hold: typeof x) => {

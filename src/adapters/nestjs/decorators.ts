@@ -38,7 +38,7 @@ export const InjectHoldfast = (): ParameterDecorator & PropertyDecorator => Inje
 
 /**
  * Runs a method while it holds an exclusive lock. `:id` in the name is the parameter `id` of the method, or the field
- * `id` of an argument if no other argument can be meant; a function makes the name from all arguments. If the method
+ * `id` of an argument if no other argument can be meant; a function computes the name from all arguments. If the method
  * returns an Observable or a stream, that keeps the lock until it has ended.
  *
  * @example
@@ -52,7 +52,7 @@ export const InjectHoldfast = (): ParameterDecorator & PropertyDecorator => Inje
  *   }
  * }
  * ```
- * @throws At once: a TypeError or RangeError for wrong options.
+ * @throws Synchronously: a TypeError or RangeError for invalid options.
  * @throws Rejects a call of the method if the lock is not granted or is lost, as {@link DistributedLock.use} does.
  */
 export function WithLock(name: string | ((...args: never[]) => string), options?: ReentrantOptions): MethodDecorator {
@@ -83,7 +83,8 @@ export function WithLock(name: string | ((...args: never[]) => string), options?
  *   }
  * }
  * ```
- * @throws At once, when the class is defined: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+ * @throws Synchronously, when the class is defined: a TypeError, RangeError or {@link InvalidNameError} for invalid
+ * arguments.
  * @throws Rejects a call of the method like {@link HoldfastProvider.oncePerTick}.
  */
 export function OncePerTick(name: string, options: TickOptions): MethodDecorator {
@@ -125,7 +126,7 @@ export interface OnLeaderOptions {
 }
 
 /**
- * Runs a method in one process at a time, from the start of the application on. It gets the
+ * Runs a method in one process at a time, beginning when the application starts. It gets the
  * {@link Leadership} and a signal, and leads until it returns. See `lead` of {@link RunOptions}.
  *
  * @example

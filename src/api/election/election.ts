@@ -99,7 +99,7 @@ export class Election {
    * await using leadership = await holdfast.createElection('scheduler').campaign('10.0.0.7:8080');
    * await work(leadership.signal);
    * ```
-   * @throws At once: a TypeError or RangeError for wrong options or an invalid value.
+   * @throws Synchronously: a TypeError or RangeError for invalid options or an invalid value.
    * @throws Rejects like {@link DistributedLock.acquire}. This process does not lead then.
    */
   campaign(value: string, options?: CampaignOptions): Promise<Leadership> {
@@ -139,7 +139,7 @@ export class Election {
    *   },
    * });
    * ```
-   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Synchronously: a TypeError or RangeError for invalid options.
    * @throws Rejects with an error that `onError` throws.
    * @throws Rejects with a {@link LockError} of a campaign that is not retryable, such as {@link ShuttingDownError}.
    * A refusal because of a full disk is tried again.
@@ -194,7 +194,7 @@ export class Election {
    *   console.log(leader, value);
    * }
    * ```
-   * @throws At once: a TypeError for wrong options.
+   * @throws Synchronously: a TypeError for invalid options.
    * @throws Rejects a step with {@link KindMismatchError} if the name is in use as another kind of lock, and with the
    * failure of the node if it has stopped.
    */

@@ -22,7 +22,7 @@ export interface Leaders extends AsyncIterableIterator<ElectionView, undefined>,
 
 /** Implements the iterator of `Election.observe` on top of a `LeaderWatch`. */
 export class LeaderIterator extends Reader<ElectionView> implements Leaders {
-  /** Throws a TypeError for wrong options. */
+  /** Throws a TypeError for invalid options. */
   constructor(watch: LeaderWatch, options: ObserveOptions) {
     checkKeys(options, ['signal'], 'observe');
     const next = (): Promise<ElectionView> =>

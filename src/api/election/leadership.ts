@@ -52,7 +52,8 @@ export class Leadership extends LockHandle {
    * await using leadership = await holdfast.createElection('scheduler').campaign('starting');
    * await leadership.proclaim('10.0.0.7:8080');
    * ```
-   * @throws At once: a TypeError or RangeError unless `value` is well-formed text of at most 1,024 bytes of UTF-8.
+   * @throws Synchronously: a TypeError or RangeError unless `value` is well-formed text of at most 1,024 bytes of
+   * UTF-8.
    * @throws Rejects with {@link LockLostError} if the leadership is lost, and with {@link NotHeldError} if it was
    * resigned.
    * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL. After

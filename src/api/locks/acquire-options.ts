@@ -80,7 +80,7 @@ export interface AcquireOptions {
   /**
    * Called once if the request has to wait, with its position in the queue and a function that asks for the position
    * again. Not called if the lock is granted before the cluster has reported the position. The position is not updated
-   * by itself.
+   * automatically.
    */
   readonly onQueued?: QueueListener | undefined;
 }

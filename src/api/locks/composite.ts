@@ -71,7 +71,9 @@ export class CompositeHandle implements AsyncDisposable {
     return this.#abort.signal;
   }
 
-  /** Whether all locks are held. Compares clocks at the call, so it is right even after the event loop was blocked. */
+  /**
+   * Whether all locks are held. Reads the clocks on each call, so it is correct even after the event loop was blocked.
+   */
   get isHeld(): boolean {
     return this.#ofAll(() => this.parts.every((part) => part.isHeld));
   }
@@ -84,7 +86,7 @@ export class CompositeHandle implements AsyncDisposable {
   }
 
   /**
-   * Milliseconds for which all locks are certainly held if no heartbeat is acknowledged any more; 0 if one is not held.
+   * Milliseconds for which all locks are certainly held if no further heartbeat is acknowledged; 0 if one is not held.
    */
   remaining(): number {
     return this.#ofAll(() => Math.min(...this.parts.map((part) => part.remaining())));

@@ -37,8 +37,8 @@ export interface HandleEvents {
    */
   readonly contended: readonly [];
   /**
-   * The lock is lost for good. `signal` has aborted just before. Each listener is called once, also if it is added after
-   * the loss.
+   * The lock is lost for good. `signal` has aborted just before. Each listener is called once, even if it is added
+   * after the loss.
    */
   readonly lost: readonly [error: LockLostError];
 }
@@ -191,7 +191,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   /**
    * The ticket with which another process can take the hold over; see `LockProvider.attachLock`. Undefined unless the
    * lock was acquired with `transferable`, `sticky` or `secret`. Treat it like a password: it stays valid as long as
-   * the hold exists, also after others have attached it.
+   * the hold exists, even after others have attached it.
    */
   get ticket(): HoldTicket | undefined {
     const secret = this.#hold.options?.secret;
@@ -208,7 +208,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Whether the lock is certainly held. Compares clocks at the call, so it is right even after the event loop was
+   * Whether the lock is certainly held. Reads the clocks on each call, so it is correct even after the event loop was
    * blocked.
    */
   get isHeld(): boolean {
@@ -223,7 +223,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * handle.assertHeld();
    * await save(invoice, handle.fencingToken);
    * ```
-   * @throws At once: {@link LockLostError} if the lock is lost, released or in doubt.
+   * @throws Synchronously: {@link LockLostError} if the lock is lost, released or in doubt.
    */
   assertHeld(): void {
     if (this.#hold.isHeld) return;
@@ -231,15 +231,15 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Milliseconds for which the lock is certainly held if no heartbeat is acknowledged any more; 0 if it is not held.
+   * Milliseconds for which the lock is certainly held if no further heartbeat is acknowledged; 0 if it is not held.
    */
   remaining(): number {
     return this.#hold.remainingMs;
   }
 
   /**
-   * Moves the end of `maxHold` to `ms` milliseconds from now, less the usual margin, unless it is later already. Handle and
-   * token stay. The former limit applies until the cluster has confirmed the new one.
+   * Moves the end of `maxHold` to `ms` milliseconds from now, less the usual margin, unless it already ends later. The
+   * handle and its token stay the same. The previous limit applies until the cluster has confirmed the new one.
    *
    * @example
    * ```ts
@@ -247,8 +247,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * await save(invoice, handle.fencingToken);
    * await handle.extend(30_000);
    * ```
-   * @throws Rejects with a TypeError or RangeError if `ms` is no valid `maxHold`, and with a TypeError if the lock was
-   * acquired without `maxHold` or with `localHandOff`.
+   * @throws Rejects with a TypeError or RangeError if `ms` is not a valid `maxHold`, and with a TypeError if the lock
+   * was acquired without `maxHold` or with `localHandOff`.
    * @throws Rejects with {@link LockLostError} if the lock is lost, and with {@link NotHeldError} if it was released before
    * the call. A release during the call makes it resolve.
    * @throws Rejects with {@link TimeoutError} if the cluster does not confirm within one session TTL.
@@ -264,7 +264,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Like {@link LockProvider.verify} for this hold. Resolves to false also if the handle was lost or released before
+   * Like {@link LockProvider.verify} for this hold. Also resolves to false if the handle was lost or released before
    * the answer arrived.
    */
   async verify(options: QueryOptions = {}): Promise<boolean> {
@@ -328,7 +328,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * ```ts
    * handle.on('jeopardy', (remainingMs) => console.warn(`the lock may be lost in ${remainingMs} ms`));
    * ```
-   * @throws At once: a TypeError for an unknown event, or if `listener` is not a function.
+   * @throws Synchronously: a TypeError for an unknown event, or if `listener` is not a function.
    */
   override on<E extends HandleEvent>(event: E, listener: HandleListener<E>): this {
     return super.on(event, listener);

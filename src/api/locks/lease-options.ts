@@ -10,7 +10,7 @@ export interface LeaseCallOptions extends SignalOptions {
 
 /** Options for taking or extending a lease, with the time that its holder needs. */
 export interface LeaseOptions extends LeaseCallOptions {
-  /** Whole milliseconds from the call for which the lease lasts at least: 100 or more. The cluster adds a margin. */
+  /** The minimum duration of the lease, in whole milliseconds from the call: 100 or more. The cluster adds a margin. */
   readonly ttl: number;
 }
 
@@ -24,7 +24,7 @@ export interface ExpiringLeaseOptions extends LeaseCallOptions {
 
 const ttlMsMin = 100;
 
-/** The time on which the holder can rely. Throws a TypeError or RangeError for wrong options. */
+/** The time on which the holder can rely. Throws a TypeError or RangeError for invalid options. */
 export function ttlMsIn(options: LeaseOptions | ExpiringLeaseOptions, method: string): number {
   const needsOne = `${method} of a lease needs its time: pass { ttl } or { expireAfter } in milliseconds`;
   if (typeof options !== 'object') throw wrongType(needsOne);

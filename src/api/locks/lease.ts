@@ -16,16 +16,19 @@ import { observeLease } from './lease-metrics.ts';
 import { type ExpiringLeaseOptions, type LeaseCallOptions, type LeaseOptions, ttlMsIn } from './lease-options.ts';
 import type { Levels } from './level-requests.ts';
 
-/** What one call has secured of a lease. It can be the `guard` of a request, and be passed to `verify`. */
+/**
+ * The time for which one call has secured a lease, with its fencing token. A term can be the `guard` of a request, and
+ * be passed to `verify`.
+ */
 export interface LeaseTerm {
   /** The name of the lock. */
   readonly name: string;
   /** Higher than that of every earlier grant of any lock in the cluster. An extension keeps it. */
   readonly fencingToken: number;
   /**
-   * Milliseconds that are left of the time of this call. It never rises. It is 0 after a long suspend, once this process uses
+   * The milliseconds left in this term. The value never rises. It is 0 after a long suspend, once this process uses
    * another cluster, and after `release` of the same {@link DistributedLease} object.
-   * It knows nothing of other extensions and releases.
+   * It does not reflect other extensions and releases.
    */
   remaining(): number;
 }
@@ -63,8 +66,9 @@ interface Tenure {
 const againMs = 100;
 
 /**
- * An exclusive hold that belongs to an id, and to no process. Any process with the same name and id can extend or release it,
- * and otherwise it runs out. It never waits in a queue, and has no signal of loss. See docs/locks.md#leases.
+ * An exclusive hold that belongs to an id instead of a process. Any process with the same name and id can extend or
+ * release it, and otherwise it expires. A lease never waits in a queue, and does not signal a loss. See
+ * docs/locks.md#leases.
  *
  * @example
  * ```ts
@@ -100,7 +104,7 @@ export class DistributedLease {
    * const term = await holdfast.createLease('cart/7', 'order-1042').tryAcquire({ ttl: 30_000 });
    * console.log(term?.fencingToken, term?.remaining());
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with a TypeError or RangeError for invalid options.
    * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. After the outcome `unknown`, this id may have the
    * lease, or get it later, until it runs out: nothing is released in the background.
    * @throws Rejects with {@link KindMismatchError} if the name is in use as another kind of lock, and with
@@ -113,8 +117,8 @@ export class DistributedLease {
   }
 
   /**
-   * Like {@link DistributedLease.tryAcquire}, but lets the lease that this id holds last for the given time from now.
-   * It keeps its token, and never gets shorter. Resolves to `null` if this id does not hold it.
+   * Like {@link DistributedLease.tryAcquire}, but extends the lease that this id holds to the given time from now. The
+   * lease keeps its token, and never gets shorter. Resolves to `null` if this id does not hold it.
    */
   async extend(options: LeaseOptions | ExpiringLeaseOptions): Promise<LeaseTerm | null> {
     return await this.#secure('extend-lease', ttlMsIn(options, 'extend'), this.#callOf('extend', options));
@@ -128,7 +132,7 @@ export class DistributedLease {
    * ```ts
    * const wasHeld = await holdfast.createLease('cart/7', 'order-1042').release();
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with a TypeError or RangeError for invalid options.
    * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. The lease may then last until it runs out.
    */
   async release(options: LeaseCallOptions = {}): Promise<boolean> {

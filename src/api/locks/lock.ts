@@ -15,7 +15,7 @@ import { exclusiveTarget, type LockHandle } from './handle.ts';
 
 /**
  * An exclusive lock with a name. Creating this object sends nothing to the cluster. Only one session holds the lock at
- * a time, and a second acquire waits for the first, also in the same process. If both have the same `owner`, the second
+ * a time, and a second acquire waits for the first, even in the same process. If both have the same `owner`, the second
  * is refused with a `DeadlockError`, or with the option `reentrant` gets another handle of the same hold.
  *
  * @example
@@ -46,7 +46,7 @@ export class DistributedLock {
    * await using handle = await holdfast.createLock('invoices').acquire({ timeout: 5_000 });
    * await save(invoice, handle.fencingToken);
    * ```
-   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Synchronously: a TypeError or RangeError for invalid options.
    * @throws Rejects with {@link TimeoutError} when `timeout` has passed, and with {@link CancelledError} when `signal`
    * aborts.
    * @throws Rejects with {@link SessionExpiredError} if the session ends during the wait.
@@ -68,7 +68,7 @@ export class DistributedLock {
    * await using handle = await holdfast.createLock('cleanup').tryAcquire();
    * if (handle !== null) await work(handle.signal);
    * ```
-   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Synchronously: a TypeError or RangeError for invalid options.
    * @throws Rejects like {@link DistributedLock.acquire}. A {@link TimeoutError} means that the cluster did not answer.
    */
   tryAcquire(options?: ReentrantOptions): Promise<LockHandle | null> {
@@ -77,8 +77,8 @@ export class DistributedLock {
   }
 
   /**
-   * Acquires the lock, runs `fn`, and releases the lock in any case. Resolves to the result of `fn`. A loss of the lock
-   * does not interrupt `fn`, so pass `signal` of the handle to its work. A release that is not confirmed within a
+   * Acquires the lock, runs `fn`, and always releases the lock. Resolves to the result of `fn`. A loss of the lock
+   * does not interrupt `fn`, so pass the handle's `signal` to its work. A release that is not confirmed within a
    * session TTL is logged and continues in the background.
    *
    * @example
@@ -88,7 +88,7 @@ export class DistributedLock {
    *   await save(invoice, fencingToken);
    * });
    * ```
-   * @throws At once: a TypeError or RangeError for wrong arguments.
+   * @throws Synchronously: a TypeError or RangeError for invalid arguments.
    * @throws Rejects like {@link DistributedLock.acquire}, or with the error that `fn` throws.
    * @throws Rejects with {@link LockLostError} if `fn` succeeds but the lock was lost meanwhile.
    */

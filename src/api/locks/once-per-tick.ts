@@ -24,8 +24,8 @@ import type { DistributedRegister, RegisterDeps } from './register.ts';
 export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {
   /**
    * When a slot counts as done, which decides what happens if the work throws or its process dies. `start`: before the
-   * work, so it runs at most once, and perhaps not to its end. `end`: after the work, so it runs at least once: another
-   * process that waits for the slot repeats it.
+   * work, so it runs at most once, and may not finish. `end`: after the work, so it runs at least once: another
+   * process that waits for the slot repeats the work, which must therefore be idempotent.
    */
   readonly at: 'start' | 'end';
   /**

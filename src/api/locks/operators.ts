@@ -30,11 +30,11 @@ export interface HoldersOptions extends OperatorOptions {
   readonly token?: number | undefined;
 }
 
-/** The holds that a call concerned. */
+/** The holds that a call affected. */
 export interface HoldersMeant {
   /** How many; 0 if the lock was not held, or not under the given token. Then the call changed nothing. */
   readonly count: number;
-  /** Their fencing tokens in rising order; at most the first 1,000. */
+  /** Their fencing tokens in ascending order; at most the first 1,000. */
   readonly tokens: readonly number[];
 }
 
@@ -47,14 +47,14 @@ export interface LockOperations {
    * Ends the holds of a lock, or the one with the given token, without the consent of their holders. The lock is
    * granted to the next waiter at once. Resolves to the holds that were ended, with a `count` of 0 if there were none.
    *
-   * The former holder's handle is lost with a {@link LockLostError} that has `actor` and `reason`, perhaps only after
+   * The previous holder's handle is lost with a {@link LockLostError} that has `actor` and `reason`, perhaps only after
    * the next holder has started; until then only fencing tokens stop its writes.
    *
    * @example
    * ```ts
    * const { count } = await holdfast.forceRelease('invoices', { actor: 'ann', reason: 'the job hangs' });
    * ```
-   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
    * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
   forceRelease(name: string, options: HoldersOptions): Promise<HoldersMeant>;
@@ -87,9 +87,9 @@ export interface LockOperations {
    */
   requestRevoke(name: string, options: HoldersOptions): Promise<HoldersMeant>;
   /**
-   * Ends a session with everything that it holds and waits for. `session` is its number in `sessions()`. Its process
-   * learns who did it and why if it is connected. It is not locked out: its next acquire opens a new session. Resolves
-   * to false if there is no such session.
+   * Ends a session with everything that it holds and waits for. `session` is its number in `sessions()`. If the
+   * session's process is connected, it learns who ended the session and why. The process is not locked out: its next
+   * acquire opens a new session. Resolves to false if there is no such session.
    *
    * @example
    * ```ts

@@ -6,7 +6,7 @@ import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 
 /** The position of a waiting request in its queue. */
 export interface QueuePlace {
-  /** 1 is the next to be granted. As of just before the call of the listener; it is not updated. */
+  /** 1 is the next to be granted. The position is read just before the listener is called, and is not updated. */
   readonly position: number;
   /**
    * Like {@link LockProvider.inspect}, one linearizable query. Resolves to the current position, or to `null` if the

@@ -65,7 +65,7 @@ export class ReaderWriterHandle extends LockHandle {
    * await handle.upgrade({ timeout: 5_000 });
    * await save(invoice, handle.fencingToken);
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options. It takes only `timeout` and `signal`.
+   * @throws Rejects with a TypeError or RangeError for invalid options. It takes only `timeout` and `signal`.
    * @throws Rejects with {@link TimeoutError}, {@link CancelledError} or {@link DeadlockError} like an acquire. The
    * lock is then still held as an upgradeable read.
    * @throws Rejects with {@link NotHeldError} unless the mode is `upgradeable`, and with {@link LockLostError} if the

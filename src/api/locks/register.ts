@@ -22,7 +22,7 @@ export interface RegisterWriteOptions extends SignalOptions {
 
 /** The result of a `compareAndSet`. */
 export interface RegisterWrite {
-  /** False: the register has another version than expected, and is unchanged. */
+  /** False: the register does not have the expected version, and is unchanged. */
   readonly written: boolean;
   /** The current version of the register; 0 if it does not exist. */
   readonly version: number;
@@ -35,8 +35,8 @@ export interface RegisterDeps {
 
 /**
  * A small replicated value. Anyone can read it, but a write needs a current hold as `guard`, so the cluster rejects
- * writes of former holders. Each write is executed at most once. Names of registers are independent of names of locks.
- * Creating this object sends nothing to the cluster.
+ * writes from previous holders. Each write is executed at most once. Names of registers are independent of names of
+ * locks. Creating this object sends nothing to the cluster.
  *
  * @example
  * ```ts
@@ -66,7 +66,7 @@ export class DistributedRegister {
    * const cursor = await holdfast.createRegister('import/cursor').get();
    * console.log(cursor?.value, cursor?.version);
    * ```
-   * @throws Rejects with a TypeError for wrong options.
+   * @throws Rejects with a TypeError for invalid options.
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   async get(options: QueryOptions = {}): Promise<RegisterEntry | null> {
@@ -84,7 +84,7 @@ export class DistributedRegister {
    * ```ts
    * const { version } = await holdfast.createRegister('import/cursor').set('100', { guard: handle });
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with a TypeError or RangeError for invalid arguments.
    * @throws Rejects with {@link FencedError} if the guard is not current, or a higher token has written the register.
    * @throws Rejects with {@link LimitExceededError} if the value is too large, or there are too many registers or
    * bytes.
@@ -97,7 +97,7 @@ export class DistributedRegister {
 
   /**
    * Like {@link DistributedRegister.set}, but writes only if the register has the expected version; 0 expects that it
-   * does not exist. Another version is not an error: then `written` is false.
+   * does not exist. A different version is not an error: then `written` is false.
    */
   async compareAndSet(expectedVersion: number, value: string, options: RegisterWriteOptions): Promise<RegisterWrite> {
     const answer = await this.#write(checkValue(value), checkWhole(expectedVersion, 'expectedVersion'), options);

@@ -22,8 +22,8 @@ import { answerTo } from './immediate-request.ts';
 /** Options of `createSemaphore`. */
 export interface CreateSemaphoreOptions {
   /**
-   * If the semaphore has another limit in the cluster than `maxCount`, a call uses that limit instead of failing. That
-   * takes another request for each limit that differs, within the call's `timeout`. Default: false.
+   * If the semaphore's limit in the cluster differs from `maxCount`, a call uses the cluster's limit instead of
+   * failing. That takes another request for each limit that differs, within the call's `timeout`. Default: false.
    */
   readonly followLimit?: boolean | undefined;
 }
@@ -83,7 +83,8 @@ export class SemaphoreHandle extends LockHandle {
  * by later ones for few. Not reentrant.
  *
  * All processes must use the same `maxCount`. While the semaphore is held or has waiters, and always after its limit
- * was changed, a request with another one is refused with a `SemaphoreLimitError`, unless it has `followLimit`.
+ * was changed, a request with a different `maxCount` is refused with a `SemaphoreLimitError`, unless it has
+ * `followLimit`.
  *
  * @example
  * ```ts
@@ -118,9 +119,10 @@ export class DistributedSemaphore {
    * ```ts
    * await using handle = await holdfast.createSemaphore('renderers', 4).acquire({ permits: 2, timeout: 5_000 });
    * ```
-   * @throws At once: a TypeError or RangeError for wrong options, also unless `permits` is 1 to `maxCount`.
-   * @throws Rejects like {@link DistributedLock.acquire}, and with {@link SemaphoreLimitError} if the semaphore has
-   * another `maxCount`, or with `followLimit`, fewer permits in all than the call needs.
+   * @throws Synchronously: a TypeError or RangeError for invalid options, or if `permits` is not between 1 and
+   * `maxCount`.
+   * @throws Rejects like {@link DistributedLock.acquire}, and with {@link SemaphoreLimitError} if the semaphore has a
+   * different `maxCount`, or with `followLimit`, fewer permits in total than the call needs.
    */
   acquire(options?: SemaphoreOptions): Promise<SemaphoreHandle> {
     warnOfCallback('acquire', arguments, 1);

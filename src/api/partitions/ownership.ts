@@ -5,7 +5,7 @@ import type { LockContext } from '../locks/index.ts';
 
 /** One ownership of a partition. It can be the `guard` of other calls. */
 export interface Partition {
-  /** The number of the partition, from 0 on. */
+  /** The number of the partition, starting at 0. */
   readonly index: number;
   /** The name of its lock. */
   readonly name: string;
@@ -13,7 +13,10 @@ export interface Partition {
   readonly fencingToken: number;
   /** Whether the partition is certainly still owned, as for a {@link LockHandle}. It stays true during a planned stop. */
   readonly isHeld: boolean;
-  /** Aborts with a `LockLostError` when the ownership is lost, even after `stop` has aborted. A planned move is no loss. */
+  /**
+   * Aborts with a `LockLostError` when the ownership is lost, even after `stop` has aborted. A planned move is not a
+   * loss.
+   */
   readonly signal: AbortSignal;
 }
 

@@ -16,9 +16,10 @@ export interface PartitionsRunOptions {
   /**
    * Called for each partition that this worker gets, and should work until `stop` aborts. The partition is released when
    * the returned promise settles, so the function must await everything that it starts. If that takes longer than one
-   * session TTL after `stop`, the ownership is lost. If it settles before `stop`, it is called again under a new token:
-   * after a second at the earliest, and after errors, which are logged, with a back-off of up to 30 seconds. If it keeps
-   * failing, other workers try the partition. `stop` can abort during any `await`, so check `stop.aborted` before you wait for it.
+   * session TTL after `stop`, the ownership is lost. If the promise settles before `stop`, the function is called again
+   * under a new token: after a second at the earliest, and after errors, which are logged, with a back-off of up to 30
+   * seconds. If it keeps failing, other workers try the partition. `stop` can abort during any `await`, so check
+   * `stop.aborted` before you wait for it.
    */
   readonly own: (partition: Partition, stop: AbortSignal) => Promise<unknown> | unknown;
   /** Ends the run: `stop` aborts for all partitions, and other workers take them over. */
@@ -40,8 +41,8 @@ export interface PartitionsContext extends WorkerContext {
 }
 
 /**
- * A fixed number of partitions of some work, which are spread evenly over all workers that run. Each has at most one owner at
- * a time. Creating this object sends nothing to the cluster. See docs/sharing-work.md#partitions.
+ * A fixed number of partitions of some work, which are spread evenly over all running workers. Each partition has at
+ * most one owner at a time. Creating this object sends nothing to the cluster. See docs/sharing-work.md#partitions.
  *
  * @example
  * ```ts
@@ -68,7 +69,7 @@ export class Partitions {
   }
 
   /**
-   * Makes this call one worker, and calls `own` for its share of the partitions. It joins again after a lost session.
+   * Starts one worker, and calls `own` for its share of the partitions. The worker rejoins after a lost session.
    * Resolves when `signal` has aborted or a grace period of `close` has begun, and all its partitions are released.
    *
    * @example
@@ -81,8 +82,8 @@ export class Partitions {
    *   },
    * });
    * ```
-   * @throws At once: a TypeError for wrong options.
-   * @throws Rejects with {@link SemaphoreLimitError} if workers with another count run, and with
+   * @throws Synchronously: a TypeError for invalid options.
+   * @throws Rejects with {@link SemaphoreLimitError} if workers with a different count are running, and with
    * {@link KindMismatchError} if the name is in use as another kind of lock.
    * @throws Rejects with any other {@link LockError} that is not retryable, such as {@link ShuttingDownError}. A
    * refusal because of a full disk is tried again.
@@ -103,7 +104,7 @@ export class Partitions {
    * ```ts
    * const index = holdfast.createPartitions('mailboxes', 256).indexOf('ann@example.com');
    * ```
-   * @throws At once: a TypeError unless `key` is a string.
+   * @throws Synchronously: a TypeError unless `key` is a string.
    */
   indexOf(key: string): number {
     if (typeof key !== 'string') throw wrongType(`indexOf(key): key must be a string, not ${typeof key}`);

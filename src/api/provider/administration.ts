@@ -60,7 +60,7 @@ export interface ClusterMember {
   readonly role: 'leader' | MemberRole;
   /** Log entries that the member does not have yet. Known only to the leader. */
   readonly behind: number | undefined;
-  /** Milliseconds since the leader last heard of the member. Known only to the leader. */
+  /** Milliseconds since the leader last heard from the member. Known only to the leader. */
   readonly silentMs: number | undefined;
 }
 

@@ -9,7 +9,7 @@ import type { Administration } from './administration.ts';
 export interface BackupOptions extends SignalOptions {
   /**
    * `linearizable` (default): a quorum confirms that everything acknowledged before the call is in the backup. `local`:
-   * what the serving node has, also without a quorum.
+   * what the serving node has, even without a quorum.
    */
   readonly consistency?: Consistency | undefined;
 }

@@ -67,9 +67,9 @@ export class FleetProvider extends Provider {
   }
 
   /**
-   * Lets `/readyz` answer 503 from now on, while this process goes on serving. Call it some seconds before `close`, so that
-   * load balancers choose other processes in time. With `shared`, it has an effect while this process hosts the node. With
-   * `join: 'auto'`, its node also declines to take over leadership.
+   * Makes `/readyz` answer 503 from now on, while this process keeps serving. Call it a few seconds before `close`, so
+   * that load balancers choose other processes in time. With `shared`, it has an effect while this process hosts the
+   * node. With `join: 'auto'`, its node also declines to take over leadership.
    */
   drain(): void {
     this.#host.drain();

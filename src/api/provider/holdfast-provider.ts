@@ -43,32 +43,32 @@ import type { LockProvider } from './lock-provider.ts';
 export interface HoldfastProvider extends LockProvider, EventSource<ProviderEvents> {
   /**
    * Returns the lease of the lock `name` for `id`, without a network request. Every process that passes the same two strings
-   * has the same lease. The id has 1 to 256 bytes. Views and logs leave it out, but it is no credential.
+   * has the same lease. The id has 1 to 256 bytes. Views and logs leave it out, but it is not a credential.
    *
    * @example
    * ```ts
    * const lease = holdfast.createLease('cart/7', 'order-1042');
    * if ((await lease.tryAcquire({ ttl: 30_000 })) === null) console.log('the cart is in use');
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError for an invalid id.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name, and a TypeError for an invalid id.
    */
   createLease(name: string, id: string): DistributedLease;
 
   /**
    * Runs a scheduled job once for each scheduled time, however many processes call this. `slot` is that time, not the
    * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots
-   * never run at the same time. The register `name` has the newest 100 slots that are done. Waits for a cluster that
-   * does not answer, for `timeout` at most.
+   * never run at the same time. The register `name` has the newest 100 slots that are done. If the cluster does not
+   * answer, the call waits for at most `timeout`.
    *
    * @example
    * ```ts
    * const thisHour = new Date().setMinutes(0, 0, 0);
    * const { ran } = await holdfast.oncePerTick('report', thisHour, ({ signal }) => work(signal), { at: 'end' });
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name.
-   * @throws Rejects with a TypeError or RangeError for other wrong arguments, and with a RangeError for a slot before
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name.
+   * @throws Rejects with a TypeError or RangeError for other invalid arguments, and with a RangeError for a slot before
    * the newest 100.
-   * @throws Rejects like {@link DistributedLock.use}, also with what `work` throws.
+   * @throws Rejects like {@link DistributedLock.use}, or with the error that `work` throws.
    */
   oncePerTick<T>(
     name: string,
@@ -79,15 +79,16 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
 
   /**
    * Lets one caller of the whole cluster run `work` under the lock `key`, and gives its result to all concurrent callers,
-   * and to later ones for `keepFor` milliseconds. If `work` throws or its process dies, one waiter runs its own. The result
-   * must be `undefined` or JSON of at most 4 KiB, and is stored unencrypted on every node. See docs/sharing-work.md#single-flight.
+   * and to later ones for `keepFor` milliseconds. If `work` throws or its process dies, one waiter runs its own `work`.
+   * The result must be `undefined` or JSON of at most 4 KiB, and is stored unencrypted on every node. See
+   * docs/sharing-work.md#single-flight.
    *
    * @example
    * ```ts
    * const { value } = await holdfast.singleFlight('rates', () => ({ eur: 1.08 }), { keepFor: 60_000 });
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid key.
-   * @throws Rejects with a TypeError or RangeError for other wrong arguments.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid key.
+   * @throws Rejects with a TypeError or RangeError for other invalid arguments.
    * @throws Rejects with {@link UpgradePendingError}, before `work` runs, if the cluster cannot reach feature level 5.
    * @throws Rejects like {@link DistributedLock.acquire} while it waits, and with `shareErrors` with the error of a caller
    * of the same node or client whose work ran.
@@ -107,7 +108,8 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```ts
    * await holdfast.createPartitions('mailboxes', 256).run({ signal, own: (_partition, stop) => work(stop) });
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for a wrong `count`.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for an invalid
+   * `count`.
    */
   createPartitions(name: string, count: number): Partitions;
 
@@ -129,7 +131,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```ts
    * response.end(holdfast.metrics('prometheus'));
    * ```
-   * @throws At once: a TypeError for an unknown format.
+   * @throws Synchronously: a TypeError for an unknown format.
    */
   metrics(format?: MetricsFormat): string;
 
@@ -142,7 +144,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```ts
    * for await (const line of holdfast.backup()) console.log(line);
    * ```
-   * @throws At once: a TypeError for wrong options.
+   * @throws Synchronously: a TypeError for invalid options.
    * @throws Rejects a step with {@link ConnectionError} if no quorum confirms the backup, or no node is reachable.
    */
   backup(options?: BackupOptions): AsyncIterableIterator<string>;
@@ -158,7 +160,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * const text = await readFile('holdfast.backup', 'utf8');
    * await holdfast.restore(text.trimEnd().split('\n'));
    * ```
-   * @throws Rejects with a TypeError for wrong arguments.
+   * @throws Rejects with a TypeError for invalid arguments.
    * @throws Rejects with a RangeError if the backup is damaged or incomplete, or if the cluster has granted anything.
    * Nothing has changed then.
    * @throws Rejects with a {@link LockError} otherwise. The cluster stays sealed, and the call can be repeated.
@@ -166,21 +168,21 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   restore(lines: Iterable<string> | AsyncIterable<string>, options?: RestoreOptions): Promise<void>;
 
   /**
-   * Opens a sealed cluster that needs no backup. It waits 10 seconds before, because a process of a lost cluster may
+   * Opens a sealed cluster that needs no backup. It first waits 10 seconds, because a process of a lost cluster may
    * still rely on its locks. Has no effect on any other cluster.
    *
    * @example
    * ```ts
    * await holdfast.unseal({ onWait: (ms) => console.log(`opening in ${ms} ms`) });
    * ```
-   * @throws Rejects with a TypeError for wrong options.
+   * @throws Rejects with a TypeError for invalid options.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   unseal(options?: RestoreOptions): Promise<void>;
 
   /**
-   * Replaces a lost or quarantined node by a new one with the same node id. The new node must be running with an empty
-   * data directory. Resolves when it is a voting member.
+   * Replaces a lost or quarantined node with a new one with the same node id. The new node must be running with an
+   * empty data directory. Resolves when it is a voting member.
    *
    * @example
    * ```ts
@@ -194,22 +196,22 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   replace(nodeId: string, options?: SignalOptions): Promise<void>;
 
   /**
-   * Raises the counter of fencing tokens, so that all later tokens are higher than `above`, which is 1 to 2^52. Never
-   * lowers it, so the call can be repeated. Use it after a new cluster has taken the place of a lost one: `above` is
-   * the highest token that your resources have seen.
+   * Raises the counter of fencing tokens, so that all later tokens are higher than `above`, which is 1 to 2^52. It
+   * never lowers the counter, so the call is idempotent. Use it after a new cluster has taken the place of a lost one:
+   * `above` is the highest token that your resources have seen.
    *
    * @example
    * ```ts
    * await holdfast.raiseTokens({ above: 230_000_000_000_000 });
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with a TypeError or RangeError for invalid arguments.
    * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   raiseTokens(options: RaiseTokensOptions): Promise<void>;
 
   /**
-   * Returns the members of the cluster, as a node sees them itself. Only the leader knows how far the others are behind,
+   * Returns the members of the cluster, as one node sees them. Only the leader knows how far the others are behind,
    * so a client asks the leader if it reaches its address, and otherwise the node that serves it.
    *
    * @example
@@ -228,8 +230,8 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```ts
    * await holdfast.addMember(['d', 'e']);
    * ```
-   * @throws Rejects with a TypeError for wrong arguments, and with a RangeError if a node has not asked to join, or if
-   * there would be more than nine members.
+   * @throws Rejects with a TypeError for invalid arguments, and with a RangeError if a node has not asked to join, or
+   * if there would be more than nine members.
    * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
@@ -242,8 +244,8 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```ts
    * await holdfast.removeMember('e', { force: true });
    * ```
-   * @throws Rejects with a TypeError for wrong arguments, and with a RangeError if a node is unknown, or is running and
-   * `force` is not set.
+   * @throws Rejects with a TypeError for invalid arguments, and with a RangeError if a node is unknown, or is running
+   * and `force` is not set.
    * @throws Rejects with {@link NotReadyError} if the remaining voters would have no majority.
    * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
@@ -251,21 +253,21 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   removeMember(nodeId: string | readonly string[], options?: RemoveMemberOptions): Promise<void>;
 
   /**
-   * Changes how the leader chooses voters by itself; what is undefined stays as it is. At most one voter changes in a
+   * Changes how the leader chooses voters by itself. Omitted settings keep their values. At most one voter changes in a
    * minute. `members` and the event `membership` show the result.
    *
    * @example
    * ```ts
    * await holdfast.setMemberPolicy({ voters: 'auto', replaceDead: true });
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with a TypeError or RangeError for invalid arguments.
    * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void>;
 
   /**
-   * Changes the number of voters. More voters are taken from the standbys. Fewer voters remain by removing nodes: first
+   * Changes the number of voters. To add voters, it promotes standbys. To reduce their number, it removes nodes: first
    * those that cannot be reached, then those that are behind, and never the leader.
    *
    * @example
@@ -305,7 +307,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
 
   /**
    * Transfers leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new
-   * leader. Locks and sessions stay. Has no effect if `nodeId` leads already.
+   * leader. Locks and sessions are not affected. Has no effect if `nodeId` is already the leader.
    *
    * @example
    * ```ts
@@ -330,18 +332,19 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
 }
 
 /**
- * The events of nodes and clients themselves, with the arguments of their listeners. A node emits only `failed`, and a
- * client that only if its thread ends. For the events of locks and sessions, see `LockProvider.events`.
+ * The events of nodes and clients themselves, with the arguments of their listeners. A node emits only `failed`, which
+ * a client emits only if its thread ends. For the events of locks and sessions, see `LockProvider.events`.
  */
 export interface ProviderEvents {
   /**
-   * A node serves this client again, after `disconnected`. Its locks were kept if that came before their deadline, which is
-   * somewhat earlier than the session TTL. The first connection is made by `Holdfast.connect`, so there is no event of it.
+   * A node serves this client again, after `disconnected`. Its locks were kept if it reconnected before their deadline,
+   * which is somewhat earlier than the session TTL. The first connection is made by `Holdfast.connect`, and emits no
+   * event.
    */
   readonly connected: readonly [node: ServingNode];
   /** No node serves this client. It looks for one, and calls wait. Not emitted by `close`. */
   readonly disconnected: readonly [reason: LockError | RangeError];
-  /** Another node serves this client than before. If there was an interruption, `connected` comes first. */
+  /** A different node now serves this client. If there was an interruption, `connected` comes first. */
   readonly nodeChanged: readonly [node: ServingNode, former: ServingNode];
   /** This process hosts the node from now on (`host`), or uses the node of another process (`client`). */
   readonly role: readonly [role: FleetRole];

@@ -43,7 +43,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * const invoices = holdfast.createLock('invoices');
    * await invoices.use((handle) => save(invoice, handle.fencingToken));
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name.
    */
   createLock(name: string): DistributedLock;
   /**
@@ -55,7 +55,8 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * await using handle = await holdfast.acquireLock('invoices', { timeout: 5_000 });
    * await save(invoice, handle.fencingToken);
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for wrong options.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for invalid
+   * options.
    * @throws Rejects like {@link DistributedLock.acquire}, such as with {@link TimeoutError} when `timeout` has passed.
    */
   acquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle>;
@@ -72,7 +73,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * const catalogue = holdfast.createReaderWriterLock('catalogue');
    * await catalogue.useRead(() => work());
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name.
    */
   createReaderWriterLock(name: string): DistributedReaderWriterLock;
   /** Short for {@link DistributedReaderWriterLock.acquireRead} of `createReaderWriterLock(name)`. */
@@ -95,7 +96,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * const renderers = holdfast.createSemaphore('renderers', 4);
    * await renderers.use(() => work());
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for a wrong
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for an invalid
    * `maxCount` or `followLimit`.
    */
   createSemaphore(name: string, maxCount: number, options?: CreateSemaphoreOptions): DistributedSemaphore;
@@ -112,7 +113,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * ```ts
    * await holdfast.changeSemaphoreLimit('renderers', 8);
    * ```
-   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
    * @throws Rejects with {@link FencedError} if the `guard` is not current.
    * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
@@ -125,7 +126,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * const cursor = holdfast.createRegister('import/cursor');
    * console.log((await cursor.get())?.value);
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name.
    */
   createRegister(name: string): DistributedRegister;
   /**
@@ -139,7 +140,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * await using both = await holdfast.acquireAll([{ lock: 'accounts/1' }, { lock: 'accounts/2' }]);
    * await work(both.signal);
    * ```
-   * @throws At once: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments, and
+   * @throws Synchronously: a TypeError, RangeError or {@link InvalidNameError} for invalid arguments, and
    * {@link KindMismatchError} or {@link SemaphoreLimitError} if two requests for one name contradict each other.
    * @throws Rejects like {@link DistributedLock.acquire} and {@link DistributedSemaphore.acquire}.
    */
@@ -150,13 +151,13 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    */
   tryAcquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle | null>;
   /**
-   * Acquires all locks as {@link LockProvider.acquireAll} does, runs `fn`, and releases them in every case.
+   * Acquires all locks as {@link LockProvider.acquireAll} does, runs `fn`, and always releases them.
    *
    * @example
    * ```ts
    * await holdfast.useAll([{ lock: 'accounts/1' }, { lock: 'rates', mode: 'read' }], (both) => work(both.signal));
    * ```
-   * @throws At once: the same as {@link LockProvider.acquireAll}.
+   * @throws Synchronously: the same as {@link LockProvider.acquireAll}.
    * @throws Rejects like {@link DistributedLock.use}.
    */
   useAll<T>(requests: readonly LockRequest[], fn: Scope<CompositeHandle, T>): Promise<T>;
@@ -167,7 +168,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
     fn: Scope<CompositeHandle, T>,
   ): Promise<T>;
   /**
-   * Runs `fn` and returns its result. All requests that `fn` makes to this provider have this owner, also after an
+   * Runs `fn` and returns its result. All requests that `fn` makes to this provider have this owner, even after an
    * `await`, unless their own option `owner` names another one. An owner that would wait for itself gets a
    * {@link DeadlockError}.
    *
@@ -178,7 +179,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    *   await using inner = await holdfast.acquireLock('invoices', { reentrant: true });
    * });
    * ```
-   * @throws At once: a TypeError for an invalid owner, or if `fn` is no function.
+   * @throws Synchronously: a TypeError for an invalid owner, or if `fn` is not a function.
    */
   withOwner<T>(owner: string, fn: () => T): T;
   /**
@@ -193,7 +194,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * // Usually in another process, which got the ticket as JSON:
    * await using attached = ticket && (await holdfast.attachLock(ticket));
    * ```
-   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for a malformed ticket or wrong options.
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for a malformed ticket or invalid options.
    * @throws Rejects with {@link NotHeldError} if there is no such hold or the secret is wrong. Nothing has changed
    * then.
    * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. After the outcome `applied` or `unknown`, call
@@ -207,7 +208,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * ```ts
    * const { leader } = await holdfast.createElection('scheduler').leader();
    * ```
-   * @throws At once: {@link InvalidNameError} for an invalid name.
+   * @throws Synchronously: {@link InvalidNameError} for an invalid name.
    */
   createElection(name: string): Election;
   /**
@@ -218,7 +219,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * const { holders, queue } = await holdfast.inspect('invoices');
    * console.log(holders[0]?.label, queue.length);
    * ```
-   * @throws Rejects with a TypeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with a TypeError or {@link InvalidNameError} for invalid arguments.
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   inspect(name: string, options?: QueryOptions): Promise<LockInspection>;
@@ -229,7 +230,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * ```ts
    * const { locks } = await holdfast.list({ prefix: 'accounts/', limit: 100 });
    * ```
-   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with a TypeError or RangeError for invalid options.
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   list(options?: ListOptions): Promise<LockList>;
@@ -241,7 +242,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * ```ts
    * for (const { label, holds } of (await holdfast.sessions()).sessions) console.log(label, holds);
    * ```
-   * @throws Rejects with a TypeError for wrong options.
+   * @throws Rejects with a TypeError for invalid options.
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   sessions(options?: QueryOptions): Promise<SessionList>;
@@ -253,7 +254,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * ```ts
    * const isCurrent = await holdfast.verify({ name: 'invoices', token: handle.fencingToken });
    * ```
-   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   verify(hold: HoldReference, options?: QueryOptions): Promise<boolean>;
@@ -265,7 +266,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * ```ts
    * for await (const event of holdfast.events({ prefix: 'accounts/', signal })) console.log(event.kind);
    * ```
-   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Synchronously: a TypeError or RangeError for invalid options.
    * @throws Rejects a step with {@link EventsLostError} if its events are no longer stored, and with the failure of the
    * node if it has stopped.
    */
@@ -276,14 +277,15 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * promise. Only the pending release of a lease, or one behind an upgrade or downgrade, delays the end of the handles: by
    * up to 30 % of `closeTimeout`.
    *
-   * With a `gracePeriod`, work that holds locks may first end. A further call without one ends that period, and so does
-   * `signal`.
+   * With a `gracePeriod`, work that holds locks can finish first. A further call without `gracePeriod` ends that
+   * period, and so does `signal`.
    *
    * @example
    * ```ts
    * process.once('SIGTERM', () => void holdfast.close({ gracePeriod: 10_000 }));
    * ```
-   * @throws At once: a TypeError or RangeError for a wrong `gracePeriod`. Unknown options only cause a warning.
+   * @throws Synchronously: a TypeError or RangeError for an invalid `gracePeriod`. Unknown options only cause a
+   * warning.
    */
   close(options?: GraceOptions): Promise<void>;
 }
@@ -291,9 +293,9 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
 /** Options of `close`. */
 export interface GraceOptions {
   /**
-   * Milliseconds for work that holds locks. Meanwhile the locks stay held, new acquires and those that wait reject with
-   * `SHUTTING_DOWN` unless their `owner` holds a lock of this provider, and each `election.run` resigns. The rest
-   * happens as soon as all locks are released. Default 0.
+   * How long work that holds locks may take to finish, in milliseconds. Meanwhile the locks stay held, new acquires and
+   * those that wait reject with `SHUTTING_DOWN` unless their `owner` holds a lock of this provider, and each
+   * `election.run` resigns. The provider closes as soon as all locks are released. Default 0.
    */
   readonly gracePeriod?: number | undefined;
   /** Aborting it ends the grace period early. The provider closes in any case, and `close` does not reject. */

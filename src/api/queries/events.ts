@@ -101,7 +101,7 @@ class EventPages implements ReaderSource<ClusterEvent> {
 
 /** Implements the iterator of `provider.events`. */
 export class EventReader extends Reader<ClusterEvent> implements ClusterEvents {
-  /** Throws a TypeError or RangeError for wrong options. A rejection of `ask` ends the iterator with that error. */
+  /** Throws a TypeError or RangeError for invalid options. A rejection of `ask` ends the iterator with that error. */
   constructor(ask: Ask, options: EventOptions) {
     const checked = checkEventOptions(options);
     const pages = new EventPages(ask, checked);

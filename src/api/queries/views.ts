@@ -16,8 +16,8 @@ import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 export interface QueryOptions extends SignalOptions {
   /**
    * `linearizable` (default): a quorum confirms the answer, so it includes everything acknowledged before the call.
-   * `local`: the serving node answers immediately from its own lock table, which may be older; `appliedIndex` says as
-   * of when.
+   * `local`: the serving node answers immediately from its own lock table, which may be older; `appliedIndex` says how
+   * current it is.
    */
   readonly consistency?: Consistency | undefined;
 }
@@ -62,7 +62,7 @@ export interface CheckedQueryOptions {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Throws a TypeError for wrong options. `others`: names of options beyond those of every read. */
+/** Throws a TypeError for invalid options. `others`: names of options beyond those of every read. */
 export const checkQueryOptions = (options: QueryOptions, others: readonly string[] = []): CheckedQueryOptions => {
   checkKeys(options, ['consistency', ...others, 'signal']);
   const consistency = options.consistency ?? 'linearizable';
@@ -71,7 +71,7 @@ export const checkQueryOptions = (options: QueryOptions, others: readonly string
   throw wrongType(`consistency must be "linearizable" or "local", not ${JSON.stringify(consistency)}`);
 };
 
-/** Fills in the defaults. Throws a TypeError or RangeError for wrong options. */
+/** Fills in the defaults. Throws a TypeError or RangeError for invalid options. */
 export const checkListOptions = (
   options: ListOptions,
 ): CheckedQueryOptions & { readonly prefix: string; readonly limit: number; readonly after: string | undefined } => {

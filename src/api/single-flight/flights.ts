@@ -10,8 +10,8 @@ import { SelfWaits } from './self-waits.ts';
 /** Options of `singleFlight`. Neither `timeout` nor `signal` ends a call whose own `work` has begun. */
 export interface SingleFlightOptions extends SignalOptions {
   /**
-   * For how many milliseconds later callers get the result too, if this caller runs the work: 0 to 86,400,000. The cluster
-   * counts them, so an outage can make the time longer. Default 0: only concurrent callers get it.
+   * For how many milliseconds later callers get the result too, if this caller runs the work: 0 to 86,400,000. The
+   * cluster keeps this time, so an outage can lengthen it. Default 0: only concurrent callers get it.
    */
   readonly keepFor?: number | undefined;
   /**
@@ -26,8 +26,8 @@ export interface SingleFlightOptions extends SignalOptions {
    */
   readonly maxHold?: number | undefined;
   /**
-   * Whether this call rejects with the error of another caller of the same node or client, if that one's work fails or
-   * loses its lock while this call waits. Default: false; it goes on waiting, and may run its own work.
+   * Whether this call rejects with the error of another caller of the same node or client, if that caller's work fails
+   * or loses its lock while this call waits. Default: false; the call keeps waiting, and may run its own work.
    */
   readonly shareErrors?: boolean | undefined;
 }

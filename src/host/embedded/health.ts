@@ -129,7 +129,7 @@ export class Health {
     });
   }
 
-  /** Lets `/readyz` answer 503, because the node is shutting down. */
+  /** Makes `/readyz` answer 503, because the node is shutting down. */
   retire(): void {
     this.#isStopping = true;
   }

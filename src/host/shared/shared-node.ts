@@ -307,7 +307,10 @@ export class SharedNode extends SwitchingHost {
     this.#hostIsKnown();
   }
 
-  /** Only for a process that opens the node. Later, the other one may end again. */
+  /**
+   * Fails `open` if an unshared node keeps the data directory. Once this process has opened, it waits instead, because
+   * the unshared node may still exit.
+   */
   #refuseUnshared({ message, cause }: StorageError): void {
     if (this.#refuse === undefined) return;
     this.#silentSince ??= this.clock.now();

@@ -105,6 +105,6 @@ export const introduction = `# API reference
 Everything that the package exports, generated from its declarations. Editors show the same texts.
 
 - Examples leave out their imports from \`holdfast\`. The variable \`holdfast\` is [any node or client](providers.md#holdfastprovider), and functions such as \`save\` stand for your own code.
-- Under **Throws**, "At once" means an exception of the call itself, and "Rejects" a rejection of its promise. The lists name the errors that are particular to a call. Every call that asks the cluster can also reject with \`CANCELLED\` if its \`signal\` aborts, with \`SHUTTING_DOWN\` after \`close\`, and with [other codes](../errors.md#codes) such as \`PERMISSION_DENIED\`.
+- Under **Throws**, "Synchronously" means that the call itself throws, and "Rejects" that its promise is rejected. The lists name the errors that are particular to a call. Every call that asks the cluster can also reject with \`CANCELLED\` if its \`signal\` aborts, with \`SHUTTING_DOWN\` after \`close\`, and with [other codes](../errors.md#codes) such as \`PERMISSION_DENIED\`.
 - Inherited members stand with the type that declares them.
 - Times are in milliseconds.`;
