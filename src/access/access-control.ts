@@ -114,7 +114,7 @@ export class AccessControl {
       const text = messageOf(error);
       this.#refusal = text;
       if (this.#loggedErrors.admit(text))
-        logger.error({ reason: text }, 'the permissions are wrong: the former ones stay in force');
+        logger.error({ reason: text }, 'the new permissions are invalid: the previous ones stay in effect');
     }
   }
 

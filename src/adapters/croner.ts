@@ -72,7 +72,7 @@ function slotOf(job: Job): number {
   const intervalMs = intervalMsOf(job);
   const startedAt = job.currentRun()?.getTime() ?? Date.now();
   const scheduled = scheduledTime(job, startedAt) ?? beforeFirstRun(job, startedAt, intervalMs);
-  if (scheduled === undefined) throw wrongType('oncePerTick needs a schedule that has had a time before now');
+  if (scheduled === undefined) throw wrongType('oncePerTick needs a schedule with at least one time in the past');
   return intervalMs > 1_000 ? scheduled - (scheduled % intervalMs) : scheduled;
 }
 

@@ -71,7 +71,7 @@ export class LockWaits {
       return await wait(stop.signal);
     } catch (error) {
       if (!(error instanceof CancelledError) || error.cause !== closing) throw error;
-      throw new ShuttingDownError('the application is closing, and waits no longer for a lock', {
+      throw new ShuttingDownError('the application is closing, and no longer waits for locks', {
         outcome: error.outcome,
       });
     } finally {

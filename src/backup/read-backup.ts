@@ -101,7 +101,7 @@ class BackupReader {
       throw new FieldError(`${this.#count} lines come before it, expected ${field.shown(lines)}`);
     if (sha256 !== this.#hash.hex) {
       throw new FieldError(
-        'its hash does not match: an earlier line was changed, if only in its blanks or the order of its keys. ' +
+        'its hash does not match: an earlier line was changed, if only in its whitespace or the order of its keys. ' +
           'Use the backup as it was written',
       );
     }

@@ -74,7 +74,7 @@ export class RepeatWatch {
     const now = this.#clock.now();
     const text =
       `${this.#cuts.length} connections in a row ended while this client repeated its ${requests} open requests of about ` +
-      `${Math.round(bytes / 1_024)} KiB, so later ones, also releases, do not arrive. If a proxy limits the size of a ` +
+      `${Math.round(bytes / 1_024)} KiB, so later ones, including releases, do not arrive. If a proxy limits the size of a ` +
       'request, lift that limit (nginx: client_max_body_size 0), or let it pass TCP through';
     this.#loop = { failure: { code: 'CONNECTION', text }, until: now + memoryMs };
     if (this.#warnings.admit(now)) this.#logger.warn({ requests, bytes }, text);

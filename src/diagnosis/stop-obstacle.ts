@@ -20,10 +20,10 @@ export function stopObstacle(
   whyUnwritten = 'the cluster has written no new entry',
 ): string | undefined {
   const { members, leader } = present;
-  if (!members.some(({ id }) => id === nodeId)) return `the nodes that answer are not of one cluster with ${nodeId}`;
+  if (!members.some(({ id }) => id === nodeId)) return `the nodes that answer are not in the same cluster as ${nodeId}`;
   const [before, after] = [newestIndexIn(former), newestIndexIn(present)];
   const lackOfEntry = ({ id }: MemberState): Lack | undefined => {
-    if (before === undefined || after === undefined) return { kind: 'doubt', text: 'no leader has told its status' };
+    if (before === undefined || after === undefined) return { kind: 'doubt', text: 'no leader has reported its status' };
     if (after <= before) return { kind: 'doubt', text: whyUnwritten };
     const listed = leader?.reply?.status.members ?? [];
     const hasNewer = listed.some((each) => each.id === id && each.voter && (each.matchIndex ?? 0) > before);

@@ -163,7 +163,7 @@ export const fenceParts = (
 export const assertAdmitted = (rowsChanged: number, { token }: { readonly token: number }): void => {
   if (typeof rowsChanged !== 'number') throw wrongType(`rowsChanged must be a number, not ${typeof rowsChanged}`);
   if (rowsChanged > 0) return;
-  throw new FencedError(`nothing was changed with token ${token}: a higher one was there already`, { token });
+  throw new FencedError(`nothing was changed with token ${token}: a higher token was already stored`, { token });
 };
 
 const statementKeys = ['dialect', 'table', 'token', 'fenceColumn'];

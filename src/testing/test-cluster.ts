@@ -272,7 +272,7 @@ export class TestCluster implements AsyncDisposable {
   restart(nodeId: string): Promise<HoldfastNode> {
     this.#assertOpen();
     this.#hosts.node(nodeId);
-    if (this.#cluster.isAlive(nodeId)) throw outOfRange(`node ${nodeId} is running: kill or close it before`);
+    if (this.#cluster.isAlive(nodeId)) throw outOfRange(`node ${nodeId} is running: kill or close it first`);
     return this.#start(nodeId);
   }
 

@@ -85,7 +85,7 @@ it('tells from two surveys whether a node can stop, before any node reports a fa
   cluster.time.advance(1_000);
   expect(withoutWrite(leader)).toMatch(/^cannot tell .*: the cluster has written no new entry$/);
   expect(three.map(obstacleFor)).toEqual([undefined, undefined, undefined]);
-  expect(obstacleFor('stranger')).toContain('not of one cluster');
+  expect(obstacleFor('stranger')).toContain('not in the same cluster');
 
   const distrust = { endpoint: `${followers[0]}:7400`, error: 'unknown token', cause: 'denied' } as const;
   const answers = survey(cluster).answers.map((answer) => (answer.endpoint === distrust.endpoint ? distrust : answer));

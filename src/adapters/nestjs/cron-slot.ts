@@ -76,7 +76,7 @@ function latestBefore({ cronTime }: CronJob, now: number): number {
     for (let next = nextAfter(found); next <= now; next = nextAfter(found)) found = next;
     return found;
   }
-  throw wrongType('@OncePerTick needs a schedule that has had a time before now');
+  throw wrongType('@OncePerTick needs a schedule with at least one time in the past');
 }
 
 /** `UTC+5:30` for 330 minutes. */

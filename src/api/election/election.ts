@@ -166,7 +166,7 @@ export class Election {
         stops: () => work?.stop(signal?.reason),
         failed: (error) => {
           if (onError === undefined) {
-            const text = 'a term or a campaign failed; it campaigns again';
+            const text = 'a term or a campaign failed; this process campaigns again';
             report(logger, { logLevel: 'error', text, err: error, about: { election: name } });
             return undefined;
           }

@@ -220,7 +220,7 @@ export const checkTimeout = (timeout: unknown): number | undefined => {
 /** Returns the secret of a ticket, or throws a TypeError. */
 export const checkSecret = (secret: unknown): string => {
   if (typeof secret === 'string' && /^[0-9a-f]{32}$/.test(secret)) return secret;
-  throw wrongType('the secret of a ticket must be 32 hex digits, as those of randomBytes(16)');
+  throw wrongType('the secret of a ticket must be 32 hex digits, for example from randomBytes(16)');
 };
 
 /**

@@ -35,8 +35,8 @@ export async function attachHold(
 /** A hold that was attached too late is not released, because the lock would then be free. The ticket stays valid. */
 const attachOutcomeText = {
   'not-applied': 'it was not attached',
-  applied: 'it was attached at the same moment; attach it again, by a ticket without a token',
-  unknown: 'the cluster has not confirmed it; attach it again, by a ticket without a token',
+  applied: 'it was attached at the same moment; attach it again, using a ticket without a token',
+  unknown: 'the cluster has not confirmed it; attach it again, using a ticket without a token',
 } as const;
 
 function checkAttachOptions(options: AttachOptions | undefined): ReturnType<typeof checkAcquireOptions> {

@@ -58,7 +58,7 @@ function withActualLimit(
   const refused = request.parts.find(({ name }) => name === semaphore);
   if (refused === undefined || !followed.includes(refused.name)) return undefined;
   if (refused.permits > actual) {
-    const text = `semaphore ${JSON.stringify(semaphore)} has ${actual} permits in all, and the call needs ${refused.permits}`;
+    const text = `semaphore ${JSON.stringify(semaphore)} has ${actual} permits in total, and the call needs ${refused.permits}`;
     return new SemaphoreLimitError(`${text}: ask for fewer, or see changeSemaphoreLimit`, { wanted, actual });
   }
   return { ...request, parts: request.parts.map((part) => (part === refused ? { ...part, limit: actual } : part)) };

@@ -86,10 +86,10 @@ function merged(one: Part, other: Part): Part {
   const [wanted, actual] = [kindOf(other.mode), kindOf(one.mode)];
   const shown = JSON.stringify(one.name);
   if (wanted !== actual) {
-    throw new KindMismatchError(`${shown} is asked for as ${actual} and as ${wanted} in one call`, { wanted, actual });
+    throw new KindMismatchError(`${shown} is requested as ${actual} and as ${wanted} in one call`, { wanted, actual });
   }
   if (one.limit !== other.limit) {
-    const text = `semaphore ${shown} is asked for with ${one.limit} and with ${other.limit} permits in all in one call`;
+    const text = `semaphore ${shown} is requested with ${one.limit} and with ${other.limit} total permits in one call`;
     throw new SemaphoreLimitError(text, { wanted: other.limit, actual: one.limit });
   }
   if (one.mode === 'S') {

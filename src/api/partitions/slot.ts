@@ -30,7 +30,7 @@ export function reportRefusal({ logger }: OwnershipContext, lock: string, err: u
   if (err instanceof LockError && err.retryable) return;
   report(logger, {
     logLevel: 'warn',
-    text: 'a request for partitions was refused; it tries again',
+    text: 'a request for partitions was refused; the worker tries again',
     err,
     about: { lock },
   });

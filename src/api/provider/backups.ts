@@ -140,7 +140,7 @@ export class BackupReader {
       const pages = await this.#pages(consistency);
       if (pages !== undefined) return pages;
     }
-    throw new ConnectionError('the client changed to another node again and again: try again');
+    throw new ConnectionError('the client kept changing nodes: try again');
   }
 
   async #pages(ofFirstPage: Consistency): Promise<readonly [BackupPage, ...BackupPage[]] | undefined> {

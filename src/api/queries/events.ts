@@ -128,15 +128,15 @@ export const askForEvents = async (ask: AskProvider, query: EventsQuery): Promis
   // the query, so it shows the true end of the log. Without a quorum the end is unknown, and the reader continues.
   const end = await ask(whereTheLogEnds).catch(() => undefined);
   if (end === undefined || end.appliedIndex >= index) return value;
-  const text = `events after log index ${index} were asked for, but the log ends at ${end.appliedIndex}: the position is of another cluster`;
-  throw new EventsLostError(`${text}. See what is held with list(), and begin anew`, {
+  const text = `events after log index ${index} were asked for, but the log ends at ${end.appliedIndex}: the position is from another cluster`;
+  throw new EventsLostError(`${text}. See what is held with list(), and start again`, {
     firstIndex: end.appliedIndex + 1,
   });
 };
 
 const lost = (firstIndex: number): EventsLostError =>
   new EventsLostError(
-    `events before log index ${firstIndex} are not kept any more: see what is held with list(), and begin anew`,
+    `events before log index ${firstIndex} are no longer kept: see what is held with list(), and start again`,
     { firstIndex },
   );
 

@@ -26,7 +26,7 @@ const whyHidden = {
     'this client may not see losses',
     'run this command with a certificate or token that has the permission inspect',
   ],
-  unanswered: ['no node has told its losses in time', 'run this command again, with a longer --connect-timeout'],
+  unanswered: ['no node has reported its losses in time', 'run this command again, with a longer --connect-timeout'],
 } as const;
 
 /** Locks that were lost lately. All nodes of a cluster learn of the same losses, so the one that remembers most counts. */

@@ -185,7 +185,7 @@ function sickNodes({ replies, members: all, leader }: ClusterState): readonly Fi
     leader !== undefined && replies.length > 1 && replies.every(({ status }) => status.sickness !== undefined);
   const remedyFor = (reply: Reply | undefined): string =>
     areAllSlow && reply !== undefined && sicknessCauseOf(reply) === 'links'
-      ? 'all nodes are slow: relieve their machines, or raise electionTimeout if they are far apart'
+      ? 'all nodes are slow: reduce the load on their machines, or raise electionTimeout if they are far apart'
       : sicknessRemedy(reply);
   const isAbsent = (nodeId: string): boolean => all.some(({ id, state }) => id === nodeId && state !== 'running');
   return [...ofItself, ...ofLeader]

@@ -55,11 +55,11 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
   }
   if ('shared' in rest && rest.shared === true) {
     throw wrongType(
-      "shared contradicts join: 'auto': processes of one machine need a dataDir of their own each, or shared alone",
+      "shared contradicts join: 'auto': processes of one machine need either a dataDir each, or shared without join",
     );
   }
   if (rest.sessionTtl !== undefined && rest.sessionTtl > fleetTtlMsMax) {
-    const why = 'because a new cluster waits so long before its first grant';
+    const why = 'because a new cluster waits that long before its first grant';
     throw outOfRange(`sessionTtl: expected at most ${fleetTtlMsMax} with join: 'auto', ${why}, not ${rest.sessionTtl}`);
   }
   if (typeof given !== 'string' && (typeof given !== 'object' || Array.isArray(given))) {
@@ -152,7 +152,7 @@ function ownHosts(listen: string, wanted: 'IPv4' | 'IPv6'): readonly string[] {
       .map(({ address }) => address);
   } catch (error) {
     // A sandbox may forbid the question, as systemd does without AF_NETLINK in RestrictAddressFamilies.
-    throw advertiseNeeded(listen, `the system does not tell the addresses of this machine (${messageOf(error)})`);
+    throw advertiseNeeded(listen, `the system does not report the addresses of this machine (${messageOf(error)})`);
   }
 }
 

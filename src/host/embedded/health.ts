@@ -206,7 +206,7 @@ export class Health {
         node.isConnected,
         ['has not caught up with the cluster', status.sickness ?? []].flat().join(', and '),
       ),
-      check('entries', !node.isBehind, 'lacks entries that the majority has stored seconds ago'),
+      check('entries', !node.isBehind, 'lacks entries that the majority stored seconds ago'),
       check('place', node.hasPlace, status.reason ?? 'has not taken its place among the members yet'),
       writing(node, this.#options.readyWriteMsMax),
       check('disk', !node.isDiskLow, 'too little room for new locks'),

@@ -381,7 +381,7 @@ export class NodeHost implements Host {
     const own = this.#settings.members?.[nodeId];
     const isElsewhere = role === 'blank' && own !== undefined && own !== this.#address;
     const where = isElsewhere ? `, and others look for it at ${own} but it is at ${this.#address}` : '';
-    const text = `node ${nodeId} is not ready after ${readyTimeout} ms: it is ${role} and ${seen}${where}`;
+    const text = `node ${nodeId} is not ready after ${readyTimeout} ms: it is ${withArticle(role)} and ${seen}${where}`;
     const outage = this.#peerOutage;
     return new NotReadyError(withOutage(text, outage), outage === undefined ? {} : { cause: errorFor(outage) });
   }
@@ -394,13 +394,17 @@ export class NodeHost implements Host {
   }
 }
 
+/** Roles such as `blank` are adjectives, and take no article. */
+const withArticle = (role: string): string =>
+  ['leader', 'follower', 'candidate', 'learner'].includes(role) ? `a ${role}` : role;
+
 /**
  * Returns why a running node cannot serve requests: it knows no leader. The reasons of its peers are added if known.
  */
 export function leaderlessness(runtime: ControlledNode, peers: Failure | undefined): Failure | undefined {
   const { nodeId, role, leader } = runtime.status();
   if (leader !== undefined) return undefined;
-  const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers);
+  const text = withOutage(`node ${nodeId} is ${withArticle(role)} and knows no leader`, peers);
   if (runtime.isAlone) return { code: 'NOT_READY', kind: 'unreachable', text: `${text}; it hears from no other node` };
   return { code: 'NOT_READY', kind: 'leaderless', text };
 }

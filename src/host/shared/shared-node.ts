@@ -357,7 +357,7 @@ function silence({ pid, socket }: HostRecord, { text }: Failure): string {
     socket === undefined
       ? 'is still starting the shared node'
       : `hosts the shared node, and does not serve this process: ${text}`;
-  return `process ${pid} ${found}. If it is paused or hangs, continue it or end it: then another process takes over`;
+  return `process ${pid} ${found}. If it is paused or hangs, resume it or end it: then another process takes over`;
 }
 
 function failureFor(error: unknown): Failure {
