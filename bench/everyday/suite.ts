@@ -2,8 +2,8 @@ import { rotated } from '../locks/rounds.ts';
 import { count, positive, toggle, word } from '../options.ts';
 import { installedSubjects } from '../subjects/choice.ts';
 import { attempt, chosenParts, type Suite } from '../suite.ts';
-import { measureTurn, parts } from './turn.ts';
 import { defaults, type Settings } from './settings.ts';
+import { measureTurn, parts } from './turn.ts';
 
 export const everydaySuite: Suite<Settings> = {
   name: 'everyday',

@@ -15,7 +15,11 @@ export interface SubjectChoice {
 const usualSubjects: readonly string[] = ['holdfast', 'other', 'etcd', 'zookeeper', 'redlock-always', 'postgres'];
 
 /** The chosen subjects. Missing services are reported and left out. Every cluster of Holdfast has `features`. */
-export function installedSubjects(run: Run, { peers, subjects }: SubjectChoice, features: readonly Feature[]): readonly Subject[] {
+export function installedSubjects(
+  run: Run,
+  { peers, subjects }: SubjectChoice,
+  features: readonly Feature[],
+): readonly Subject[] {
   const { root, otherRoot } = run;
   const all = [
     holdfast('holdfast', root, features),

@@ -82,7 +82,9 @@ export class RemoteAdministration {
     const malformed = failureOfMalformed(message);
     if (malformed !== undefined) return this.#failSoon(done, malformed);
     if (!connection.send(message)) return this.#failSoon(done, connection.failure);
-    const timer = clock.after(replaceTimeoutMs, () => this.#giveUp(id, 'the request is taking too long; see the status of the node'));
+    const timer = clock.after(replaceTimeoutMs, () =>
+      this.#giveUp(id, 'the request is taking too long; see the status of the node'),
+    );
     this.#open.set(id, { done, timer });
   }
 

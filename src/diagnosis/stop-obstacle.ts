@@ -23,7 +23,8 @@ export function stopObstacle(
   if (!members.some(({ id }) => id === nodeId)) return `the nodes that answer are not in the same cluster as ${nodeId}`;
   const [before, after] = [newestIndexIn(former), newestIndexIn(present)];
   const lackOfEntry = ({ id }: MemberState): Lack | undefined => {
-    if (before === undefined || after === undefined) return { kind: 'doubt', text: 'no leader has reported its status' };
+    if (before === undefined || after === undefined)
+      return { kind: 'doubt', text: 'no leader has reported its status' };
     if (after <= before) return { kind: 'doubt', text: whyUnwritten };
     const listed = leader?.reply?.status.members ?? [];
     const hasNewer = listed.some((each) => each.id === id && each.voter && (each.matchIndex ?? 0) > before);

@@ -58,7 +58,8 @@ it.each([
 });
 
 const quickStart =
-  /## Quick start.*?```js\n(.*?)```/s.exec(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))?.[1] ?? '';
+  /## Quick start.*?```js\n(.*?)```/s.exec(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))?.[1] ??
+  '';
 
 it.each([
   ['nodemon', [join(tools, 'node_modules/nodemon/bin/nodemon.js'), '--no-update-notifier']],

@@ -12,7 +12,11 @@ const quiet: Evidence = {
   samples: [],
 };
 
-const leaderless: Failure = { code: 'NOT_READY', kind: 'leaderless', text: 'node a is a candidate and knows no leader' };
+const leaderless: Failure = {
+  code: 'NOT_READY',
+  kind: 'leaderless',
+  text: 'node a is a candidate and knows no leader',
+};
 const unreachable: Failure = {
   code: 'CONNECTION',
   kind: 'unreachable',

@@ -146,7 +146,8 @@ function acquire<H>(
   const { signal, owner = scope.owner, reentrant, localHandOff, hold, guard, onQueued: listener } = asked;
   if (reentrant && parts !== undefined) throw wrongType('reentrant is for exclusive locks, acquired one by one');
   if (localHandOff && parts !== undefined) throw wrongType('localHandOff is for exclusive locks, acquired one by one');
-  if (reentrant && owner === undefined) throw wrongType('reentrant needs an owner: pass the option owner, or use withOwner');
+  if (reentrant && owner === undefined)
+    throw wrongType('reentrant needs an owner: pass the option owner, or use withOwner');
   if (hold?.holdMsMax !== undefined) checkHoldMs(hold.holdMsMax, pool.ttlMs);
   if (asked.fenced !== undefined) return Promise.reject(asked.fenced);
   const onQueued = listener === undefined ? undefined : notifyWhenQueued(listener, name, logger);

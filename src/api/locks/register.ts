@@ -135,5 +135,7 @@ const checkValue = (value: string): string => {
   if (bytes === undefined)
     throw wrongType('the value of a register must be well-formed Unicode: it has a lone surrogate');
   if (bytes <= valueBytesMax) return value;
-  throw new LimitExceededError(`the value of a register can have at most ${valueBytesMax} bytes of UTF-8, not ${bytes}`);
+  throw new LimitExceededError(
+    `the value of a register can have at most ${valueBytesMax} bytes of UTF-8, not ${bytes}`,
+  );
 };

@@ -33,7 +33,9 @@ async function install(shop: Installation, text: string, build: string): Promise
   await shop.type('npx holdfast cert client holder --dir production');
 }
 
-it('a new installation starts by the manual, and a rollout begins with the replica that is down', { timeout: 300_000 }, async () => {
+it('a new installation starts by the manual, and a rollout begins with the replica that is down', {
+  timeout: 300_000,
+}, async () => {
   needsLinux('several loopback addresses');
   await using shop = new Installation(await freePorts(Installation.portCount));
   await install(shop, page.text, present);
