@@ -109,8 +109,10 @@ export class RequestWindow {
    */
   get isCongested(): boolean {
     const { typicalMs, shortestMs } = this.#times;
-    const isRecent = this.#clock.now() - this.#answeredAt < slowdownMax * typicalMs;
-    return !this.isEmpty && (!this.#wasTimely || (isRecent && typicalMs > timelyMsFor(shortestMs)));
+    const { head } = this.#unanswered;
+    if (head === undefined) return false;
+    const wasIdle = head.sentAt - this.#answeredAt >= slowdownMax * typicalMs;
+    return !this.#wasTimely || (!wasIdle && typicalMs > timelyMsFor(shortestMs));
   }
 
   /**

@@ -132,6 +132,7 @@ it.each([
   process.measure(400);
   process.clock.pass(idleMs);
   process.acquire('under way');
+  process.clock.pass(2_000);
 
   expect(process.pool.surveys.holdersOf(['x']) !== undefined).toBe(asks);
 });
