@@ -17,7 +17,7 @@ remote() { ssh "root@$(endpoint "$1" | cut -d : -f 1)" "$2"; }
 ops() { npx holdfast "$@" --endpoints "$(endpoint a),$(endpoint b),$(endpoint c)" --tls-dir production/ops; }
 
 # Whether the node of a replica is ready. A second argument is passed on to "holdfast health".
-health() { remote "$1" "/opt/shop/current/node_modules/.bin/holdfast health ${2-}"; }
+health() { remote "$1" "set -ae; cd /opt/shop/current; . ./cluster.env; . ./node.env; node_modules/.bin/holdfast health ${2-}"; }
 
 # Whether the service itself answers.
 serves() { remote "$1" 'curl -fsS -m 5 --retry 5 --retry-connrefused http://127.0.0.1:3000/healthz'; }
@@ -35,7 +35,7 @@ upload() {
 
 # Whether the cluster can spare a replica, according to the holdfast command in the folder $2. A replica that is down
 # needs no check. Both tests share one SSH command, so that a failed login cannot be mistaken for a stopped service.
-can_stop() { remote "$1" "! systemctl is-active --quiet shop || $2/node_modules/.bin/holdfast health --can-stop"; }
+can_stop() { remote "$1" "set -ae; . $2/cluster.env; . $2/node.env; ! systemctl is-active --quiet shop || $2/node_modules/.bin/holdfast health --can-stop"; }
 
 # Restarts a replica with the release in the folder $2.
 activate() {

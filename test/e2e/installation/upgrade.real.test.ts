@@ -87,7 +87,7 @@ it.for(releases.slice(releases.indexOf('0.4.0')))(
     await expectWorking(present, levelOf[release]);
     await shop.type(rollBack);
     await expectWorking(former.root, levelOf[release]);
-    for (const block of ['npm install ./holdfast-NEW.tgz', upgrade, raise]) await shop.type(block);
+    for (const block of [...preparation, upgrade, raise]) await shop.type(block);
     await expectWorking(present, knownLevels.max);
 
     expect(shop.failures).toEqual([]);
