@@ -36,6 +36,7 @@ export const isJoint = (configuration: Configuration): boolean => configuration.
 
 /** Every member once, voters first. */
 export function membersOf(configuration: Configuration): readonly Member[] {
+  if (configuration.outgoing.length === 0 && configuration.learners.length === 0) return configuration.voters;
   const seen = new Map<MemberId, Member>();
   for (const member of [...configuration.voters, ...configuration.outgoing, ...configuration.learners]) {
     if (!seen.has(member.id)) seen.set(member.id, member);

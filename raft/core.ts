@@ -32,6 +32,8 @@ export class Core {
   #failure: InvariantViolation | undefined;
   /** A cache of `status`. Each `step` and `take` clears it first, so it is never out of date. */
   #status: CoreStatus | undefined;
+  /** `take` has returned all messages and writes. Only an input or a later time adds some, and no role reads what is applied. */
+  #isFlushed = false;
 
   /** `restored` is the state read from the store. `options.seed` should differ between nodes and between runs. */
   constructor(options: CoreOptions, restored: Restored) {
@@ -45,6 +47,7 @@ export class Core {
     try {
       const isInOrder = now >= this.#state.now || this.#role === undefined;
       if (!isInOrder) violation(`time went back from ${this.#state.now} to ${now}`);
+      if (input.kind !== 'applied' || now !== this.#state.now) this.#isFlushed = false;
       this.#state.now = now;
       this.#become(this.#handle(input, this.#current()));
     } catch (error) {
@@ -60,7 +63,10 @@ export class Core {
     this.#enter();
     try {
       if (this.#role === undefined) return undefined;
-      this.#become(this.#role.flush());
+      if (this.#isFlushed && !this.#state.hasUnhanded) return undefined;
+      const transition = this.#role.flush();
+      this.#isFlushed = transition === undefined;
+      this.#become(transition);
       return this.#gather(applyMax);
     } catch (error) {
       throw this.#fail(error);
@@ -88,7 +94,8 @@ export class Core {
   }
 
   get leads(): CoreStatus['leads'] {
-    return this.#role?.opened !== undefined && this.#state.applied >= this.#role.opened;
+    const opened = this.#role?.opened;
+    return opened !== undefined && this.#state.applied >= opened;
   }
 
   get commitIndex(): CoreStatus['commitIndex'] {

@@ -60,7 +60,7 @@ export class Leader implements RoleState {
    * The first entry of this leader's term. Until it is committed, the leader can neither commit older entries nor
    * answer reads.
    */
-  readonly #openedAt: LogIndex;
+  readonly opened: LogIndex;
   readonly #quota: UncommittedQuota;
   /**
    * When the host of each peer last refused a connection, because the peer's process had ended. Nothing is deleted: a
@@ -90,7 +90,7 @@ export class Leader implements RoleState {
 
   constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
     this.#state = state;
-    this.#openedAt = state.log.last.index + 1;
+    this.opened = state.log.last.index + 1;
     this.#replication = new Replication(state, granted);
     this.#beatAt = state.now;
     this.#graceUntil = state.now;
@@ -108,10 +108,6 @@ export class Leader implements RoleState {
     // Acknowledged entries do the work of a heartbeat, which would delay the next commit.
     const afterEntries = this.#replication.allAdvancedAt(this.#round) + heartbeatInterval;
     return Math.max(usual, Math.min(afterEntries, this.#beatAt + busyPauseTimeouts * electionTimeout));
-  }
-
-  get opened(): LogIndex | undefined {
-    return this.#isOpen() ? this.#openedAt : undefined;
   }
 
   get progress(): readonly PeerProgress[] {
@@ -271,7 +267,7 @@ export class Leader implements RoleState {
   }
 
   #isOpen(): boolean {
-    return this.#state.commit >= this.#openedAt;
+    return this.#state.commit >= this.opened;
   }
 
   #isVoter(): boolean {
@@ -376,9 +372,10 @@ export class Leader implements RoleState {
 
   /** Takes the next step of a configuration change that is in the log, even if an earlier leader began it. */
   #pursueChange(): void {
-    if (!this.#maySetConfiguration()) return;
     const { membership, options } = this.#state;
     const { configuration } = membership;
+    if (configuration.outgoing.length === 0 && configuration.learners.length === 0) return;
+    if (!this.#maySetConfiguration()) return;
     if (isJoint(configuration)) {
       const ids = [...this.#demoted, ...(options.demotedIn?.(configuration) ?? []).map(({ id }) => id)];
       const isDemoted = ({ id }: Member): boolean =>

@@ -4,6 +4,9 @@ import { invariant, violation } from './invariant.ts';
 import { mayFollow } from './membership-change.ts';
 import type { Entry, LogIndex, MemberId } from './types.ts';
 
+const votersOf = ({ configuration: { voters, outgoing } }: ConfigurationAt): ReadonlySet<MemberId> =>
+  new Set([...voters, ...outgoing].map(({ id }) => id));
+
 function isMember({ voters, outgoing, learners }: Configuration, id: MemberId): boolean {
   const same = (member: Member): boolean => member.id === id;
   return voters.some(same) || outgoing.some(same) || learners.some(same);
@@ -21,10 +24,13 @@ export class Membership {
   #history: ConfigurationAt[];
   /** The configuration in force. It is always the last one of `#history`. */
   #effective: ConfigurationAt;
+  /** The voters and outgoing voters of `#effective`, with which it is always replaced. A leader asks in each turn. */
+  #voters: ReadonlySet<MemberId>;
 
   constructor(checkpoint: ConfigurationAt) {
     this.#history = [checkpoint];
     this.#effective = checkpoint;
+    this.#voters = votersOf(checkpoint);
   }
 
   /** The configuration in force, and the index of its entry. */
@@ -45,7 +51,7 @@ export class Membership {
 
   /** Whether `id` is a member, as a voter, outgoing voter or learner. */
   knows(id: MemberId): boolean {
-    return isMember(this.configuration, id);
+    return this.#voters.has(id) || isMember(this.configuration, id);
   }
 
   /** Whether `id` is a member, or was one in the checkpoint or in an entry after it. */
@@ -54,7 +60,7 @@ export class Membership {
   }
 
   isVoter(id: MemberId): boolean {
-    return isVoter(this.configuration, id);
+    return this.#voters.has(id);
   }
 
   /**
@@ -103,5 +109,6 @@ export class Membership {
 
   #settle(): void {
     this.#effective = this.#history.at(-1) ?? violation('no configuration is left');
+    this.#voters = votersOf(this.#effective);
   }
 }

@@ -189,6 +189,11 @@ export class Progress {
     this.#commitSent = 0;
   }
 
+  /** Whether the peer was sent all entries and this commit index, and its clients wait for nothing beyond that. */
+  lacksNothing(last: LogIndex, commit: LogIndex): boolean {
+    return this.#mode === 'replicate' && this.#next > last && this.#commitSent >= commit && this.#awaited <= commit;
+  }
+
   /** Whether entries may be sent now. */
   isOpen(limits: CoreLimits): boolean {
     if (this.#reverted || this.#mode === 'snapshot') return false;

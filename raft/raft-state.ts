@@ -243,6 +243,11 @@ export class RaftState {
     this.#applied = index;
   }
 
+  /** Whether there are committed entries that `takeCommitted` has not returned. */
+  get hasUnhanded(): boolean {
+    return this.#handed < this.#commit;
+  }
+
   /** The next committed entries to apply, at most `max`. Each entry is returned once. */
   takeCommitted(max: number): readonly Entry[] {
     if (this.#installing !== undefined) return [];

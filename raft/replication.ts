@@ -80,8 +80,11 @@ export class Replication {
 
   /** Sends every peer the entries that it needs, within the limits of its window. Peers whose clients wait come first. */
   flush(): void {
-    for (const progress of this.peers.all) if (progress.awaited >= progress.next) this.#stream(progress);
-    for (const progress of this.peers.all) {
+    const { log, commit } = this.#state;
+    const last = log.last.index;
+    const peers = this.peers.all.filter((progress) => !progress.lacksNothing(last, commit));
+    for (const progress of peers) if (progress.awaited >= progress.next) this.#stream(progress);
+    for (const progress of peers) {
       this.#stream(progress);
       this.#announceDurable(progress);
       this.#announceCommit(progress);
@@ -134,12 +137,13 @@ export class Replication {
     const { limits } = options;
     const batchLimits = { entriesMax: limits.appendEntriesMax, bytesMax: limits.appendBytesMax };
     while (progress.isOpen(limits)) {
-      if (progress.next <= log.base.index) {
+      const { next } = progress;
+      if (next <= log.base.index) {
         this.#offerSnapshot(progress);
         return;
       }
-      if (progress.mode === 'replicate' && progress.next > log.last.index) return;
-      const entries = log.batch(progress.next, batchLimits);
+      if (progress.mode === 'replicate' && next > log.last.index) return;
+      const entries = log.batch(next, batchLimits);
       this.#append(progress, entries);
       progress.sent(entries, now);
     }

@@ -38,7 +38,7 @@ export interface RoleState {
    * (dissertation, 4.2.3).
    */
   readonly isSticky: boolean;
-  /** For a leader, the index of the first entry of its term, once that is committed. Otherwise undefined. */
+  /** For a leader, the index of the first entry of its term. Otherwise undefined. */
   readonly opened: number | undefined;
   readonly progress: readonly PeerProgress[];
   /** Called once, right after the role has begun. */
