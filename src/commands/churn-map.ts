@@ -73,8 +73,11 @@ export class ChurnSet<T> {
     return this.#items.size;
   }
 
-  add(item: T): void {
+  /** Returns whether the item is new. */
+  add(item: T): boolean {
+    if (this.#items.has(item)) return false;
     this.#items.set(item, undefined);
+    return true;
   }
 
   delete(item: T): boolean {

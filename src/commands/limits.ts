@@ -237,6 +237,7 @@ export function validateReason(reason: unknown): string | undefined {
 export function validateText(text: string, bytesMax: number, mayControl = false): string | undefined {
   // Each code unit needs at least one byte, so a very long string can be refused without reading it.
   if (text.length > bytesMax) return `too long: ${text.length} characters, at most ${bytesMax} bytes of UTF-8`;
+  if (!beyondPrintableAscii.test(text)) return undefined;
   let bytes = 0;
   for (let at = 0; at < text.length; at += 1) {
     const unit = text.charCodeAt(at);
@@ -249,6 +250,9 @@ export function validateText(text: string, bytesMax: number, mayControl = false)
   }
   return bytes > bytesMax ? `too long: ${bytes} bytes of UTF-8, at most ${bytesMax}` : undefined;
 }
+
+/** Without such a character, a text is well-formed, and has as many bytes as characters. */
+const beyondPrintableAscii = /[^ -~]/;
 
 const isControl = (unit: number): boolean => unit < 0x20 || (unit >= 0x7f && unit <= 0x9f);
 

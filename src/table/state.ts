@@ -28,7 +28,7 @@ import {
   type VersionFloor,
 } from './register-rows.ts';
 import { type Result, type ResultRows, resultForm } from './result-rows.ts';
-import { ChangedRows } from './row-format/changed-rows.ts';
+import { ChangedRows, type RowTally } from './row-format/changed-rows.ts';
 import { claimForms, delayForm, limitForm, lossForm, requestForm, runForm, sessionForm } from './rows.ts';
 import { noSeal, type Seal } from './seal.ts';
 import { TimeLimits } from './time-limits.ts';
@@ -98,6 +98,7 @@ export interface Totals {
 
 /** The rows that the next checkpoint must write. */
 export interface Changes {
+  readonly tally: Readonly<RowTally>;
   readonly runs: ChangedRows<NodeRun>;
   readonly limits: ChangedRows<Lock>;
   readonly sessions: ChangedRows<Session>;
@@ -114,6 +115,25 @@ export interface Changes {
   hasNewMemberSettings: boolean;
   hasNewFounders: boolean;
 }
+
+const noChanges = (tally: RowTally): Changes => ({
+  tally,
+  runs: new ChangedRows(runForm, tally),
+  limits: new ChangedRows(limitForm, tally),
+  sessions: new ChangedRows(sessionForm, tally),
+  holds: new ChangedRows(claimForms.hold, tally),
+  losses: new ChangedRows(lossForm, tally),
+  waiters: new ChangedRows(claimForms.waiter, tally),
+  requests: new ChangedRows(requestForm, tally),
+  registers: new ChangedRows(registerForm, tally),
+  floors: new ChangedRows(floorForm, tally),
+  delays: new ChangedRows(delayForm, tally),
+  results: new ChangedRows(resultForm, tally),
+  hasNewCounters: false,
+  hasNewLevel: false,
+  hasNewMemberSettings: false,
+  hasNewFounders: false,
+});
 
 /** The state before the first command. */
 export const newState = (limits: TableLimits): TableState => ({
@@ -134,23 +154,7 @@ export const newState = (limits: TableLimits): TableState => ({
   timeLimits: new TimeLimits(),
   delayed: new Set(),
   totals: { holds: 0, waiters: 0, sticky: 0, leases: 0 },
-  changes: {
-    runs: new ChangedRows(runForm),
-    limits: new ChangedRows(limitForm),
-    sessions: new ChangedRows(sessionForm),
-    holds: new ChangedRows(claimForms.hold),
-    losses: new ChangedRows(lossForm),
-    waiters: new ChangedRows(claimForms.waiter),
-    requests: new ChangedRows(requestForm),
-    registers: new ChangedRows(registerForm),
-    floors: new ChangedRows(floorForm),
-    delays: new ChangedRows(delayForm),
-    results: new ChangedRows(resultForm),
-    hasNewCounters: false,
-    hasNewLevel: false,
-    hasNewMemberSettings: false,
-    hasNewFounders: false,
-  },
+  changes: noChanges({ rows: 0 }),
   aheadMs: 0,
   seal: noSeal(),
 });

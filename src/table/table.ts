@@ -174,14 +174,10 @@ export class Table {
 
   /** The number of rows that `takeChanges` would return. */
   get changedRows(): number {
-    const { runs, limits, registers, floors, sessions, delays, hasNewCounters } = this.#state.changes;
-    const { hasNewLevel, hasNewMemberSettings, hasNewFounders } = this.#state.changes;
-    const { holds, losses, waiters, requests, results } = this.#state.changes;
+    const { tally, hasNewCounters, hasNewLevel, hasNewMemberSettings, hasNewFounders } = this.#state.changes;
     const { isChanged } = this.#state.seal;
-    const records = holds.length + losses.length + waiters.length + requests.length;
-    const kept = limits.length + registers.length + floors.length + delays.length + results.length;
     const settings = Number(hasNewLevel) + Number(hasNewMemberSettings) + Number(hasNewFounders) + Number(isChanged);
-    return runs.length + kept + sessions.length + records + settings + Number(hasNewCounters);
+    return tally.rows + settings + Number(hasNewCounters);
   }
 
   /**
@@ -198,17 +194,12 @@ export class Table {
     changes.hasNewLevel = false;
     if (changes.hasNewCounters) rows.push(countersRow(this.#state));
     changes.hasNewCounters = false;
-    changes.runs.takeInto(rows, countMax);
-    changes.limits.takeInto(rows, countMax);
-    changes.floors.takeInto(rows, countMax);
-    changes.registers.takeInto(rows, countMax);
-    changes.sessions.takeInto(rows, countMax);
-    changes.holds.takeInto(rows, countMax);
-    changes.losses.takeInto(rows, countMax);
-    changes.delays.takeInto(rows, countMax);
-    changes.waiters.takeInto(rows, countMax);
-    changes.requests.takeInto(rows, countMax);
-    changes.results.takeInto(rows, countMax);
+    const { runs, limits, floors, registers, sessions, holds, losses, delays, waiters, requests, results } = changes;
+    const kinds = [runs, limits, floors, registers, sessions, holds, losses, delays, waiters, requests, results];
+    for (const kind of kinds) kind.takeInto(rows, countMax);
+    // A checkpoint is complete when the tally is 0, so one that is too low would lose rows.
+    const left = kinds.reduce((sum, { length }) => sum + length, 0);
+    invariant(left === changes.tally.rows, 'the tally of changed rows is their number');
     if (changes.hasNewMemberSettings && memberSettings !== undefined) rows.push(memberSettingsRow(memberSettings));
     changes.hasNewMemberSettings = false;
     if (changes.hasNewFounders && founders !== undefined) rows.push(foundersRow(founders));

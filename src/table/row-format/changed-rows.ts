@@ -22,6 +22,11 @@ export interface RowForm<T> {
   readonly value: (row: T) => RowValue;
 }
 
+/** The sum of the lengths of several `ChangedRows`, which alone write it. */
+export interface RowTally {
+  rows: number;
+}
+
 /** Called within a command, which can still change the record. */
 type RowWatcher<T> = (row: T, exists: boolean) => void;
 
@@ -31,11 +36,13 @@ type RowWatcher<T> = (row: T, exists: boolean) => void;
  */
 export class ChangedRows<T extends Persisted> {
   readonly #form: RowForm<T>;
+  readonly #tally: RowTally;
   readonly #changed = new ChurnSet<T>();
   readonly #gone: string[] = [];
   #watchers: readonly RowWatcher<T>[] = [];
 
-  constructor(form: RowForm<T>) {
+  constructor(form: RowForm<T>, tally: RowTally) {
+    this.#tally = tally;
     this.#form = form;
   }
 
@@ -44,16 +51,17 @@ export class ChangedRows<T extends Persisted> {
   }
 
   put(row: T): void {
-    this.#changed.add(row);
+    if (this.#changed.add(row)) this.#tally.rows += 1;
     for (const watcher of this.#watchers) watcher(row, true);
   }
 
   /** Must be called while the record still has the key under which it was added. */
   remove(row: T): void {
-    this.#changed.delete(row);
+    if (this.#changed.delete(row)) this.#tally.rows -= 1;
     for (const watcher of this.#watchers) watcher(row, false);
     if (!row.isPersisted) return;
     this.#gone.push(this.#form.key(row));
+    this.#tally.rows += 1;
     row.isPersisted = false;
   }
 
@@ -67,12 +75,14 @@ export class ChangedRows<T extends Persisted> {
 
   /** Moves changes to `rows`, until that has `lengthMax`. All deletions go first, because a new record can have the key of one. */
   takeInto(rows: RowTuple[], lengthMax: number): void {
+    const before = rows.length;
     for (const key of this.#gone.splice(0, lengthMax - rows.length)) rows.push({ key, value: undefined });
     for (const row of this.#changed) {
-      if (rows.length >= lengthMax) return;
+      if (rows.length >= lengthMax) break;
       rows.push({ key: this.#form.key(row), value: this.#form.value(row) });
       row.isPersisted = true;
       this.#changed.delete(row);
     }
+    this.#tally.rows -= rows.length - before;
   }
 }

@@ -117,8 +117,8 @@ const semaphores: readonly Mutant[] = [
     id: 'limit-forgotten',
     guard: 'a changed limit is part of checkpoint and snapshot',
     in: 'Table',
-    find: '    changes.limits.takeInto(rows, countMax);\n',
-    plant: '',
+    find: 'kind.takeInto(rows, countMax);',
+    plant: 'kind.takeInto(kind === limits ? [] : rows, countMax);',
     killer: table,
   },
   {

@@ -50,8 +50,8 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-losses-are-not-written',
     guard: 'losses are part of checkpoints',
     in: 'Table',
-    find: '    changes.losses.takeInto(rows, countMax);\n',
-    plant: '',
+    find: 'kind.takeInto(rows, countMax);',
+    plant: 'kind.takeInto(kind === losses ? [] : rows, countMax);',
     killer: table,
   },
   {

@@ -91,8 +91,8 @@ export const tableMutants: readonly Mutant[] = [
     id: 'answers-not-persisted',
     guard: 'answers are part of checkpoint and snapshot (S67, S81)',
     in: 'Table',
-    find: '    changes.requests.takeInto(rows, countMax);\n',
-    plant: '',
+    find: 'kind.takeInto(rows, countMax);',
+    plant: 'kind.takeInto(kind === requests ? [] : rows, countMax);',
     killer: { ...table, seeds: 100 },
   },
   {
