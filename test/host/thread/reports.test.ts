@@ -3,7 +3,7 @@ import { Reports } from '../../../src/host/thread/worker/reports.ts';
 
 it('a thread drops debug lines before errors while its application is blocked, and then tells how many', () => {
   const lines: unknown[][] = [];
-  const reports = new Reports({ tell: (_name, ...args) => void lines.push(args) });
+  const reports = new Reports({ tell: (_name, ...args) => void lines.push(args), tellPlain: () => undefined });
 
   for (let line = 0; line < 10_005; line += 1) reports.logger.debug({}, 'a detail');
   reports.logger.error({}, 'the disk has failed');

@@ -2,8 +2,8 @@ import { packed, unpacked } from '../../../thread/index.ts';
 
 /** A `Worker`, or its `parentPort`. */
 export interface CallPort {
-  postMessage(message: unknown): void;
-  on(event: 'message', listener: (message: unknown) => void): unknown;
+  postMessage(message: Envelope): void;
+  on(event: 'message', listener: (message: Envelope) => void): unknown;
 }
 
 export interface RemoteCallsDeps<Own> {
@@ -22,6 +22,9 @@ type Message =
   | { readonly kind: 'call'; readonly id: number | undefined; readonly name: string; readonly args: readonly unknown[] }
   | { readonly kind: 'resolve' | 'reject'; readonly id: number; readonly value: unknown };
 
+/** What the port carries. */
+type Envelope = { readonly plain: Message } | { readonly packed: unknown };
+
 type Functions<T> = { readonly [Name in keyof T]: (...args: never) => unknown };
 
 /** Calls the functions of the other thread, and lets it call those of this one. For everything but the gateway. */
@@ -33,12 +36,17 @@ export class RemoteCalls<Own extends Functions<Own>, Other extends Functions<Oth
 
   constructor(deps: RemoteCallsDeps<Own>) {
     this.#deps = deps;
-    deps.port.on('message', (message) => this.#receive(unpacked(message)));
+    deps.port.on('message', (message) => this.#receive('plain' in message ? message.plain : unpacked(message.packed)));
   }
 
   /** Calls a function, and does not wait for it. */
   tell<Name extends keyof Other & string>(name: Name, ...args: Parameters<Other[Name]>): void {
     this.#send({ kind: 'call', id: undefined, name, args });
+  }
+
+  /** Like `tell`, for arguments that contain no error or function, and so need not be packed. */
+  tellPlain<Name extends keyof Other & string>(name: Name, ...args: Parameters<Other[Name]>): void {
+    this.#post({ plain: { kind: 'call', id: undefined, name, args } });
   }
 
   /** Calls a function, and settles as it does. */
@@ -62,9 +70,13 @@ export class RemoteCalls<Own extends Functions<Own>, Other extends Functions<Oth
   }
 
   #send(message: Message): void {
+    this.#post({ packed: packed(message) });
+  }
+
+  #post(envelope: Envelope): void {
     if (this.#closedBy !== undefined) return;
     this.#deps.gateway.flush();
-    this.#deps.port.postMessage(packed(message));
+    this.#deps.port.postMessage(envelope);
   }
 
   #receive(message: Message): void {

@@ -1,5 +1,5 @@
 import { type Histogram, type RoleMessage, roleChannel } from '../../../metrics/index.ts';
-import type { Logger } from '../../../platform/index.ts';
+import { canWatchMemory, type Logger, measureMemory } from '../../../platform/index.ts';
 import type { NodeReader } from '../../contract/index.ts';
 import type { ApplicationCalls, ThreadCalls } from '../link/contract.ts';
 import { type HistogramName, histogramNames, histogramsIn } from '../link/packed-figures.ts';
@@ -14,14 +14,16 @@ const reserve = 1_000;
 /** Passes on what people and exporters observe: log lines, process warnings, roles, and the durations of histograms. */
 export class Reports {
   readonly logger: Logger;
-  readonly #calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell'>;
+  readonly #calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell' | 'tellPlain'>;
   readonly #watched = new WeakSet<Histogram>();
+  /** The nodes that have all their histograms. */
+  readonly #watchedNodes = new WeakSet<NodeReader>();
   #durations: (readonly [HistogramName, number])[] = [];
   /** Lines and messages since the event loop of the application has last turned. */
   #waiting = 0;
   #dropped = 0;
 
-  constructor(calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell'>) {
+  constructor(calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell' | 'tellPlain'>) {
     this.#calls = calls;
     const log =
       (logLevel: keyof Logger, limit: number) =>
@@ -56,11 +58,10 @@ export class Reports {
     this.#dropped = 0;
     if (dropped > 0) this.logger.warn({ dropped }, 'lines of this log were dropped while the application was blocked');
     if (node === undefined) return;
-    const figures = node.figures();
-    const { usedBytes = 0, liveBytes = 0 } = figures?.container ?? {};
-    this.#calls.tell('report', node.status(), this.#durations, usedBytes - liveBytes);
+    const { usedBytes = 0, liveBytes = 0 } = (canWatchMemory ? measureMemory().container : undefined) ?? {};
+    this.#calls.tellPlain('report', node.status(), this.#durations, usedBytes - liveBytes);
     this.#durations = [];
-    if (figures !== undefined) this.#watch(histogramsIn(figures));
+    if (!this.#watchedNodes.has(node)) this.#watch(node);
   }
 
   #hasRoom(limit: number): boolean {
@@ -71,7 +72,11 @@ export class Reports {
   }
 
   /** A node has some histograms only as a member, and a process of a fleet can start one node after another. */
-  #watch(histograms: ReturnType<typeof histogramsIn>): void {
+  #watch(node: NodeReader): void {
+    const figures = node.figures();
+    if (figures === undefined) return;
+    if (figures.member !== undefined) this.#watchedNodes.add(node);
+    const histograms = histogramsIn(figures);
     for (const name of histogramNames) {
       const histogram = histograms[name];
       if (histogram === undefined || this.#watched.has(histogram)) continue;
