@@ -102,7 +102,7 @@ export {
   type RecentLosses,
   recentLossesOf,
 } from './losses.ts';
-export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
+export { decode, decodeStatus, type NodeStatus, type NodeSummary } from './node-status.ts';
 export {
   failureWithOutage,
   neverLeft,

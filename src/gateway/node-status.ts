@@ -2,6 +2,11 @@ import { z } from 'zod';
 import type { LevelRange } from '../commands/index.ts';
 import { BackendError } from '../errors.ts';
 
+/** The part of the status that is cheap enough to read at each heartbeat. */
+export interface NodeSummary extends Pick<NodeStatus, 'nodeId' | 'clusterId' | 'role' | 'leader'> {
+  readonly members: readonly { readonly id: string; readonly address: string }[];
+}
+
 /** The status of a node, for display. */
 export interface NodeStatus {
   readonly nodeId: string;

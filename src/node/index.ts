@@ -5,6 +5,7 @@
 export { asError, failureOf } from './failure.ts';
 export { workingWriteMsMax } from './health/thresholds.ts';
 export type { StartOutcome } from './lifecycle.ts';
+export type { MemoCheck } from './memo.ts';
 export type { Observer } from './observer.ts';
 export { defaultNodeLimits, type NodeLimits, storeCloseMs, type Timings } from './options.ts';
 export { Runtime } from './runtime.ts';

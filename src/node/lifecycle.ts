@@ -227,6 +227,7 @@ export class NodeLifecycle {
       level: () => this.#replica?.applier.table.level ?? firstLevel,
       // The members of a lost cluster give up when they notice that.
       now: founders && (() => clock.now()),
+      checkMemo: this.#options.checkMemo,
     });
     if (opened.kind === 'quarantined') this.#quarantine(opened.reason, members);
     // A quarantined node answers handshakes too.

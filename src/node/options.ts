@@ -4,6 +4,7 @@ import { defaultTableLimits, type Founders, type LevelRange, type TableLimits } 
 import type { Failure, HostCheckup } from '../gateway/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
 import type { PeerHandlers, PeerTransport } from '../transport/index.ts';
+import type { MemoCheck } from './memo.ts';
 import type { Observer } from './observer.ts';
 
 export interface Timings {
@@ -136,6 +137,8 @@ export interface RuntimeOptions {
    */
   readonly onFailed: (failure: Failure) => void;
   readonly observer?: Observer | undefined;
+  /** Only for simulations, because it computes each cached value again. */
+  readonly checkMemo?: MemoCheck | undefined;
   /** What the process of the node adds to its `Checkup`. */
   readonly checkup?: (() => HostCheckup) | undefined;
   /** See `NodeStatus.accessRules`. */

@@ -118,6 +118,7 @@ export class Replica {
       { head: restored.checkpoint, table },
       {
         executed: (command) => this.#executed(command),
+        processesChanging: () => members.processesChanged(),
         observer,
         levelMax: levels.max,
         eventBuffer: eventBufferLimitsOf(limits),
@@ -149,6 +150,7 @@ export class Replica {
     this.#leaderServices = this.#newLeadershipServices(deps);
     this.#checkpoints = new Checkpoints(store, limits, members.identity.incarnation, {
       written: (head) => this.#compactTo(head.position.index),
+      checkMemo: options.checkMemo,
       wake: () => this.driver.wake(),
       failed: (error) => this.#fail(error),
     });
@@ -159,7 +161,7 @@ export class Replica {
       failed: (error) => this.#fail(error),
     });
     this.#diskWatch = new DiskWatch(options);
-    this.#quotaWatch = new QuotaWatch(options.logger);
+    this.#quotaWatch = new QuotaWatch(options, () => this.views.quotas());
     this.#snapshots = this.#snapshotTransfers();
   }
 
@@ -433,9 +435,11 @@ export class Replica {
       installed: (write) => this.#installer.load(write),
       proposalAnswered: (answer) => this.#leaderServices.proposals.answered(answer),
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
-      isIdle: () =>
-        this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty && !this.fitness.delays.needsTicks,
-      isMeasuringForLeader: () => this.fitness.delays.isMeasuringForLeader,
+      pace: () => {
+        const { pace } = this.#leaderServices.fitness.delays;
+        if (pace !== 'idle') return pace;
+        return this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty ? 'idle' : 'usual';
+      },
       heartbeatSent: (to, round) => this.fitness.delays.roundTrips.heartbeatSent(to, round),
       turnEnded: (now) => this.#turnEnded(now),
       failed: (error) => this.#deps.failed(error),
@@ -443,30 +447,44 @@ export class Replica {
   }
 
   #turnEnded(now: number): void {
-    const [status, former] = [this.#core, this.#status];
-    const isOtherLeader = status.leader !== former.leader || status.term !== former.term;
-    if (isOtherLeader || status.configIndex !== former.configIndex) this.#status = this.#core.status;
+    const { leader, term, configIndex } = this.#core;
+    const former = this.#status;
+    const isOtherLeader = leader !== former.leader || term !== former.term;
+    if (isOtherLeader || configIndex !== former.configIndex) this.#status = this.#core.status;
     this.#leaderServices.turnEnded(this.applied, now);
     if (isOtherLeader) this.#leaderChanged(this.#status);
-    if (former.role === 'leader' && status.role !== 'leader') this.#snapshots.stopSending();
+    if (former.role === 'leader' && this.#core.role !== 'leader') this.#snapshots.stopSending();
     if (this.#isSnapshotUndecided) this.#snapshots.decided(this.#installer.isUnderWay);
     this.#isSnapshotUndecided = false;
-    if (status.configIndex !== former.configIndex) this.#deps.changed();
+    if (configIndex !== former.configIndex) this.#deps.changed();
+    if (configIndex !== this.#departures.configIndex || this.#deps.members.hasUnverified) this.#disconnectDeparted();
+    if (this.#checkpoints.hasWork(this.#applier)) this.#saveTable();
+    if (now - this.#sweptAt >= this.#deps.options.timings.heartbeatIntervalMs) this.#sweep(now);
+  }
+
+  #disconnectDeparted(): void {
     const { members, transport } = this.#deps;
-    for (const member of this.#departures.since(status, () => members.takeUnverified())) transport.disconnect(member);
+    for (const member of this.#departures.since(this.#core, () => members.takeUnverified()))
+      transport.disconnect(member);
+  }
+
+  #saveTable(): void {
     const canSave = !this.#installer.isUnderWay && this.#levelRecord.covers(this.#applier.table.level);
-    if (canSave) this.#checkpoints.consider(this.#applier, status.durableIndex);
-    if (now - this.#sweptAt < this.#deps.options.timings.heartbeatIntervalMs) return;
+    if (canSave) this.#checkpoints.consider(this.#applier, this.#core.durableIndex);
+  }
+
+  /** The work that depends on the time, once per heartbeat interval. */
+  #sweep(now: number): void {
     this.#sweptAt = now;
     this.#leaderServices.sweep(now);
     this.#reportAddresses(this.#core.status, now);
     this.#forwarder.sendReceipts();
     this.connections.sweep();
     this.#diskWatch.check();
-    this.#quotaWatch.check(this.views.quotas());
+    this.#quotaWatch.check(this.#applier.position);
     this.#deps.statusWatchers.notify();
     const { lastIndex } = this.#core.status;
-    this.#deps.pendingRequests.retry(now, { appliedIndex: this.#applier.head.position.index, lastIndex });
+    this.#deps.pendingRequests.retry(now, { appliedIndex: this.#applier.position.index, lastIndex });
     if (this.#deps.pendingRequests.hasOutbox || !this.#leaderServices.proposals.isEmpty) this.driver.wake();
   }
 

@@ -21,6 +21,7 @@ import {
   fullLeader,
   type Gateway,
   type NodeStatus,
+  type NodeSummary,
   nodeFull,
   type OpenOutcome,
   type OpenRequest,
@@ -45,7 +46,7 @@ import { QuerySlices } from './requests/query-slices.ts';
 import { digestOf } from './state/row-codec.ts';
 import { checkupOf } from './status/checkup.ts';
 import { isDiskLow } from './status/disk-watch.ts';
-import { hasPlace, sicknessField, statusOf } from './status/node-status.ts';
+import { hasPlace, roleOf, sicknessField, statusOf } from './status/node-status.ts';
 
 /** After this many election timeouts without a confirmation, a linearizable query fails. */
 const queryElections = 5;
@@ -191,7 +192,7 @@ export class Runtime implements Gateway {
   get isAlone(): boolean {
     const { clock, timings } = this.#options;
     const replica = this.#lifecycle.runningReplica;
-    if (replica?.heardAt === undefined || this.status().role === 'learner') return false;
+    if (replica?.heardAt === undefined || this.summary().role === 'learner') return false;
     return clock.now() - replica.heardAt >= thresholdsFor(timings.electionTimeoutMs).aloneMs;
   }
 
@@ -225,18 +226,30 @@ export class Runtime implements Gateway {
     this.#lifecycle.stop(deadlineMs, done);
   }
 
+  summary(): NodeSummary {
+    const { phase, members } = this.#lifecycle;
+    const core = this.#replica?.status;
+    const hasEnded = phase === 'quarantined' || phase === 'failed' || phase === 'stopped';
+    const role = core === undefined ? 'blank' : roleOf(core, this.#replica?.applied);
+    return {
+      nodeId: this.#options.nodeId,
+      clusterId: members?.identity.clusterId,
+      role: hasEnded ? phase : role,
+      leader: hasEnded || core?.leader === undefined ? undefined : nodeIdOf(core.leader),
+      members: members?.addresses ?? [],
+    };
+  }
+
   status(): NodeStatus {
     const { phase, reason, members } = this.#lifecycle;
     const replica = this.#replica;
     const table = replica?.applier.table;
     const fitness = phase === 'member' ? replica?.fitness : undefined;
     const status = statusOf({
-      nodeId: this.#options.nodeId,
-      clusterId: members?.identity.clusterId,
+      summary: this.summary(),
       core: replica?.status,
       applied: replica?.applied,
       addressOf: (member) => members?.provenProcess(member)?.address,
-      stoppedAs: phase === 'quarantined' || phase === 'failed' || phase === 'stopped' ? phase : undefined,
       reason,
       levelsOf: (member) => this.#levelsOf(member),
       sicknessOf: (member) => fitness?.sicknessOf(member),
@@ -248,7 +261,7 @@ export class Runtime implements Gateway {
     });
     const { accessRules } = this.#options;
     const sickness = fitness?.sickness;
-    // A node with clients computes its status at each heartbeat, so the object is extended instead of copied.
+    // A node in a thread reports its status twice a second, so the object is extended instead of copied.
     const known = Object.assign(
       status,
       { isDiskLow: this.isDiskLow },

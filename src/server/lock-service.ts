@@ -130,14 +130,14 @@ export class LockService implements ClientAcceptor {
     this.#hasClientsOfPlainCluster ||= node.fleetTtlMs === undefined;
     return {
       hello: { clusterId, nodeId, levels },
-      handlers: this.#serve(node, channel, hello, status),
+      handlers: this.#serve(node, channel, hello),
     };
   }
 
   /** Tells the clients if the leader, the members or the readiness of the node have changed. */
   announce(): void {
     const node = this.#options.node();
-    if (node !== undefined && this.#streams.size > 0) this.#views.update(node, node.status());
+    if (node !== undefined && this.#streams.size > 0) this.#views.update(node, node.summary());
   }
 
   /**
@@ -250,12 +250,7 @@ export class LockService implements ClientAcceptor {
     this.#pace(this.#remoteStreams, Math.min(endsAt, this.#closesAt ?? endsAt));
   }
 
-  #serve(
-    node: ServerNode,
-    channel: ClientChannel,
-    { proof, levels }: ClientHello,
-    status: NodeStatus,
-  ): ClientChannelHandlers {
+  #serve(node: ServerNode, channel: ClientChannel, { proof, levels }: ClientHello): ClientChannelHandlers {
     const access = this.#access;
     const denied = (text: string, kind: string): void => this.#logDenial(text, kind);
     const stream = new ClientStream({
@@ -272,7 +267,7 @@ export class LockService implements ClientAcceptor {
       disconnect: (why) => this.#disconnect(channel, why),
     });
     this.#streams.set(stream, channel);
-    this.#views.add(stream, node, status);
+    this.#views.add(stream, node, node.summary());
     this.#endWatch ??= node.watchStatus(() => this.#checkStatus(node));
     return {
       receive: (body) => {
@@ -345,7 +340,7 @@ export class LockService implements ClientAcceptor {
 
   /** Tells all clients if the leader or the members have changed. */
   #checkStatus(node: ServerNode): void {
-    const status = node.status();
+    const status = node.summary();
     if (this.#early.size > 0 && status.clusterId !== undefined) this.#endEarly();
     if (this.#hasClientsOfPlainCluster && node.fleetTtlMs !== undefined) this.#announceFounders();
     this.#views.update(node, status);

@@ -1,9 +1,10 @@
 import type { Answer, RevokedHold, Sequence, SessionEnd, SessionId, SessionRequest } from '../commands/index.ts';
-import type { Failure, Gateway, NodeStatus, SessionListener } from '../gateway/index.ts';
+import type { Failure, Gateway, NodeStatus, NodeSummary, SessionListener } from '../gateway/index.ts';
 
 /** What the server needs of its node. */
 export interface ServerNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'beat' | 'fleetTtlMs'> {
   status(): NodeStatus;
+  summary(): NodeSummary;
   /** Calls `watcher` when the status or the readiness may have changed. Returns a function that ends the watch. */
   watchStatus(watcher: () => void): () => void;
   /** The node is about to stop, and must not become the leader. */

@@ -1,4 +1,4 @@
-import type { NodeStatus } from '../gateway/index.ts';
+import type { NodeSummary } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import { type ClusterView, isCrowded } from '../protocol/index.ts';
 import type { ClientLoad } from './client-load.ts';
@@ -18,7 +18,6 @@ export class ViewFeed {
   readonly #readers = new Set<Reader>();
   readonly #pacer: Pacer<Reader>;
   #current: ClusterView | undefined;
-  #json = '';
 
   constructor(clock: Clock, load: ClientLoad) {
     this.#load = load;
@@ -31,9 +30,9 @@ export class ViewFeed {
   }
 
   /** A new client gets the view at once. */
-  add(reader: Reader, node: AnnouncedNode, status: NodeStatus): void {
+  add(reader: Reader, node: AnnouncedNode, summary: NodeSummary): void {
     this.#readers.add(reader);
-    this.update(node, status);
+    this.update(node, summary);
     reader.sendView();
   }
 
@@ -43,7 +42,7 @@ export class ViewFeed {
     this.#load.count(this.#readers.size);
   }
 
-  update(node: AnnouncedNode, { nodeId, role, leader, members }: NodeStatus): void {
+  update(node: AnnouncedNode, { nodeId, role, leader, members }: NodeSummary): void {
     this.#load.count(this.#readers.size);
     const view: ClusterView = {
       nodeId,
@@ -51,14 +50,12 @@ export class ViewFeed {
       leader,
       isReady: node.isReady,
       isDiskLow: node.isDiskLow,
-      members: members.map(({ id, address }) => ({ id, address })),
+      members,
       level: node.level,
       isSealed: node.isSealed,
       spreadMs: this.#load.spreadMs,
     };
-    const json = JSON.stringify(view);
-    if (json === this.#json) return;
-    this.#json = json;
+    if (this.#current !== undefined && areSame(view, this.#current)) return;
     this.#current = view;
     this.#spread(view);
   }
@@ -70,3 +67,15 @@ export class ViewFeed {
     this.#pacer.add(this.#readers, this.#load.spreadMs);
   }
 }
+
+/** Of two views of one node. */
+const areSame = (one: ClusterView, other: ClusterView): boolean =>
+  one.role === other.role &&
+  one.leader === other.leader &&
+  one.isReady === other.isReady &&
+  one.isDiskLow === other.isDiskLow &&
+  one.level === other.level &&
+  one.isSealed === other.isSealed &&
+  one.spreadMs === other.spreadMs &&
+  one.members.length === other.members.length &&
+  one.members.every(({ id, address }, at) => id === other.members[at]?.id && address === other.members[at].address);

@@ -2,7 +2,14 @@ import { chainOf, MemoryDisk, MemoryStore, type Store } from '../../storage/inde
 import { type Dial, RemoteGateway, type RemoteGatewayOptions } from '../client/index.ts';
 import { type Founders, knownLevels, type LevelRange } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
-import { defaultNodeLimits, type NodeLimits, type Observer, Runtime, type Timings } from '../node/index.ts';
+import {
+  defaultNodeLimits,
+  type MemoCheck,
+  type NodeLimits,
+  type Observer,
+  Runtime,
+  type Timings,
+} from '../node/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
 import { type LoadLimits, LockService } from '../server/index.ts';
 import type { Hello, Packet } from '../transport/index.ts';
@@ -128,6 +135,8 @@ export class SimulatedCluster {
   wrapStore: (nodeId: string, store: Store) => Store = (_, store) => store;
   /** Returns an observer for a node that starts. */
   observerOf: (nodeId: string) => Observer | undefined = () => undefined;
+  /** Verifies the cached values of the nodes that start from now on. */
+  checkMemo: MemoCheck | undefined;
 
   constructor(nodeIds: readonly string[], options: SimulatedClusterOptions = {}) {
     const { seed = 1, limits, timings, time, logger, redialMs } = options;
@@ -192,6 +201,7 @@ export class SimulatedCluster {
         this.failed(nodeId, failure);
       },
       observer: this.observerOf(nodeId),
+      checkMemo: this.checkMemo,
     });
     const service = new LockService({ clock, logger, node: () => runtime, loadLimits: this.loadLimits });
     const process: SimulatedProcess = {

@@ -1,4 +1,4 @@
-import type { Failure, NodeStatus } from '../../gateway/index.ts';
+import type { Failure, NodeStatus, NodeSummary } from '../../gateway/index.ts';
 import type { NodeFigures } from '../../metrics/index.ts';
 import type { StartOutcome } from '../../node/index.ts';
 import type { CheckedNode } from './health.ts';
@@ -10,6 +10,7 @@ export interface ControlledNode {
   /** Calls back when the node has caught up or ended; at once if it has already. */
   whenReady(done: (outcome: StartOutcome) => void): void;
   status(): NodeStatus;
+  summary(): NodeSummary;
   figures(): NodeFigures;
   /** Why requests wait although a leader is known. */
   readonly blockage: Failure | undefined;

@@ -211,7 +211,7 @@ export class NodeHost implements Host {
   }
 
   get outage(): Failure | undefined {
-    return leaderlessness(this.runtime, this.#peerOutage) ?? this.runtime.blockage;
+    return leaderlessness(this.runtime, () => this.#peerOutage) ?? this.runtime.blockage;
   }
 
   get stoppedBy(): Failure | undefined {
@@ -380,7 +380,7 @@ export class NodeHost implements Host {
   }
 
   get #peerOutage(): Failure | undefined {
-    const { nodeId, members } = this.runtime.status();
+    const { nodeId, members } = this.runtime.summary();
     const first = Object.entries(this.#settings.members ?? {});
     const known = members.length === 0 ? first : members.map(({ id, address }) => [id, address] as const);
     return this.#peers.failureOf(Object.fromEntries(known.filter(([id]) => id !== nodeId)));
@@ -390,10 +390,13 @@ export class NodeHost implements Host {
 /**
  * Returns why a running node cannot serve requests: it knows no leader. The reasons of its peers are added if known.
  */
-export function leaderlessness(runtime: ControlledNode, peers: Failure | undefined): Failure | undefined {
-  const { nodeId, role, leader } = runtime.status();
+export function leaderlessness(
+  runtime: ControlledNode,
+  peers: (() => Failure | undefined) | undefined,
+): Failure | undefined {
+  const { nodeId, role, leader } = runtime.summary();
   if (leader !== undefined) return undefined;
-  const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers);
+  const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers?.());
   if (runtime.isAlone) return { code: 'NOT_READY', kind: 'unreachable', text: `${text}; it hears from no other node` };
   return { code: 'NOT_READY', kind: 'leaderless', text };
 }

@@ -18,6 +18,12 @@ export interface RequestSource {
   flush(now: number, core: Core): void;
 }
 
+/**
+ * How often a node needs ticks. `idle`: it is a follower, and has nothing to repeat or measure. `measuring`: it measures its
+ * delays, to compare them with those of the leader.
+ */
+export type TickPace = 'idle' | 'usual' | 'measuring';
+
 /** The work that the driver leaves to others. All methods are called within a turn, and must be synchronous. */
 export interface DriverHandlers {
   /** A write that installs a snapshot was passed to the disk. */
@@ -28,10 +34,7 @@ export interface DriverHandlers {
   sendSnapshot(to: MemberId): void;
   /** A heartbeat that needs a reply is about to leave. */
   heartbeatSent(to: MemberId, round: number): void;
-  /** Whether this node is a follower and has nothing to repeat or measure, so that ticks can be rare. */
-  isIdle(): boolean;
-  /** Whether this follower measures its delays, to compare them with those of the leader. */
-  isMeasuringForLeader(): boolean;
+  pace(): TickPace;
   /** The last call of a turn, after all its effects. `now`: time of the turn. */
   turnEnded(now: number): void;
   failed(error: Error): void;
@@ -185,10 +188,9 @@ export class Driver {
    */
   #longestTickIntervalMs(): number {
     const { handlers, timings } = this.#deps;
-    if (!this.#logWriter.isBusy && handlers.isIdle()) return timings.electionTimeoutMs / idleTicksPerElection;
-    return (
-      timings.heartbeatIntervalMs / (handlers.isMeasuringForLeader() ? ticksPerHeartbeat.max : ticksPerHeartbeat.min)
-    );
+    const pace = handlers.pace();
+    if (pace === 'idle' && !this.#logWriter.isBusy) return timings.electionTimeoutMs / idleTicksPerElection;
+    return timings.heartbeatIntervalMs / (pace === 'measuring' ? ticksPerHeartbeat.max : ticksPerHeartbeat.min);
   }
 
   /** Schedules the next tick, or moves it forward if the core needs one earlier. */

@@ -89,7 +89,7 @@ export class LogWriter {
       if (!outcome.ok) return this.#handlers.failed(outcome.error);
       if (write.install !== undefined) this.#handlers.installed(write);
       this.#handlers.durable(lastId, stillTrue(batch, write));
-      if (this.#busySince === undefined) this.#start();
+      if (this.#busySince === undefined && this.#waiting.length > 0) this.#start();
     });
   }
 }

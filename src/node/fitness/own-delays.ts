@@ -1,6 +1,6 @@
 import type { CoreStatus, MemberId, Term } from '../../../raft/index.ts';
 import { type Delay, type DelayCause, delayCauses } from '../../gateway/index.ts';
-import type { Driver } from '../driver/driver.ts';
+import type { Driver, TickPace } from '../driver/driver.ts';
 import { DelayHistory, samplesMax } from '../health/delay-history.ts';
 import { RoundTrips, type RoundTripsDeps } from '../health/round-trips.ts';
 import { scaleMsOf, slowAnswerFactor, type Thresholds } from '../health/thresholds.ts';
@@ -65,14 +65,13 @@ export class OwnDelays {
     return this.#slowAt;
   }
 
-  /** Whether this follower has lately been asked for its figures. */
-  get isMeasuringForLeader(): boolean {
-    return this.#isMeasuringForLeader;
-  }
-
-  /** Whether a follower must tick at least as often as a leader. Rare ticks would miss most of a short pause. */
-  get needsTicks(): boolean {
-    return this.#isProbing || this.#wasLate;
+  /**
+   * How often a follower must tick for these measurements. Rare ticks would miss most of a short pause. It is `measuring` if it
+   * has lately been asked for its figures.
+   */
+  get pace(): TickPace {
+    if (this.#isMeasuringForLeader) return 'measuring';
+    return this.#isProbing || this.#wasLate ? 'usual' : 'idle';
   }
 
   /** Like `slowness`, but only while the delays go on. */

@@ -9,17 +9,17 @@ const presentSamples = 4;
 
 const estimateSamples = 3;
 
-interface Sample {
-  readonly ms: number;
-  readonly at: number;
-}
+/** Scratch space of all histories. A typed array is sorted without a call for each comparison. */
+const sorted = new Float64Array(samplesMax);
 
 /**
  * The latest delays of a disk, an event loop or a link. Each sample is the longest delay in one period. A period in which
  * nothing was measured has no sample, so that an idle disk does not pass for a fast one.
  */
 export class DelayHistory {
-  readonly #samples: Sample[] = [];
+  /** The delays and the times of the samples, oldest first. */
+  readonly #samples: number[] = [];
+  readonly #times: number[] = [];
   #lastingMs = 0;
 
   get length(): number {
@@ -39,27 +39,29 @@ export class DelayHistory {
   /** Like `presentMs`, but a history that is too young for that gives the shortest of its latest samples. */
   get estimatedMs(): number {
     if (this.length < estimateSamples || this.length > lastingSamples) return this.presentMs;
-    return Math.min(...this.#samples.slice(-estimateSamples).map(({ ms }) => ms));
+    return Math.min(...this.#samples.slice(-estimateSamples));
   }
 
   longestOfLast(count: number): number {
-    return this.#samples.slice(-count).reduce((longest, { ms }) => Math.max(longest, ms), 0);
+    return Math.max(0, ...this.#samples.slice(-count));
   }
 
   add(ms: number, at: number): void {
-    if (this.#samples.push({ ms, at }) > samplesMax) this.#samples.shift();
-    this.#update();
+    this.#samples.push(ms);
+    this.#times.push(at);
+    this.#dropOldest(Math.max(0, this.length - samplesMax));
   }
 
   forgetBefore(time: number): void {
-    const outdated = this.#samples.findLastIndex(({ at }) => at < time) + 1;
-    if (outdated === 0) return;
-    this.#samples.splice(0, outdated);
-    this.#update();
+    const firstKept = this.#times.findIndex((at) => at >= time);
+    const outdated = firstKept === -1 ? this.length : firstKept;
+    if (outdated > 0) this.#dropOldest(outdated);
   }
 
-  #update(): void {
-    const longestFirst = this.#samples.map(({ ms }) => ms).sort((one, other) => other - one);
-    this.#lastingMs = longestFirst[lastingSamples - 1] ?? 0;
+  #dropOldest(count: number): void {
+    this.#samples.splice(0, count);
+    this.#times.splice(0, count);
+    sorted.fill(0).set(this.#samples);
+    this.#lastingMs = sorted.sort()[samplesMax - lastingSamples] ?? 0;
   }
 }

@@ -1,4 +1,4 @@
-import { type MemberId, membersOf } from '../../../raft/index.ts';
+import { type Configuration, type MemberId, membersOf } from '../../../raft/index.ts';
 import { Peer, type PeerSources } from './peer.ts';
 
 /**
@@ -8,6 +8,8 @@ import { Peer, type PeerSources } from './peer.ts';
 export class PeerHealth {
   readonly #sources: PeerSources;
   readonly #peers = new Map<MemberId, Peer>();
+  /** A configuration that is known to have all of `#peers`. */
+  #prunedFor: Configuration | undefined;
   #caughtUpAt: number | undefined;
   #sweptAt = 0;
   #missesMajority = false;
@@ -22,6 +24,7 @@ export class PeerHealth {
     if (known !== undefined) return known;
     const peer = new Peer(member, this.#sources);
     this.#peers.set(member, peer);
+    this.#prunedFor = undefined;
     return peer;
   }
 
@@ -76,7 +79,10 @@ export class PeerHealth {
 
   /** Call it once per heartbeat interval, in every role. */
   forgetFormerMembers(): void {
-    const members = membersOf(this.#sources.status().configuration);
+    const { configuration } = this.#sources.status();
+    if (configuration === this.#prunedFor) return;
+    this.#prunedFor = configuration;
+    const members = membersOf(configuration);
     for (const { id } of this.all) if (!members.some((member) => member.id === id)) this.#peers.delete(id);
   }
 }

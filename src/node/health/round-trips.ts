@@ -68,7 +68,9 @@ export class RoundTrips {
 
   /** Forgets the members that are not measured any more. */
   keepOnly(members: readonly { readonly id: MemberId }[]): void {
-    for (const peer of this.#deps.health.all) if (!members.some(({ id }) => id === peer.id)) peer.link = undefined;
+    for (const peer of this.#deps.health.all) {
+      if (peer.link !== undefined && !members.some(({ id }) => id === peer.id)) peer.link = undefined;
+    }
   }
 
   /** Adds a sample for each link. An answer that is still missing counts with its age. */

@@ -144,7 +144,7 @@ export class LeadershipServices {
   onEvent(event: TableEvent): void {
     this.#duties?.onEvent(event);
     this.#bootstrap.onEvent(event);
-    if (this.#deps.core.leads) reportForce(event, this.#deps.options.logger);
+    if ('by' in event && this.#deps.core.leads) reportForce(event, this.#deps.options.logger);
   }
 
   executed(command: Command): void {
@@ -155,10 +155,12 @@ export class LeadershipServices {
 
   /** Call it at the end of each turn, with the configuration that was applied last. */
   turnEnded(applied: Configuration, now: number): void {
-    const { role, leads } = this.#deps.core;
-    this.#replacements.settle(applied, role === 'leader', now);
+    const { core } = this.#deps;
+    const isLeader = core.role === 'leader';
+    this.#replacements.settle(applied, isLeader, now);
+    if (!isLeader) return this.#endLeadership('stepped-down');
     this.#followRole()?.turnEnded(now);
-    if (leads) this.#bootstrap.lead();
+    if (core.leads) this.#bootstrap.lead();
   }
 
   /** Call it once per heartbeat interval, right after `turnEnded`. */

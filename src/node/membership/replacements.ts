@@ -111,6 +111,7 @@ export class Replacements {
    * interval.
    */
   sweep(now: number): void {
+    if (this.#repeated.length === 0) return;
     const { self, role, progress } = this.#deps.status();
     const { heartbeatIntervalMs } = this.#deps.options.timings;
     const open = this.#repeated;

@@ -25,6 +25,7 @@ export class SilenceLog implements Duty {
     const { status, logger, health, thresholds } = this.#deps;
     const { progress } = status();
     for (const { id, contactAt } of progress) {
+      if (now - contactAt < thresholds.loggedSilentMs && !this.#silent.has(id)) continue;
       const member = nodeIdOf(id);
       if (health.of(id).silentMs(now) >= thresholds.loggedSilentMs && !this.#silent.has(id)) {
         this.#silent.add(id);

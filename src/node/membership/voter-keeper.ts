@@ -53,6 +53,11 @@ export class VoterKeeper implements Duty {
     const { status, proposals, founders } = this.#deps;
     this.#changedAt ??= now;
     if (!proposals.isIdle) return;
+    // Outside a fleet, each change needs a member that does not vote yet.
+    if (founders() === undefined && status().configuration.learners.length === 0) {
+      this.#newcomer = undefined;
+      return;
+    }
     const view: View = { ...status(), now };
     const waiting = waitingLearner(view.configuration);
     if (waiting !== undefined) return this.#watchReplacement(waiting, view);

@@ -26,6 +26,7 @@ export class AddressReports {
 
   /** The reports to send now. Call it once per heartbeat interval. */
   due({ role, leader, self }: CoreStatus, moved: readonly ProcessAddress[], now: number): readonly ProcessAddress[] {
+    if (moved.length === 0 && this.#reports.size === 0) return moved;
     const isGone = (member: MemberId): boolean => !moved.some((process) => process.member === member);
     for (const member of this.#reports.keys()) if (isGone(member)) this.#reports.delete(member);
     if (leader === undefined || role === 'leader') return [];

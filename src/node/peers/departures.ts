@@ -9,6 +9,11 @@ export class Departures {
   #index: LogIndex = -1;
   #members: ReadonlySet<MemberId> = new Set();
 
+  /** The index of the last configuration that `since` has compared. */
+  get configIndex(): LogIndex {
+    return this.#index;
+  }
+
   /**
    * The nodes that have left since the last call. `unverified` returns the peers that were accepted before this node could
    * tell whether they are members, and of which it can tell that now.

@@ -77,7 +77,6 @@ export class KnownPeerProcesses {
 
   #known(nodeId: string, incarnation: string): readonly KnownProcess[] {
     const recorded = this.#recorded(nodeId);
-    // This runs whenever somebody asks whether a peer is connected, and a spread is several times slower.
     const started =
       recorded?.incarnation === incarnation
         ? { incarnation, run: recorded.run, boot: recorded.boot, hasJoined: true }

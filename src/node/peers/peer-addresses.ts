@@ -56,14 +56,11 @@ export class PeerAddresses {
     this.#connected.delete(nodeId);
   }
 
-  /**
-   * The hello of a member to which this node has an open connection. Undefined without a connection, and if a newer
-   * process of the member is known.
-   */
-  connectionTo(member: MemberId): Hello | undefined {
-    const hello = this.#connected.get(nodeIdOf(member));
-    if (hello === undefined || hello.run < this.#runOf(member)) return undefined;
-    return memberId(hello.nodeId, hello.incarnation) === member ? hello : undefined;
+  /** The hellos on the open connections of this node, by member. Without those of whose member a newer process is known. */
+  get connections(): readonly (readonly [MemberId, Hello])[] {
+    return [...this.#connected.values()]
+      .map((hello) => [memberId(hello.nodeId, hello.incarnation), hello] as const)
+      .filter(([member, hello]) => hello.run >= this.#runOf(member));
   }
 
   /** The newest known run of a member; 0 if none is known. */

@@ -1,4 +1,5 @@
 import {
+  type Configuration,
   type ConfigurationAt,
   type LogIndex,
   type Member,
@@ -9,9 +10,10 @@ import {
 } from '../../../raft/index.ts';
 import type { Genesis, Identity } from '../../../storage/index.ts';
 import type { Started } from '../../commands/index.ts';
-import { admissionNeedsLeader } from '../../gateway/index.ts';
+import { admissionNeedsLeader, type NodeSummary } from '../../gateway/index.ts';
 import type { Hello, NamedLeader, PeerAddress, Refused } from '../../transport/index.ts';
 import { refusalOfLevels } from '../levels/level-support.ts';
+import { Memo, type MemoCheck } from '../memo.ts';
 import { Claims } from './claims.ts';
 import { clusterIdOf, genesisOf, genesisRow } from './first-members.ts';
 import type { OwnProcess } from './founding-agreement.ts';
@@ -23,7 +25,7 @@ import { PeerAddresses, type ProcessAddress } from './peer-addresses.ts';
 
 export interface PeerRegistryDeps {
   configuration(): ConfigurationAt | undefined;
-  /** The newest process of a node that the lock table has recorded. */
+  /** The newest process of a node that the lock table has recorded. Call `processesChanged` when that changes. */
   runOf(nodeId: string): RecordedNode | undefined;
   commitIndex(): LogIndex;
   /** Undefined if this node knows no leader. */
@@ -36,6 +38,13 @@ export interface PeerRegistryDeps {
    * exists had the time to connect.
    */
   readonly now?: (() => number) | undefined;
+  readonly checkMemo?: MemoCheck | undefined;
+}
+
+/** Where the members of a configuration are. */
+interface MemberAddresses {
+  readonly all: NodeSummary['members'];
+  readonly moved: readonly ProcessAddress[];
 }
 
 /** Knows the identity of this node, decides which peers to accept, and tells a blank node when it can be a member. */
@@ -54,6 +63,8 @@ export class PeerRegistry {
   readonly #distrusted = new Set<string>();
   readonly #joinRequests = new JoinRequests();
   readonly #runs: KnownPeerProcesses;
+  readonly #introductions: Memo<ReadonlyMap<MemberId, Hello>>;
+  readonly #memberAddresses: Memo<MemberAddresses, Configuration | undefined>;
 
   constructor(identity: Identity, self: OwnProcess, deps: PeerRegistryDeps) {
     this.#identity = identity;
@@ -62,6 +73,8 @@ export class PeerRegistry {
     this.#claims = new Claims(deps.now);
     this.#agreement = new FoundingAgreement(identity, self);
     this.#runs = new KnownPeerProcesses((nodeId) => deps.runOf(nodeId));
+    this.#introductions = new Memo('introductions', () => this.#findIntroductions(), deps.checkMemo);
+    this.#memberAddresses = new Memo('addresses', () => this.#findMemberAddresses(), deps.checkMemo);
   }
 
   get identity(): Identity {
@@ -111,6 +124,7 @@ export class PeerRegistry {
     if (refusal !== undefined) return refusal;
     this.#addresses.introduced(hello);
     this.#runs.met(hello);
+    this.processesChanged();
     return undefined;
   }
 
@@ -122,12 +136,15 @@ export class PeerRegistry {
     return weDialled ? this.#joined(hello.clusterId, hello.genesis) : undefined;
   }
 
+  get hasUnverified(): boolean {
+    return this.#unverified.size > 0;
+  }
+
   /**
    * The peers that were accepted before this node could tell whether they are members, and of which it can tell that now.
    * Each is returned once.
    */
   takeUnverified(): readonly MemberId[] {
-    if (this.#unverified.size === 0) return [];
     const due = [...this.#unverified].flatMap(([member, index]) => (this.#canJudge(index) ? [member] : []));
     for (const member of due) this.#unverified.delete(member);
     return due;
@@ -146,11 +163,19 @@ export class PeerRegistry {
   /** The stored log has these starts, which the lock table shows only once there is a leader. */
   logged(starts: readonly Started[]): void {
     for (const started of starts) this.#runs.logged(started);
+    this.processesChanged();
+  }
+
+  /** Drops what is derived from the known processes of nodes and the connections to them. The next read computes it again. */
+  processesChanged(): void {
+    this.#introductions.clear();
+    this.#memberAddresses.clear();
   }
 
   /** The store has made this node a member. */
   formed(identity: Identity): void {
     this.#identity = identity;
+    this.processesChanged();
   }
 
   /**
@@ -165,12 +190,14 @@ export class PeerRegistry {
   connected(hello: Hello): void {
     this.#addresses.connected(hello);
     this.#distrusted.delete(hello.nodeId);
+    this.processesChanged();
   }
 
   /** The connection broke or could not be opened. */
   disconnected(nodeId: string): void {
     this.#addresses.disconnected(nodeId);
     this.#distrusted.delete(nodeId);
+    this.processesChanged();
   }
 
   /** One side of a handshake with this peer has not accepted the credentials of the other. */
@@ -184,7 +211,9 @@ export class PeerRegistry {
 
   /** A peer reports the address of a member. Returns true if this node should try to connect there. */
   reported(process: ProcessAddress): boolean {
-    return this.#isMember(process.member) && this.#addresses.reported(process);
+    const isNew = this.#isMember(process.member) && this.#addresses.reported(process);
+    if (isNew) this.processesChanged();
+    return isNew;
   }
 
   /** A member has named the leader to this node. Returns true if this node should try to connect there. */
@@ -204,17 +233,31 @@ export class PeerRegistry {
 
   /** How a member introduced itself on a connection that is open now. Undefined if a newer process of it is known. */
   introductionOf(member: MemberId): Hello | undefined {
-    const hello = this.#addresses.connectionTo(member);
-    if (hello === undefined) return undefined;
-    return this.#runs.proofOfCopy(hello) === undefined ? hello : undefined;
+    return this.#introductions.get().get(member);
+  }
+
+  #findIntroductions(): ReadonlyMap<MemberId, Hello> {
+    return new Map(this.#addresses.connections.filter(([, hello]) => this.#runs.proofOfCopy(hello) === undefined));
   }
 
   /** Members whose address is certain and differs from that in the configuration. */
   moved(): readonly ProcessAddress[] {
-    return this.#known().flatMap(({ id, address }) => {
-      const process = this.provenProcess(id);
-      return process === undefined || process.address === address ? [] : [process];
-    });
+    return this.#memberAddresses.get(this.#deps.configuration()?.configuration).moved;
+  }
+
+  /** All members by node id, each with its certain address, or else that in the configuration. */
+  get addresses(): NodeSummary['members'] {
+    return this.#memberAddresses.get(this.#deps.configuration()?.configuration).all;
+  }
+
+  #findMemberAddresses(): MemberAddresses {
+    const found = this.#known().map(({ id, address }) => ({ id, address, process: this.provenProcess(id) }));
+    return {
+      all: found.map(({ id, address, process }) => ({ id: nodeIdOf(id), address: process?.address ?? address })),
+      moved: found.flatMap(({ address, process }) =>
+        process === undefined || process.address === address ? [] : [process],
+      ),
+    };
   }
 
   /** The last blank node with this id that tried to connect. */
@@ -307,6 +350,7 @@ export class PeerRegistry {
     // Remember where it is: if the cluster has left the addresses in the `members` option, this node can ask to join
     // only there.
     this.#addresses.introduced(hello);
+    this.processesChanged();
     return {
       code: 'NOT_READY',
       text: `node ${this.#identity.nodeId} is blank and not a member of cluster ${hello.clusterId} yet`,

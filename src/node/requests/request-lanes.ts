@@ -159,6 +159,7 @@ export class RequestLanes<T> {
 
   /** Sends the waiting requests for which there is room, and the overdue ones. Call it in each turn. */
   advance(): void {
+    if (this.#probe === undefined && this.#lastSent === undefined && this.#backlogged.size === 0) return;
     if (this.#probe !== undefined || this.#backlogged.size > 0) this.#pace.waiting(this.#deps.clock.now());
     const bursts = [...this.#backlogged.values()];
     const burstWeight = bursts.length === 0 ? 0 : this.#fillAll();

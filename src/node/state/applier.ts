@@ -25,6 +25,8 @@ export interface TableListener {
 export interface ApplierHandlers {
   /** A command was executed, whatever its answer. */
   executed(command: Command): void;
+  /** The processes of nodes that the table has recorded are about to change. No listener is called before they have. */
+  readonly processesChanging?: () => void;
   readonly observer: Observer | undefined;
   /** Limits of the events kept for later queries. */
   readonly eventBuffer: EventBufferLimits;
@@ -81,6 +83,11 @@ export class Applier {
     return { position: this.#position, configuration: this.#configuration };
   }
 
+  /** The last entry that the table has. It is another object whenever the table may have changed. */
+  get position(): Position {
+    return this.#position;
+  }
+
   get entriesSinceCheckpoint(): number {
     return this.#entriesSinceCheckpoint;
   }
@@ -119,6 +126,7 @@ export class Applier {
 
   /** Replaces the table by that of a snapshot. */
   replaceBy({ head, table }: AppliedState): void {
+    this.#handlers.processesChanging?.();
     this.#table = table;
     this.#position = head.position;
     this.#configuration = head.configuration;
@@ -168,6 +176,7 @@ export class Applier {
           this.#checkLevel(command);
           this.#recorder.begins(entry.index, command);
           this.#losses.begins(command, stamp);
+          if (command.kind === 'started') this.#handlers.processesChanging?.();
           this.#table.apply(entry.index, stamp, command, this.#emit);
           this.#recorder.ended();
           this.#handlers.executed(command);

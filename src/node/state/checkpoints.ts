@@ -1,5 +1,6 @@
-import type { SnapshotHead } from '../../../raft/index.ts';
+import type { Position, SnapshotHead } from '../../../raft/index.ts';
 import type { RowChange, Store } from '../../../storage/index.ts';
+import type { MemoCheck } from '../memo.ts';
 import type { NodeLimits } from '../options.ts';
 import type { Applier } from './applier.ts';
 
@@ -9,6 +10,7 @@ interface CheckpointHandlers {
   failed(error: Error): void;
   /** Requests a turn. */
   wake(): void;
+  readonly checkMemo?: MemoCheck | undefined;
 }
 
 /** A checkpoint of up to this many rows costs little beside `checkpointCommands` commands: by default there are 64 for each row. */
@@ -34,6 +36,8 @@ export class Checkpoints {
   /** The rows that are encoded so far, how many changed rows the last turn has left, and how many new ones the next makes up for. */
   #gathering: { readonly rows: RowChange[]; readonly left: number; readonly addedMax: number } | undefined;
   #frozen: { readonly head: SnapshotHead; readonly rows: readonly RowChange[] } | undefined;
+  /** No checkpoint was due at this position, and only a further entry can change that. */
+  #notDueAt: Position | undefined;
   #isWriting = false;
   #isClosed = false;
 
@@ -45,7 +49,17 @@ export class Checkpoints {
     this.#handlers = handlers;
   }
 
-  /** Starts a checkpoint if one is due. Call it once per turn. */
+  /** Whether a checkpoint is due, or has begun and is not being written yet. */
+  hasWork(applier: Applier): boolean {
+    if (this.#gathering !== undefined || this.#frozen !== undefined) return true;
+    const { position } = applier;
+    if (position === this.#notDueAt) this.#handlers.checkMemo?.('checkpoint limits', false, this.#isDue(applier));
+    else if (this.#isDue(applier)) return true;
+    this.#notDueAt = position;
+    return false;
+  }
+
+  /** Starts a checkpoint if one is due. Call it once in each turn in which `hasWork`. */
   consider(applier: Applier, durableIndex: number): void {
     if (this.#isWriting || this.#isClosed) return;
     if (this.#frozen === undefined && (this.#gathering !== undefined || this.#isDue(applier))) this.#gather(applier);

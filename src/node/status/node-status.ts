@@ -8,12 +8,11 @@ import {
   nodeIdOf,
 } from '../../../raft/index.ts';
 import type { LevelRange, MemberSettings } from '../../commands/index.ts';
-import type { NodeStatus } from '../../gateway/index.ts';
+import type { NodeStatus, NodeSummary } from '../../gateway/index.ts';
 import { describeFault, type Fault, type FaultOf } from '../health/faults.ts';
 
 interface StatusParts {
-  readonly nodeId: string;
-  readonly clusterId: string | undefined;
+  readonly summary: NodeSummary;
   /** Undefined while the node is not a member. */
   readonly core: CoreStatus | undefined;
   /** The configuration that was applied last. Undefined while the node is not a member. */
@@ -24,8 +23,6 @@ interface StatusParts {
   readonly levelsOf: (member: MemberId) => LevelRange | undefined;
   readonly sicknessOf: FaultOf;
   readonly faultOf: (member: MemberId, core: CoreStatus) => Fault | undefined;
-  /** Replaces the role in the Raft core. */
-  readonly stoppedAs: 'quarantined' | 'failed' | 'stopped' | undefined;
   readonly reason: string | undefined;
   readonly level: number | undefined;
   readonly levels: LevelRange;
@@ -36,13 +33,14 @@ interface StatusParts {
 
 /** The status of this node, for people. */
 export function statusOf(parts: StatusParts): NodeStatus {
-  const { nodeId, clusterId, core, applied, stoppedAs, reason, level, levels, settings } = parts;
+  const { summary, core, reason, level, levels, settings } = parts;
+  const { nodeId, clusterId, role, leader } = summary;
   return {
     nodeId,
     clusterId,
-    role: stoppedAs ?? (core === undefined ? 'blank' : roleOf(core, applied)),
+    role,
     term: core?.term ?? 0,
-    leader: core?.leader === undefined || stoppedAs !== undefined ? undefined : nodeIdOf(core.leader),
+    leader,
     commitIndex: core?.commitIndex ?? 0,
     appliedIndex: core?.appliedIndex ?? 0,
     members: core === undefined ? [] : membersIn(core, parts),

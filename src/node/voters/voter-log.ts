@@ -1,4 +1,4 @@
-import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
+import { type CoreStatus, isVoter, type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { Logger } from '../../platform/index.ts';
 import { describeFault, type Fault, type FaultOf } from '../health/faults.ts';
 import { votersIn } from './majorities.ts';
@@ -22,7 +22,7 @@ export class VoterLog {
 
   /** The leader reports all voters, and any other node only itself. */
   checkVoters({ role, self, configuration }: CoreStatus, faultOf: FaultOf, now: number): void {
-    const voters = votersIn(configuration).filter((id) => role === 'leader' || id === self);
+    const voters = role === 'leader' ? votersIn(configuration) : isVoter(configuration, self) ? [self] : [];
     for (const id of this.#faulty.keys()) if (!voters.includes(id)) this.#faulty.delete(id);
     for (const id of voters) this.#checkVoter(id, faultOf(id), now);
   }
@@ -46,6 +46,7 @@ export class VoterLog {
 
   #checkVoter(id: MemberId, fault: Fault | undefined, now: number): void {
     const known = this.#faulty.get(id);
+    if (known === undefined && fault === undefined) return;
     const voter = nodeIdOf(id);
     if (fault === undefined) {
       if (known?.isLogged === true) this.#logger.info({ voter }, `voter ${voter} works again`);

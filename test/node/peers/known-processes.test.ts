@@ -96,3 +96,27 @@ describe('a peer that met a newer process of a directory, before any leader reco
     expect(admitted).toBeUndefined();
   });
 });
+
+describe('a connected peer stops counting as connected', () => {
+  it.each<[string, (members: PeerRegistry) => unknown]>([
+    ['when its link breaks', (members) => members.disconnected('b')],
+    ['when a newer process of it introduces itself', (members) => members.judge(helloOf(4, 'newer'), false)],
+    [
+      'when a newer process of it is reported',
+      (members) => members.reported({ member: 'b@j', run: 4, address: 'b:2' }),
+    ],
+    [
+      'when the log has a newer start of it',
+      (members) => members.logged([{ kind: 'started', node: 'b', incarnation: 'j', run: 4, boot: 'newer' }]),
+    ],
+  ])('%s', (_when, change) => {
+    const members = formed();
+    const hello = helloOf(3, 'new');
+    members.connected(hello);
+    expect(members.introductionOf('b@j')).toBe(hello);
+
+    change(members);
+
+    expect(members.introductionOf('b@j')).toBeUndefined();
+  });
+});

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual, inspect as show } from 'node:util';
 import type { RemoteGateway } from '../../../src/client/index.ts';
 import { LockError } from '../../../src/errors.ts';
 import type { HoldfastClient, HoldfastProvider } from '../../../src/index.ts';
@@ -106,6 +107,10 @@ export class World implements FaultTarget {
     };
     this.hosts = new TestHosts(cluster, { ...settings, ...(wrappers && { wrappers }) });
     cluster.logged = (who, text, context) => this.journal.logged(who, text, context);
+    cluster.checkMemo = (name, cached, fresh) => {
+      if (isDeepStrictEqual(cached, fresh)) return;
+      this.journal.fail(new Violation('N4', `a node uses outdated ${name}: ${show(cached)} instead of ${show(fresh)}`));
+    };
     cluster.writeMs = (nodeId) => this.writeMs(nodeId) + this.faults.stallMsOf(nodeId);
     cluster.dequeued = (how) => {
       if (how === 'late') this.count('connections served after their step limit');
