@@ -139,7 +139,7 @@ export class LevelDbStore implements Store {
     assertContract(this.#lock === undefined && !this.#underway.has('open'), 'a second open of one store');
     const { openTimeoutMs = 30_000 } = this.#options;
     const watch = new StallWatch(this.#after, openTimeoutMs, () => {
-      const message = `${this.#layout.root} could not be read for ${openTimeoutMs} ms: look at the disk or file system`;
+      const message = `${this.#layout.root} could not be read for ${openTimeoutMs} ms: check the disk or file system`;
       this.#failure ??= new StorageError('OPEN_TIMEOUT', message);
       // The open may hang forever. If it completes after all, it finds this failure and releases everything.
       this.#underway.delete('open');

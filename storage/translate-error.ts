@@ -62,13 +62,13 @@ const diagnoses: readonly Diagnosis[] = [
       ends('input/output error', 'i/o error', 'stale file handle', 'stale nfs file handle')(symptoms),
     code: 'BACKEND',
     finding: 'could not be locked',
-    advice: 'look at the disk or file system',
+    advice: 'check the disk or file system',
   },
   {
     fits: (symptoms) =>
       has('EMFILE', 'ENFILE')(symptoms) || ends('too many open files', 'no file descriptors available')(symptoms),
     code: 'BACKEND',
-    finding: 'could not be opened, for this process or machine has too many open files',
+    finding: 'could not be opened, because this process or machine has too many open files',
     advice: 'raise the limit ("ulimit -n"), or look for what leaves files open',
   },
   {
@@ -114,7 +114,7 @@ const diagnoses: readonly Diagnosis[] = [
     fits: has('ENOTDIR', 'EEXIST'),
     code: 'DATA_DIR_UNSAFE',
     finding: 'is not a directory, or lies below a file',
-    advice: 'look at the path',
+    advice: 'check the path',
   },
 ];
 
@@ -148,7 +148,7 @@ export function toStorageError(error: unknown, path: string): StorageError {
   }
   const found = diagnoses.find(({ fits }) => fits({ codes, text }));
   if (found === undefined) {
-    const message = `storage failed at ${path} (${text}): look at the disk, then start this process again`;
+    const message = `storage failed at ${path} (${text}): check the disk, then start this process again`;
     return new StorageError('BACKEND', message, error);
   }
   return new StorageError(found.code, `${path} ${found.finding} (${text}): ${found.advice}`, error);

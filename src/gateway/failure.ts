@@ -81,5 +81,5 @@ export const withdrawnQuery: Failure = { code: 'CONNECTION', text: 'the query wa
 /** The refusal of new work at `limits.openRequests`. */
 export const nodeFull = (openRequestsMax: number): Failure => ({
   code: 'OVERLOADED',
-  text: `${openRequestsMax} requests of this node wait for their answers already`,
+  text: `${openRequestsMax} requests of this node are already waiting for answers`,
 });

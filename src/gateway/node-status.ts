@@ -59,7 +59,7 @@ export interface NodeStatus {
   readonly isSealed?: boolean | undefined;
   /** The disk has too little free space, so that this node accepts no new locks. Absent in earlier versions. */
   readonly isDiskLow?: boolean | undefined;
-  /** What is wrong with the disk, event loop or links of this node, in words for people. Absent if it is healthy. */
+  /** What is wrong with the disk, event loop or links of this node, as readable text. Absent if it is healthy. */
   readonly sickness?: string | undefined;
   /** The time of day of the node when it answered, in milliseconds since 1970. Absent in its own process. */
   readonly time?: number | undefined;

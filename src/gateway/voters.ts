@@ -6,5 +6,5 @@ export const silentMsMax = (electionTimeoutMs: number): number => Math.max(3_000
 /** `missing` has a clause for each other voter that does not work, such as "b is not connected". */
 export function cannotBeSpared(nodeId: string, missing: readonly string[]): Failure {
   const reason = missing.length === 0 ? 'the cluster has too few voters' : missing.join('; ');
-  return { code: 'NOT_READY', text: `without ${nodeId}, the working voters are no majority: ${reason}` };
+  return { code: 'NOT_READY', text: `without ${nodeId}, the working voters are not a majority: ${reason}` };
 }

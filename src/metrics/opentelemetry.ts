@@ -31,8 +31,8 @@ export interface InstrumentOptions {
  *
  * instrument(holdfast, { meter: metrics.getMeter('holdfast'), tracer: trace.getTracer('holdfast') });
  * ```
- * @throws At once: a TypeError if `provider` is no open node or client of this package, or without a meter and a
- * tracer.
+ * @throws Synchronously: a TypeError if `provider` is not an open node or client of this package, or if neither a
+ * meter nor a tracer is given.
  */
 export function instrument(provider: MeasuredProvider, options: InstrumentOptions): () => void {
   const source = liveSources().find(({ sessions }) => sessions?.metrics.provider === provider);

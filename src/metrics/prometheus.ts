@@ -27,7 +27,7 @@ export interface MetricsRegister {
  *
  * registerMetrics(register);
  * ```
- * @throws At once: a TypeError if `register` is no registry, or has metrics with these names from elsewhere.
+ * @throws Synchronously: a TypeError if `register` is not a registry, or has other metrics with these names.
  */
 export function registerMetrics(register: MetricsRegister): void {
   if (typeof register?.registerMetric !== 'function' || typeof register.getSingleMetric !== 'function') {

@@ -377,7 +377,7 @@ export class NodeLifecycle {
     const { nodeId, founders } = this.#options;
     const remedy =
       founders === undefined
-        ? 'its data are of no more use. To let it join again, start it with --join and an empty data directory'
+        ? 'its data can no longer be used. To let it join again, start it with --join and an empty data directory'
         : 'its process moves the data aside, goes on as a client, and joins again by itself when the fleet has a place';
     this.#fail({ code: 'REMOVED', text: `node ${nodeId} was removed from its cluster (${reason}); ${remedy}` });
   }

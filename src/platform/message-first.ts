@@ -17,7 +17,7 @@ export interface MessageFirstLogger {
  * ```ts
  * await using node = await Holdfast.open({ dataDir: './.data', logger: messageFirst(console) });
  * ```
- * @throws At once: a TypeError if a method is missing.
+ * @throws Synchronously: a TypeError if a method is missing.
  */
 export const messageFirst = (logger: MessageFirstLogger): Logger => {
   const missing = logLevels.filter((logLevel) => typeof logger?.[logLevel] !== 'function');

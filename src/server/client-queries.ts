@@ -65,7 +65,10 @@ export class ClientQueries {
     if (bad !== undefined) return this.#fail(id, { code: 'INVALID_ARGUMENT', text: bad });
     const reads = isQueuedRead(query) ? this.#reads[readKindOf(query)] : undefined;
     if (reads?.isFull ?? this.#open >= openMax) {
-      return this.#fail(id, { code: 'OVERLOADED', text: 'this client asks faster than it reads' });
+      return this.#fail(id, {
+        code: 'OVERLOADED',
+        text: 'this client sends queries faster than it reads their answers',
+      });
     }
     if (reads !== undefined) return reads.add(id, query);
     this.#open += 1;

@@ -391,7 +391,7 @@ export class ClientStream {
 
   #administer(id: number, request: AdminRequest): void {
     if (this.#adminRequests >= limits.adminRequests) {
-      return this.#fail(id, { code: 'OVERLOADED', text: 'another request of an administrator is under way already' });
+      return this.#fail(id, { code: 'OVERLOADED', text: 'another administrative request is already in progress' });
     }
     this.#adminRequests += 1;
     this.#deps.node.administer(request, (outcome) => {

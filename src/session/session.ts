@@ -44,7 +44,7 @@ const ignoreReply = whenAnswered(() => undefined);
 const jumped: TerminationCause = {
   reason: 'overdue',
   finding: 'jump',
-  text: 'the clocks jumped while its time was bounded. A hold with maxHold survives no suspend and no step of the clock',
+  text: 'the clocks jumped while its time was bounded. A hold with maxHold does not survive a suspend or a clock jump',
 };
 
 /**

@@ -115,7 +115,7 @@ export async function makeDirectories(path: string, make: (path: string) => Prom
     await makeOne().catch(async (cause: unknown) => {
       // Windows reports a path below a file as missing, where other systems say `ENOTDIR`.
       if (!isMissing(cause) || !(await lstat(above)).isFile()) throw cause;
-      throw new StorageError('DATA_DIR_UNSAFE', `${above} is not a directory: look at the path`, cause);
+      throw new StorageError('DATA_DIR_UNSAFE', `${above} is not a directory: check the path`, cause);
     });
   }
 }
@@ -191,6 +191,6 @@ export async function readText(path: string): Promise<string | undefined> {
 }
 
 export const noNodeData = (root: string): StorageError =>
-  new StorageError('DATA_DIR_UNSAFE', `${root} holds no data of a node: look at the path`);
+  new StorageError('DATA_DIR_UNSAFE', `${root} holds no data of a node: check the path`);
 
 export const isMissing = (error: unknown): boolean => codeOf(error) === 'ENOENT';

@@ -53,7 +53,7 @@ async function lockHere(dataDir: string): Promise<DirectoryLock> {
   return new Promise((resolve, reject) => {
     const watch = new StallWatch(afterByTimer, stalledMs, () => {
       isLate = true;
-      const message = `${layout.root} could not be locked for ${stalledMs} ms: look at the disk or file system`;
+      const message = `${layout.root} could not be locked for ${stalledMs} ms: check the disk or file system`;
       reject(new StorageError('OPEN_TIMEOUT', message));
     });
     locked.then(

@@ -88,9 +88,10 @@ export function decodeEntry(tag: DirectoryTag, index: LogIndex, record: Buffer):
   if (record[0] !== recordVersion) throw corrupt(`${what} has an impossible format`);
   const kind = entryKinds[record[1] ?? entryKinds.length];
   if (kind === undefined) throw corrupt(`${what} has an unknown kind`);
-  if (record.readUInt32BE(4) !== tag) throw corrupt(`${what} belongs to another node or another life of this one`);
+  if (record.readUInt32BE(4) !== tag)
+    throw corrupt(`${what} belongs to another node or another incarnation of this one`);
   if (readIndex(record, 16) !== index) throw corrupt(`${what} says that it is entry ${readIndex(record, 16)}`);
-  if (record.readUInt32BE(24) !== payload.length) throw corrupt(`${what} has another length than it says`);
+  if (record.readUInt32BE(24) !== payload.length) throw corrupt(`${what} does not have its stated length`);
   return { index, term: readIndex(record, 8), kind, payload, chain: record.readUInt32BE(28) };
 }
 

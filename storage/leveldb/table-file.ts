@@ -29,7 +29,7 @@ export function checkTableFile(file: Buffer, path: string): void {
   const metaIndex = readHandle(footer);
   const index = readHandle(footer);
   while (!footer.isAtEnd) {
-    if (footer.number() !== 0) throw corrupt(`${path} has a rotten footer`);
+    if (footer.number() !== 0) throw corrupt(`${path} has a corrupt footer`);
   }
   const body = { file, path };
   checkBlock(body, metaIndex);
@@ -42,7 +42,7 @@ export function checkTableFile(file: Buffer, path: string): void {
   }
   // If there is a filter block, it lies between the data blocks and the meta index.
   if (metaIndex.offset !== end) checkBlock(body, { offset: end, size: metaIndex.offset - end - trailerBytes });
-  if (index.offset !== endOf(metaIndex) || footerAt !== endOf(index)) throw corrupt(`${path} has a rotten footer`);
+  if (index.offset !== endOf(metaIndex) || footerAt !== endOf(index)) throw corrupt(`${path} has a corrupt footer`);
 }
 
 interface Body {

@@ -72,7 +72,7 @@ export class WatermarkFile {
     tag: DirectoryTag,
   ): Promise<{ readonly file: WatermarkFile; readonly mark: WatermarkRecord }> {
     const newest = await readNewest(layout);
-    if (newest.tag !== tag) throw corrupt('the watermark belongs to another node or another life of this one');
+    if (newest.tag !== tag) throw corrupt('the watermark belongs to another node or another incarnation of this one');
     return { file: new WatermarkFile(await openBoth(files, layout, 'r+'), tag, newest.sequence), mark: newest.mark };
   }
 
@@ -140,7 +140,7 @@ async function readNewest(layout: Layout): Promise<Slot> {
     const slot = await readSlot(path);
     if (slot !== undefined && slot.sequence > (newest?.sequence ?? 0)) newest = slot;
   }
-  if (newest === undefined) throw corrupt('neither watermark file is whole');
+  if (newest === undefined) throw corrupt('neither watermark file is intact');
   return newest;
 }
 

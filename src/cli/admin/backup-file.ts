@@ -107,7 +107,7 @@ async function targetOf(path: string): Promise<string> {
   const target = await realpath(path);
   const dataDir = dataDirAbove(target);
   if (dataDir !== undefined && !(await isBackup(target))) {
-    throw usageFailure(`${path} is no backup, and belongs to the data directory ${dataDir}: name another file`);
+    throw usageFailure(`${path} is not a backup, and belongs to the data directory ${dataDir}: name another file`);
   }
   return target;
 }

@@ -80,7 +80,10 @@ export class FounderRecord {
     this.#missingSince ??= now;
     if (now - this.#missingSince < missingMs) return;
     const names = missing.map(({ id }) => nodeIdOf(id)).join(', ');
-    this.#report({ code: 'NOT_READY', text: `a new cluster waits until all founders have joined it, also ${names}` });
+    this.#report({
+      code: 'NOT_READY',
+      text: `a new cluster waits until all founders have joined it, including ${names}`,
+    });
   }
 
   #report(failure: Failure): void {

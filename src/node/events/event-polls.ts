@@ -42,7 +42,7 @@ export class EventPolls {
   ask(query: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
     const { prefix, after, pageBytes, waitMs = longPollMs } = query;
     if (this.#open.size >= openMax) {
-      const failure = { code: 'OVERLOADED', text: `${openMax} readers wait for events already` } as const;
+      const failure = { code: 'OVERLOADED', text: `${openMax} readers are already waiting for events` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
     const answer =

@@ -60,7 +60,7 @@ export class LeaderTransfers implements Duty {
   request({ term, to, cutOff }: TransferRequest, now: number, done: Done): void {
     const status = this.#deps.status();
     if (status.term > term || to === nodeIdOf(status.self)) return done({ ok: true });
-    if (status.term < term) return done(tryAgain('this node does not lead any more: try again'));
+    if (status.term < term) return done(tryAgain('this node is no longer the leader: try again'));
     const among = otherVotersIn(status).filter((id) => to === undefined || nodeIdOf(id) === to);
     if (among.length === 0) return done({ ok: false, failure: noSuchVoter(to, status) });
     if (this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, now)) {
@@ -203,6 +203,6 @@ function noSuchVoter(nodeId: string | undefined, { configuration }: CoreStatus):
   const text =
     nodeId === undefined
       ? 'the leader is the only voter: see "holdfast members add"'
-      : `${nodeId} is no voter, so it cannot lead: name one of ${namesOf(configuration.voters)}`;
+      : `${nodeId} is not a voter, so it cannot lead: name one of ${namesOf(configuration.voters)}`;
   return { code: 'INVALID_ARGUMENT', text };
 }

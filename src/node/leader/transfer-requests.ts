@@ -78,7 +78,7 @@ export class TransferRequests {
     if (!reachesMember) return done(refusal('NOT_READY', `it cannot connect to ${cutOff.nodeId}`));
     // If it was this very member, its request shows that the link has healed.
     const lost = fitness.brokenLinkTo(clock.now()) ?? cutOff.nodeId;
-    if (lost !== cutOff.nodeId) return done(refusal('NOT_READY', `it has lately had a broken link to ${lost}`));
+    if (lost !== cutOff.nodeId) return done(refusal('NOT_READY', `it has recently had a broken link to ${lost}`));
     // The member may never have heard of the present term.
     askMember(leader, { kind: 'transfer', term, to: nodeIdOf(self), cutOff }, done);
   }

@@ -88,7 +88,7 @@ export class LeaveRequests implements Duty {
     for (const request of this.#open) {
       if (this.#hasLeft(request)) this.#end(request, { ok: true });
       else if (now - request.startedAt >= requestMsMax) {
-        this.#refuse(request, 'the change takes too long: see "holdfast members"');
+        this.#refuse(request, 'the change is taking too long: see "holdfast members"');
       }
     }
   }

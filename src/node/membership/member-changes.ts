@@ -176,7 +176,10 @@ export class MemberChanges implements Duty {
     const next = this.#nextOf(open, now);
     if (next === 'done') return this.#end(undefined);
     if (now - open.startedAt >= requestMsMax[open.request.kind]) {
-      return this.#end({ code: 'NOT_READY', text: 'the change takes too long: see "holdfast members", and try again' });
+      return this.#end({
+        code: 'NOT_READY',
+        text: 'the change is taking too long: see "holdfast members", and try again',
+      });
     }
     if (next === 'wait' || !proposals.isIdle || !health.knowsWhoIsSilent(now)) return;
     if ('code' in next) return this.#end(next);
@@ -221,7 +224,7 @@ export class MemberChanges implements Duty {
     const { configuration } = view;
     const voter = role === 'voter' ? undefined : configuration.voters.find(({ id }) => nodeIds.includes(nodeIdOf(id)));
     if (voter !== undefined)
-      return invalid(`${nodeIdOf(voter.id)} votes already: remove it before you add it as ${role}`);
+      return invalid(`${nodeIdOf(voter.id)} is already a voter: remove it before you add it as ${role}`);
     const settings = this.#deps.settings();
     const steps = [...new Set(nodeIds)].map((nodeId) => this.#nextForNewcomer(nodeId, role, view));
     const obstacle = steps.find((step) => step === 'wait' || (typeof step === 'object' && 'code' in step));
@@ -256,7 +259,9 @@ export class MemberChanges implements Duty {
       return invalid(`${nodeId} is a member whose data was lost: run "holdfast replace ${nodeId}"`);
     }
     if (members.length >= membersMax) {
-      return invalid(`the cluster has ${membersMax} members, which is the most: remove one before you add ${nodeId}`);
+      return invalid(
+        `the cluster has ${membersMax} members, which is the maximum: remove one before you add ${nodeId}`,
+      );
     }
     if (joining === undefined) {
       if (view.waitedMs < joinMsMax) return 'wait';
@@ -286,7 +291,7 @@ export class MemberChanges implements Duty {
     const running = force ? undefined : named.find(({ id }) => !this.#deps.health.of(id).isSilent(view.now));
     if (running !== undefined) {
       const name = nodeIdOf(running.id);
-      return invalid(`${name} is running: stop it first, or remove it nevertheless with --force (force: true)`);
+      return invalid(`${name} is running: stop it first, or remove it anyway with --force (force: true)`);
     }
     const learner = configuration.learners.find(({ id }) => named.some((member) => member.id === id));
     if (learner !== undefined) return { kind: 'remove-learner', member: learner.id };

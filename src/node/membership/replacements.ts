@@ -168,7 +168,7 @@ export class Replacements {
   }
 
   /**
-   * Answers the replacements that are complete. If this node does not lead any more, the others fail, and the next
+   * Answers the replacements that are complete. If this node is no longer the leader, the others fail, and the next
    * leader continues them.
    */
   settle(configuration: Configuration, leads: boolean, now: number): void {

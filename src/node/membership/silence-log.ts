@@ -56,6 +56,6 @@ export class SilenceLog implements Duty {
     if (options.founders === undefined) return `${ifEnded}, or replace it if its disk is lost`;
     return options.founders.nodeIds.includes(nodeIdOf(id))
       ? `${ifEnded}, with an empty data directory if its disk is lost`
-      : 'it is no founder, so it need not return: by default, the fleet goes on without it by itself';
+      : 'it is not a founder, so it need not return: by default, the fleet goes on without it by itself';
   }
 }

@@ -11,7 +11,7 @@ export interface OwnProcess {
   readonly boot: string;
   readonly address: string;
   readonly first: FirstMembers;
-  /** This node is no first member, and never forms a cluster: it waits until one admits it. */
+  /** This node is not a first member, and never forms a cluster: it waits until one admits it. */
   readonly joins?: boolean | undefined;
   /** The first members seal their cluster. They must agree on that. */
   readonly isSealed?: boolean | undefined;

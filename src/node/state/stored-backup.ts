@@ -39,7 +39,7 @@ export function readStoredBackup(store: Store, done: Done): void {
 
 function backupIn(opened: Opened, loader: TableLoader): StoredBackup {
   if (opened.kind === 'quarantined')
-    throw new Error(`this node is quarantined, so its data is no backup: ${opened.reason}`);
+    throw new Error(`this node is quarantined, so its data cannot be used as a backup: ${opened.reason}`);
   const { clusterId } = opened.identity;
   if (opened.kind === 'blank' || clusterId === undefined) throw new Error('this node belongs to no cluster yet');
   const loaded = loader.finish();

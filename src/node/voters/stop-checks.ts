@@ -45,7 +45,7 @@ export class StopChecks implements Duty {
 
   start(nodeId: string, now: number, done: Check['done']): void {
     if (this.#open.size >= openMax)
-      return done(refusal({ code: 'OVERLOADED', text: 'the leader has too many such questions' }));
+      return done(refusal({ code: 'OVERLOADED', text: 'the leader has too many pending stop checks' }));
     const { status, health, askPeer } = this.#deps;
     const { lastIndex, configuration } = status();
     const answers = new Map<MemberId, AdminOutcome>();

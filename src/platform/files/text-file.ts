@@ -82,7 +82,7 @@ function legacyByte(bytes: Buffer): string {
   const before = bytes.toString('utf8', 0, at);
   const byte = (bytes[at] ?? 0).toString(16).toUpperCase().padStart(2, '0');
   const where = placeText(placeIn(before, before.length));
-  return `${where}: expected text in UTF-8, got the byte 0x${byte}, as of Windows-1252 or Latin-1; save the file as UTF-8`;
+  return `${where}: expected text in UTF-8, got the byte 0x${byte}, as in Windows-1252 or Latin-1; save the file as UTF-8`;
 }
 
 /** Returns the number of bytes from the start that are complete UTF-8 characters. */

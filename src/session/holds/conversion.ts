@@ -221,6 +221,6 @@ const unlessLost =
 
 function errorOf(grant: ConvertedGrant, refusal: Answer): LockError {
   const shown = shownHold(grant);
-  if (refusal.kind === 'wrong-mode') return new NotHeldError(`${shown} is held in another mode than this call needs`);
+  if (refusal.kind === 'wrong-mode') return new NotHeldError(`${shown} is not held in the mode that this call needs`);
   return refusal.kind === 'not-held' ? new NotHeldError(`${shown} is not held`) : errorForAnswer(grant, refusal);
 }

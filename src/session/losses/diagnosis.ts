@@ -138,7 +138,7 @@ function outage(evidence: Evidence): Diagnosis | undefined {
   if (kind !== 'unreachable' || mayHaveTimedOut) return undefined;
   // Until an answer arrives, a sudden delay or a blocked node cannot be told from a node that is gone.
   const check = isAtLocalSocket(last)
-    ? 'Check that the process that hosts the shared node runs and is not blocked. Against blocks, set thread: true there'
+    ? 'Check that the process that hosts the shared node runs and is not blocked. If it is blocked, set thread: true there'
     : 'Check the network for breaks and delays, and that the nodes run and are not blocked';
   return { kind, text: `no node was reachable in time: ${last.text}. ${check}${outlast}` };
 }

@@ -66,7 +66,7 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
 
 const fencedErrorOf = (shown: string, { name, token }: HoldName = unknownHold, highest: number): LockError => {
   const guard = `${JSON.stringify(name)} with token ${token}`;
-  if (highest === 0) return new FencedError(`${shown}: the hold that guards the call is over: ${guard}`, { token });
+  if (highest === 0) return new FencedError(`${shown}: the hold that guards the call has ended: ${guard}`, { token });
   const text = `${shown} was written under token ${highest}, above that of ${guard}`;
   return new FencedError(text, { token, highestSeen: highest });
 };
@@ -100,7 +100,7 @@ const deadlockText = (cycle: readonly CycleStep[]): string => {
   const waits = cycle.map(
     ({ owner, lock }) => `${owner === null ? 'somebody' : owner} waits for ${JSON.stringify(lock)}`,
   );
-  if (cycle.length === 1) return `deadlock: ${waits[0]}, which it holds or awaits already`;
+  if (cycle.length === 1) return `deadlock: ${waits[0]}, which it already holds or is waiting for`;
   return `deadlock: ${waits.join(', ')}, which closes the cycle`;
 };
 

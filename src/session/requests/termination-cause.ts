@@ -7,13 +7,13 @@ const askFirst = 'Asking first, as with "holdfast release --ask", lets a holder 
 /** Why a single hold ended that was released by force or taken over. */
 export const revocationCause = ({ by, isHandedOver }: RevokedHold): TerminationCause =>
   isHandedOver
-    ? { reason: 'handed-over', text: `${JSON.stringify(by.actor)} has taken it over by its ticket` }
+    ? { reason: 'handed-over', text: `${JSON.stringify(by.actor)} has taken it over with its ticket` }
     : byForce(by, 'ended it by force');
 
 /** Why a hold ended that the cluster does not know, if no revocation has said more. */
 export const unknownHold: TerminationCause = {
   reason: 'session',
-  text: 'the cluster knows no such hold. "holdfast locks NAME" shows how it ended',
+  text: 'the cluster has no such hold. "holdfast locks NAME" shows how it ended',
 };
 
 /** Why a hold ended that had this maximum hold time. */

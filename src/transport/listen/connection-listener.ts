@@ -326,7 +326,7 @@ export class ConnectionListener {
 
 function explain(error: Error, where: string): TransportError {
   if (codeOf(error) === 'EADDRINUSE') {
-    return new TransportError('ADDRESS_IN_USE', `cannot listen on ${where}: something listens there already`, {
+    return new TransportError('ADDRESS_IN_USE', `cannot listen on ${where}: something is already listening there`, {
       cause: error,
     });
   }

@@ -167,7 +167,7 @@ function handshakeText({ publicKey }: X509Certificate, reason: string): string {
 
 /** What the codes of OpenSSL mean for the one who has to correct the files. */
 const causes: Readonly<Record<string, string>> = {
-  INVALID_CA: 'one of its issuers is no authority: it needs CA:TRUE in its basic constraints',
+  INVALID_CA: 'one of its issuers is not a certificate authority: it needs CA:TRUE in its basic constraints',
   INVALID_PURPOSE: 'its key usage, or the key usage or trust settings of one of its authorities, do not allow that',
   PATH_LENGTH_EXCEEDED: 'its chain is longer than one of its authorities allows',
   UNSPECIFIED: 'look for name constraints, unknown critical extensions, and weak keys or signatures in its chain',
@@ -187,7 +187,7 @@ function verdictText(certificates: Certificates, code: string, side: 'server' | 
   }
   const noAuthority = lineage.slice(1).find((each) => !each.ca && !isAmong(each, roots));
   if (noAuthority !== undefined) {
-    return `cert: its issuer "${oneLine(noAuthority.subject)}" is no authority: that needs CA:TRUE in its basic constraints`;
+    return `cert: its issuer "${oneLine(noAuthority.subject)}" is not a certificate authority: that needs CA:TRUE in its basic constraints`;
   }
   if (!lineage.some((each) => isAmong(each, roots)) && code !== 'INVALID_CA' && code !== 'INVALID_PURPOSE') {
     const namesake = authorities.some(({ subject }) => oneLine(subject) === top);

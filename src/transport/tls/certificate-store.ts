@@ -120,7 +120,7 @@ export class CertificateStore {
       const text = messageOf(error);
       this.#refusal = text;
       if (this.#loggedErrors.admit(text))
-        logger.error({ reason: text }, 'the TLS files are wrong: the former ones stay in force');
+        logger.error({ reason: text }, 'the new TLS files are invalid: the previous ones stay in effect');
     }
     this.#warn(clock.wall(), logger);
   }

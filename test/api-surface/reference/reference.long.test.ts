@@ -95,9 +95,7 @@ describe('the comments that editors show', () => {
   });
 
   it('say of each error whether it is thrown at once or is a rejection', () => {
-    expect(
-      all.flatMap(({ errors }) => errors).filter((text) => !/^(At once|Synchronously|Rejects)\b/.test(text)),
-    ).toEqual([]);
+    expect(all.flatMap(({ errors }) => errors).filter((text) => !/^(Synchronously|Rejects)\b/.test(text))).toEqual([]);
   });
 
   it('refer only to calls that lead to an example', () => {

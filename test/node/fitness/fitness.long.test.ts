@@ -396,7 +396,7 @@ describe('a broken link between the leader and one follower', () => {
 
     expect(cluster.leader()).toBe('e');
     expect(elections()).toBeLessThanOrEqual(4);
-    expect(lines[0]).toMatch(/no leader for \d+ ms, and a does not take over: it has lately had a broken link to b/);
+    expect(lines[0]).toMatch(/no leader for \d+ ms, and a does not take over: it has recently had a broken link to b/);
   });
 
   it('moves leadership even to a third node with a slow disk', () => {

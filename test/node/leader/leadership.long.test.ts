@@ -129,7 +129,7 @@ describe('a transfer of leadership', () => {
     const cluster = clusterWith(['a'], ['b']);
     ask(cluster, standby('b'));
 
-    expect(transfer(cluster, 'b')).toEqual(refusal('INVALID_ARGUMENT', 'b is no voter'));
+    expect(transfer(cluster, 'b')).toEqual(refusal('INVALID_ARGUMENT', 'b is not a voter'));
     expect(transfer(cluster, 'z')).toEqual(refusal('INVALID_ARGUMENT', 'name one of a'));
     expect(transfer(cluster)).toEqual(refusal('INVALID_ARGUMENT', 'the only voter'));
   });

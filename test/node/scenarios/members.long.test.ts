@@ -139,7 +139,7 @@ describe('a change of members is refused', () => {
     ['the removal of a node that never was a member', remove('x'), 'INVALID_ARGUMENT', 'members are a, b, c'],
     ['the removal of a running node', remove('b'), 'INVALID_ARGUMENT', 'b is running: stop it first'],
     ['the removal of all', force('a', 'b', 'c'), 'INVALID_ARGUMENT', 'a cluster needs a voter'],
-    ['a voter as an observer', observe('b'), 'INVALID_ARGUMENT', 'b votes already'],
+    ['a voter as an observer', observe('b'), 'INVALID_ARGUMENT', 'b is already a voter'],
     ['more voters than there are members', resize(5), 'INVALID_ARGUMENT', 'start nodes with --join'],
   ])('%s', (_name, request, code, text) => {
     const cluster = clusterOf(three);

@@ -179,7 +179,7 @@ describe('the question whether a node can stop', () => {
       const situation = start();
       harm(situation);
 
-      expect(canStop(situation.cluster, asked)).toMatch(/are no majority: c [^;]+$/);
+      expect(canStop(situation.cluster, asked)).toMatch(/are not a majority: c [^;]+$/);
     }
   });
 

@@ -41,7 +41,7 @@ describe('the files beside the databases', () => {
     await rm(missing.path('watermark.b'));
 
     expect((await torn.open()).found.kind).toBe('member');
-    expect(await reasonOf(both)).toMatch(/neither watermark file is whole/);
+    expect(await reasonOf(both)).toMatch(/neither watermark file is intact/);
     expect(await reasonOf(missing)).toMatch(/watermark\.b is missing/);
   });
 

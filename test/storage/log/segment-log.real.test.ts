@@ -149,7 +149,7 @@ describe('a log in segments', () => {
   it.each([
     ['ENOSPC', 1, 'written'],
     ['ENOSPC', 2, 'is on a full disk'],
-    ['EIO', 1, 'look at the disk'],
+    ['EIO', 1, 'check the disk'],
   ])('loses nothing if the filling of a segment fails with %s, %i times', async (code, times, result) => {
     const member = await RecordedMember.with('segments');
     let left = times;

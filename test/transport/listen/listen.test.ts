@@ -54,7 +54,7 @@ describe('listening', () => {
 
     await expect(second.listen()).rejects.toMatchObject({
       code: 'ADDRESS_IN_USE',
-      message: `cannot listen on 127.0.0.1:${port}: something listens there already`,
+      message: `cannot listen on 127.0.0.1:${port}: something is already listening there`,
     });
     expect(await codeOf(third.listen())).toBe('LISTEN_FAILED');
     await Promise.all([first, second, third].map((one) => one.close()));
