@@ -76,7 +76,7 @@ export async function measureTurn(run: Run, turn: Turn): Promise<void> {
 
 async function measurePairs({ settings, note }: Stage, caller: LoadProcess, age: Age): Promise<void> {
   const { pairs, rate, warmPairs, settleMs } = settings;
-  if (age === 'warm') await warmUp({ generators: [caller] }, warmPairs);
+  if (age === 'warm') await warmUp({ generators: [caller] }, warmPairs, 5_000);
   await pause(settleMs);
   const gapMs = 1_000 / rate;
   const { p50, max } = await caller.ask('pace', { name: 'everyday', pairs, gapMs }, 2 * pairs * gapMs);

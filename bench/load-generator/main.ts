@@ -107,12 +107,13 @@ const handlers: Handlers<Commands, Answers> = {
 
 answerCommands(handlers, 'stop');
 
-async function warm({ pairs, workers, name }: Commands['warm']): Promise<Answers['warm']> {
+async function warm({ pairs, workers, name, timeoutMs }: Commands['warm']): Promise<Answers['warm']> {
   let left = pairs;
   const work = async (worker: number): Promise<void> => {
     while (left > 0) {
       left -= 1;
-      await (await client.acquire(`${name}/${worker}`)).release();
+      const own = `${name}/${worker}`;
+      await (await (timeoutMs === undefined ? client.acquire(own) : client.acquireWithin(own, timeoutMs)))?.release();
     }
   };
   await Promise.all(Array.from({ length: workers }, (_, worker) => work(worker)));

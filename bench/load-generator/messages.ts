@@ -30,7 +30,12 @@ export interface Commands {
     readonly isLocal?: boolean | undefined;
   };
   /** Acquires and releases this many pairs, which let V8 and the service's runtime compile the code. */
-  readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
+  readonly warm: {
+    readonly pairs: number;
+    readonly workers: number;
+    readonly name: string;
+    readonly timeoutMs?: number | undefined;
+  };
   /** Makes this many pairs one at a time, on average one every `gapMs`. Fails if one of them does. */
   readonly pace: { readonly pairs: number; readonly gapMs: number; readonly name: string };
   /** Starts this many pairs at once. Answers when they began and when the last one ended. */
