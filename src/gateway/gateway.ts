@@ -94,7 +94,7 @@ export type Route = 'open' | 'down' | 'disk-full';
 /** The messages that another thread has received for the sessions. */
 export interface Inbox {
   /** Set by the owner of the sessions. The messages of one delivery are one change; see `StateChanges`. */
-  changes: { make(change: () => void): void; tell(call: () => void): void };
+  changes: { batch(change: () => void): void; defer(call: () => void): void };
   /** While a message is delivered: a time on the monotonic clock at which the other thread had it already. */
   readonly arrivedAt: number | undefined;
   /** How often messages were delivered so far. */

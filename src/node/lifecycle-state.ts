@@ -1,7 +1,7 @@
 import type { Failure } from '../gateway/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
-import type { Admission } from './admission.ts';
 import type { LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
+import type { PeerHandshakes } from './peer-handshakes.ts';
 import type { LostCluster } from './peers/lost-cluster.ts';
 import type { PeerRegistry } from './peers/peer-registry.ts';
 import type { Replica } from './replica.ts';
@@ -17,7 +17,7 @@ import type { Replica } from './replica.ts';
 export type LifecycleState =
   | { readonly kind: 'new' | 'opening' }
   | { readonly kind: 'opened' | 'blank' | 'forming'; readonly members: PeerRegistry; readonly links: Links }
-  | { readonly kind: 'member'; readonly members: PeerRegistry; readonly links: Links; readonly membership: Membership }
+  | { readonly kind: 'member'; readonly members: PeerRegistry; readonly links: Links; readonly membership: MemberParts }
   | EndedState;
 
 /**
@@ -29,18 +29,18 @@ export interface EndedState {
   readonly failure: Failure;
   readonly members: PeerRegistry | undefined;
   readonly links: Links | undefined;
-  readonly membership: Membership | undefined;
+  readonly membership: MemberParts | undefined;
 }
 
 /** What connects a node with its peers. */
 export interface Links {
-  readonly admission: Admission;
+  readonly handshakes: PeerHandshakes;
   readonly transport: PeerTransport;
   /** Only in a cluster with founders. */
   readonly lostCluster: LostCluster | undefined;
 }
 
-export interface Membership {
+export interface MemberParts {
   readonly replica: Replica;
   /** What the stored log adds to the stored lock table. */
   readonly logged: LoggedBootstrap | undefined;

@@ -4,14 +4,14 @@ import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
 import { Table } from '../table/index.ts';
-import { Admission } from './admission.ts';
 import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { lostClusterTtls, thresholdsFor } from './health/thresholds.ts';
 import { NewerRows } from './levels/newer-rows.ts';
-import type { EndedState, LifecycleState, Links, Membership } from './lifecycle-state.ts';
+import type { EndedState, LifecycleState, Links, MemberParts } from './lifecycle-state.ts';
 import { type RuntimeOptions, storeCloseMs } from './options.ts';
 import { recordStart } from './own-start.ts';
+import { PeerHandshakes } from './peer-handshakes.ts';
 import { warnOfOtherMembers } from './peers/first-members.ts';
 import { LostCluster } from './peers/lost-cluster.ts';
 import { PeerRegistry } from './peers/peer-registry.ts';
@@ -27,7 +27,7 @@ export type StartOutcome = { readonly ok: true } | { readonly ok: false; readonl
 type Done = (outcome: StartOutcome) => void;
 
 /** How a node has become a member. */
-interface Origin extends Pick<Membership, 'logged'> {
+interface Origin extends Pick<MemberParts, 'logged'> {
   /** This process has formed its cluster together with the other first members. */
   readonly isFounder: boolean;
 }
@@ -88,11 +88,11 @@ export class NodeLifecycle {
 
   /** Why this node does not serve any more, or what it waits for while it is blank. */
   get reason(): string | undefined {
-    return this.#state.kind === 'blank' ? this.#state.links.admission.blankReason : this.failure?.text;
+    return this.#state.kind === 'blank' ? this.#state.links.handshakes.blankReason : this.failure?.text;
   }
 
   get isRefusedAsRemoved(): boolean {
-    return this.#links?.admission.isRefusedAsRemoved === true;
+    return this.#links?.handshakes.isRefusedAsRemoved === true;
   }
 
   get members(): PeerRegistry | undefined {
@@ -108,7 +108,7 @@ export class NodeLifecycle {
     return 'links' in this.#state ? this.#state.links : undefined;
   }
 
-  get #membership(): Membership | undefined {
+  get #membership(): MemberParts | undefined {
     return 'membership' in this.#state ? this.#state.membership : undefined;
   }
 
@@ -241,7 +241,7 @@ export class NodeLifecycle {
       logger.info({ nodeId, members: self.first }, `this node is blank: it waits for ${waitsFor}`);
       this.#setPeers();
       // If this node was a member of a cluster and has lost its disk, the other members contact it meanwhile.
-      clock.after(this.#options.foundsAfterMs ?? 0, () => this.phase === 'blank' && links.admission.considerAlone());
+      clock.after(this.#options.foundsAfterMs ?? 0, () => this.phase === 'blank' && links.handshakes.considerAlone());
     }
     done({ ok: true });
   }
@@ -249,7 +249,7 @@ export class NodeLifecycle {
   #connect(members: PeerRegistry): Links {
     const { clock, logger, founders } = this.#options;
     const lostCluster = founders && this.#watch(founders, members);
-    const admission = new Admission({
+    const handshakes = new PeerHandshakes({
       members,
       logger,
       replica: () => this.runningReplica,
@@ -262,7 +262,7 @@ export class NodeLifecycle {
       graceMs: thresholdsFor(this.#options.timings.electionTimeoutMs).removedMs,
       electionTimeoutMs: this.#options.timings.electionTimeoutMs,
     });
-    return { admission, transport: this.#options.transport(admission), lostCluster };
+    return { handshakes, transport: this.#options.transport(handshakes), lostCluster };
   }
 
   #load(restored: Restored, stored: TableLoader, members: PeerRegistry): void {
@@ -310,7 +310,7 @@ export class NodeLifecycle {
       table,
     );
     invariant(this.failure === undefined, 'a node that has ended does not become a member');
-    const membership: Membership = { replica, logged, hasBegun: false };
+    const membership: MemberParts = { replica, logged, hasBegun: false };
     this.#state = { kind: 'member', members, links, membership };
     members.logged(findStarts(restored));
     this.#joined(replica);
@@ -323,7 +323,7 @@ export class NodeLifecycle {
     replica.start();
   }
 
-  #begun(membership: Membership, isCurrent: boolean): void {
+  #begun(membership: MemberParts, isCurrent: boolean): void {
     if (!isCurrent) {
       const what = `the cluster knows a later run of node ${this.#options.nodeId}`;
       return this.#quarantineAndFail(`${what}: this data directory is an old copy, or the node was replaced`);

@@ -196,7 +196,7 @@ export class SessionPool implements OutageSource {
   /** The same after reading the messages that wait in a thread, which can run listeners. */
   latestClusterId(): string | undefined {
     const { gateway, changes } = this.#deps;
-    afterDeliveries(gateway, () => changes.make(() => gateway.inbox?.deliver()));
+    afterDeliveries(gateway, () => changes.batch(() => gateway.inbox?.deliver()));
     return gateway.clusterId;
   }
 
@@ -273,7 +273,7 @@ export class SessionPool implements OutageSource {
   ): PendingCall {
     const watched = this.leftovers?.watch(namesOf(params.request), done) ?? done;
     const acquisition = new Acquisition(params, deps, startedAt, watched);
-    deps.changes.make(() => {
+    deps.changes.batch(() => {
       const isRefused = this.#isRetiring && this.#refusal === undefined && !acquisition.continuesWork;
       if (isRefused) acquisition.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
       else this.#admit(acquisition);
@@ -285,7 +285,7 @@ export class SessionPool implements OutageSource {
   run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): Pick<ImmediateRequest, 'withdraw'> {
     const watched = params.body.kind === 'take-lease' ? this.leftovers?.watch([params.body.name], done) : undefined;
     const request = new ImmediateRequest(params, this.#deps, watched ?? done);
-    this.#deps.changes.make(() => this.#admit(request));
+    this.#deps.changes.batch(() => this.#admit(request));
     return request;
   }
 
@@ -315,12 +315,12 @@ export class SessionPool implements OutageSource {
     this.#isRetiring = true;
     // An election must stop before its campaign is refused, or it would report that as a failure.
     for (const listener of [...this.#onRetire]) listener();
-    changes.make(() => {
+    changes.batch(() => {
       this.#whenIdle = done;
       const refuse = (outcome: LockOutcome): LockError => new ShuttingDownError(retiring, { outcome });
       this.#sends.refuse(({ beginsWork }) => (beginsWork === true ? refuse : undefined));
       for (const session of [...this.#known]) session.retire(true);
-      changes.tell(() => this.#local.close());
+      changes.defer(() => this.#local.close());
       this.#notifyIfIdle();
     });
   }
@@ -340,7 +340,7 @@ export class SessionPool implements OutageSource {
   #restart(acquisition: Acquisition, clusterId: string | undefined): void {
     this.#askedIn.set(acquisition, clusterId);
     if (this.#restarted.push(acquisition) > 1) return;
-    this.#deps.changes.tell(() => {
+    this.#deps.changes.defer(() => {
       const newestFirst = this.#restarted.splice(0).sort((one, other) => other.number - one.number);
       for (const each of newestFirst) if (each.isUnsent) this.#admit(each, true);
     });
@@ -401,7 +401,7 @@ export class SessionPool implements OutageSource {
 
   /** Call it after `close`, when the cluster is not waited for any longer. Releases without an answer end as unconfirmed. */
   endReleases(): void {
-    this.#deps.changes.make(() => {
+    this.#deps.changes.batch(() => {
       for (const session of this.#known) session.endReleases();
     });
   }
@@ -421,13 +421,13 @@ export class SessionPool implements OutageSource {
     // No call needs it, so the close does not wait for its opening.
     if (this.#successor !== undefined) this.#known.delete(this.#successor);
     const { changes } = this.#deps;
-    changes.make(() => {
+    changes.batch(() => {
       const sessions = [...this.#known];
       if (reason === 'closed') this.#sendLast(sessions.filter(({ isOpen }) => isOpen));
       for (const session of sessions) if (session.isOpen) session.finish(reason, text, refuse);
       this.#sends.refuse(() => refuse);
       for (const listener of this.#onStop) {
-        changes.tell(() => {
+        changes.defer(() => {
           if (this.#onStop.has(listener)) listener();
         });
       }
@@ -503,7 +503,7 @@ export class SessionPool implements OutageSource {
         if (this.#successor === session) this.#successor = undefined;
         if (this.#current === session && this.#isRetiring) this.#current = undefined;
         if (this.#current === session) this.#promoteSuccessor();
-        this.#deps.changes.tell(() => this.#openIfNeeded());
+        this.#deps.changes.defer(() => this.#openIfNeeded());
         this.#notifyIfIdle();
       },
       gone: () => {
@@ -516,7 +516,7 @@ export class SessionPool implements OutageSource {
     this.#known.add(session);
     const [askedAt, askedIn] = [clock.now(), gateway.clusterId];
     gateway.open({ nonce: lapsingNonce(random.hex(16)), ttlMs, label, isHome }, session.listener, (outcome) =>
-      this.#deps.changes.make(() => {
+      this.#deps.changes.batch(() => {
         if (!outcome.ok) return this.#notOpened(session, outcome.failure);
         if (session !== this.#successor) this.#sends.sessionOpened(askedAt);
         this.#opened(session, outcome.session, askedIn);
@@ -571,13 +571,13 @@ export class SessionPool implements OutageSource {
     if (!this.isIdle) return;
     const done = this.#whenIdle;
     this.#whenIdle = undefined;
-    if (done !== undefined) this.#deps.changes.tell(done);
+    if (done !== undefined) this.#deps.changes.defer(done);
   }
 
   #notifyIfGone(): void {
     if (this.#known.size > 0) return;
     const done = this.#whenGone;
     this.#whenGone = undefined;
-    if (done !== undefined) this.#deps.changes.tell(done);
+    if (done !== undefined) this.#deps.changes.defer(done);
   }
 }

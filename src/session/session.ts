@@ -88,19 +88,19 @@ export class Session implements AcquiringSession {
   get listener(): SessionListener {
     const { changes } = this.deps;
     return {
-      answered: (sequence, answer) => changes.make(() => this.#answered(sequence, answer)),
-      beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(() => this.#liveness.acknowledge(counter))),
-      keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#liveness.keptAlive(sentAt))),
+      answered: (sequence, answer) => changes.batch(() => this.#answered(sequence, answer)),
+      beatAcknowledged: (counter) => changes.batch(() => this.#acknowledged(() => this.#liveness.acknowledge(counter))),
+      keptAlive: (sentAt) => changes.batch(() => this.#acknowledged(() => this.#liveness.keptAlive(sentAt))),
       threadTicked: () => this.#evidence.onThreadTick(),
       holdRevoked: (revoked) =>
-        changes.make(() => {
+        changes.batch(() => {
           if (this.isOpen) this.grants.revoke(revoked);
           else this.grants.revokeAfterEnd(revoked);
         }),
       revokeRequested: ({ token, by: { actor, reason } }) =>
-        changes.make(() => this.grants.get(token)?.revokeRequested({ actor, reason })),
-      contended: ({ token }) => changes.make(() => this.grants.get(token)?.contended()),
-      ended: (end, by) => changes.make(() => this.#ended(end, by)),
+        changes.batch(() => this.grants.get(token)?.revokeRequested({ actor, reason })),
+      contended: ({ token }) => changes.batch(() => this.grants.get(token)?.contended()),
+      ended: (end, by) => changes.batch(() => this.#ended(end, by)),
     };
   }
 
@@ -220,7 +220,7 @@ export class Session implements AcquiringSession {
 
   unpark(request: ParkedRequest): void {
     this.#parked.delete(request);
-    if (this.#isRetired) this.deps.changes.tell(() => this.#leaveIfRetired());
+    if (this.#isRetired) this.deps.changes.defer(() => this.#leaveIfRetired());
   }
 
   resumeParked(isHeartbeat = false): void {
@@ -280,7 +280,7 @@ export class Session implements AcquiringSession {
     this.#isEnding = false;
     const releases = [...this.#handlers.values()];
     this.#handlers.clear();
-    for (const each of releases) this.deps.changes.tell(() => each.over(termination));
+    for (const each of releases) this.deps.changes.defer(() => each.over(termination));
   }
 
   #outlasts({ outlastsSession }: ReplyHandler): boolean {
@@ -419,7 +419,7 @@ export class Session implements AcquiringSession {
     this.#lifecycle.over();
     // Requests end after the losses were told: one whose `signal` is that of a lost hold is cancelled by it.
     const { changes } = this.deps;
-    for (const each of waiting) changes.tell(() => each.over(termination));
+    for (const each of waiting) changes.defer(() => each.over(termination));
   }
 
   #leaveIfRetired(): void {

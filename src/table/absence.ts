@@ -15,10 +15,10 @@ export const isSinglePlace = (mode: Mode, permits: number): boolean => mode === 
 
 /** The presence of the waiter's session, or `present` if the request is granted regardless of that. */
 export function presenceOf(waiter: LockRecord, owners: OwnerIndex): Presence {
-  const { session, terms, mode } = waiter;
-  if (session.presence === 'present' || terms === undefined) return session.presence;
-  if (terms.group !== undefined || !isSinglePlace(mode, terms.permits)) return 'present';
-  return terms.owner === undefined || owners.onlyWaiterOf(terms.owner) === waiter ? session.presence : 'present';
+  const { session, details, mode } = waiter;
+  if (session.presence === 'present' || details === undefined) return session.presence;
+  if (details.group !== undefined || !isSinglePlace(mode, details.permits)) return 'present';
+  return details.owner === undefined || owners.onlyWaiterOf(details.owner) === waiter ? session.presence : 'present';
 }
 
 /** The first waiter that is not passed over. Those before it are not looked at again until `Lock.reconsider`. */
@@ -32,7 +32,7 @@ export function nextInTurn(lock: Lock, owners: OwnerIndex): LockRecord | undefin
 export function readyWaiter(lock: Lock, owners: OwnerIndex): LockRecord | undefined {
   const waiter = nextInTurn(lock, owners);
   if (waiter === undefined || presenceOf(waiter, owners) === 'disconnected') return undefined;
-  const group = waiter.terms?.group;
+  const group = waiter.details?.group;
   if (group === undefined) return waiter.isAdmitted ? waiter : undefined;
   return group.every((part) => nextInTurn(part.lock, owners) === part && part.isAdmitted) ? waiter : undefined;
 }

@@ -53,7 +53,7 @@ export function* canonicalRows(state: TableState): Generator<RowTuple, void> {
     .flatMap((session) => [...session.holds.values()])
     .sort((a, b) => a.token - b.token);
   const waiters = sessions
-    .flatMap((session) => [...session.waiters.values()].flatMap((record) => record.terms?.group ?? [record]))
+    .flatMap((session) => [...session.waiters.values()].flatMap((record) => record.details?.group ?? [record]))
     .sort((a, b) => a.arrival - b.arrival);
   yield* written(
     runForm,

@@ -54,24 +54,24 @@ export function cycleThrough(request: readonly LockRecord[], owners: OwnerIndex)
  * A cycle is possible only if others can wait for this party: it upgrades a hold, or its owner has other holds or
  * waiters.
  */
-function mayCloseCycle({ terms }: LockRecord, parts: number, owners: OwnerIndex): boolean {
-  if (terms?.upgrades !== undefined) return true;
-  const row = terms?.owner === undefined ? undefined : owners.get(terms.owner);
+function mayCloseCycle({ details }: LockRecord, parts: number, owners: OwnerIndex): boolean {
+  if (details?.upgrades !== undefined) return true;
+  const row = details?.owner === undefined ? undefined : owners.get(details.owner);
   return row !== undefined && (row.holds.size > 0 || row.waits.size > parts);
 }
 
 /** An upgrade and the hold that it upgrades are one party, even without an owner. */
 function isSameParty(one: LockRecord, other: LockRecord): boolean {
-  const owner = one.terms?.owner;
-  if (owner !== undefined || other.terms?.owner !== undefined) return owner === other.terms?.owner;
-  return (one.terms?.upgrades ?? one) === (other.terms?.upgrades ?? other);
+  const owner = one.details?.owner;
+  if (owner !== undefined || other.details?.owner !== undefined) return owner === other.details?.owner;
+  return (one.details?.upgrades ?? one) === (other.details?.upgrades ?? other);
 }
 
 function stepsTo(last: Visit): readonly CycleStep[] {
   const steps: CycleStep[] = [];
   for (let visit: Visit | undefined = last; visit !== undefined; visit = visit.from) {
-    const { terms, lock } = visit.record;
-    steps.push({ owner: terms?.owner ?? null, lock: lock.name });
+    const { details, lock } = visit.record;
+    steps.push({ owner: details?.owner ?? null, lock: lock.name });
   }
   return steps.reverse();
 }
@@ -105,15 +105,15 @@ class Search {
   }
 
   #allWaitsOf(blocker: LockRecord): Iterable<LockRecord> {
-    const owner = blocker.terms?.owner;
+    const owner = blocker.details?.owner;
     if (owner !== undefined) return this.#owners.get(owner)?.waits ?? [];
-    if (blocker.token === 0) return blocker.terms?.group ?? [blocker];
+    if (blocker.token === 0) return blocker.details?.group ?? [blocker];
     const upgrade = blocker.pendingUpgrade;
     return upgrade === undefined ? [] : [upgrade];
   }
 
   #excluding(record: LockRecord): readonly LockRecord[] {
-    const { lock, mode, terms } = record;
+    const { lock, mode, details } = record;
     switch (mode) {
       case 'R':
         return lock.holders.head?.mode === 'W' ? [lock.holders.head] : [];
@@ -125,7 +125,7 @@ class Search {
         if (mode === 'S' && lock.hasPermits(record.permits)) return [];
         // Not marked as visited, because the hold that is being upgraded is missing here and other waiters must still
         // find it.
-        if (terms?.upgrades !== undefined) return [...lock.holders].filter((holder) => holder !== terms.upgrades);
+        if (details?.upgrades !== undefined) return [...lock.holders].filter((holder) => holder !== details.upgrades);
         return this.#walk(lock, this.#walked);
       }
       default:
@@ -164,7 +164,7 @@ export function* mayWaitForItself(request: readonly LockRecord[], owners: OwnerI
 
 /** The holds and waiters of the waiter's party, with the waiter itself. Those of an owner come only once. */
 function* partyOf(waiter: LockRecord, owners: OwnerIndex, visitedOwners: Set<string>): Iterable<LockRecord> {
-  const { owner, group = [waiter] } = waiter.terms ?? {};
+  const { owner, group = [waiter] } = waiter.details ?? {};
   // The hold of an upgrade can be left out: all who wait for it are behind the upgrade.
   if (owner === undefined) yield* group;
   else if (!visitedOwners.has(owner)) {

@@ -99,12 +99,12 @@ const registerFact = ({ name, value, version, token }: Register): RegisterFact =
   token,
 });
 
-function holdFact({ lock, token, mode, permits, terms, isSticky }: LockRecord): HoldFact | LeaseFact | undefined {
-  if (terms?.leaseId !== undefined && terms.timeLimit !== undefined) {
-    return { kind: 'lease', name: lock.name, token, id: terms.leaseId, limitMs: terms.timeLimit.ms };
+function holdFact({ lock, token, mode, permits, details, isSticky }: LockRecord): HoldFact | LeaseFact | undefined {
+  if (details?.leaseId !== undefined && details.timeLimit !== undefined) {
+    return { kind: 'lease', name: lock.name, token, id: details.leaseId, limitMs: details.timeLimit.ms };
   }
-  if (!isSticky || terms?.options === undefined) return undefined;
-  const { limit, owner = null, options, timeLimit } = terms;
+  if (!isSticky || details?.options === undefined) return undefined;
+  const { limit, owner = null, options, timeLimit } = details;
   const hasBegun = timeLimit !== undefined;
   const extended = hasBegun && timeLimit.extensions > 0 ? { limitMs: timeLimit.ms } : {};
   return { kind: 'hold', name: lock.name, token, mode, permits, limit, owner, options, hasBegun, ...extended };

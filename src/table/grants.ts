@@ -36,7 +36,7 @@ export class Grants {
   #grantFirstOf(lock: Lock, emit: Emit): readonly Lock[] {
     let others: readonly Lock[] = none;
     for (let head = this.#locks.readyAt(lock); head !== undefined; head = this.#locks.readyAt(lock)) {
-      const { upgrades, group } = head.terms ?? plain;
+      const { upgrades, group } = head.details ?? plain;
       if (upgrades !== undefined) {
         this.#locks.endWait(head);
         this.convert(upgrades, head.sequence, emit);
@@ -53,7 +53,7 @@ export class Grants {
 
   /** After the grant, each part of a request is independent. Returns the locks of all parts except `lock`. */
   #partAll(group: readonly LockRecord[], lock: Lock): readonly Lock[] {
-    for (const { terms } of group) if (terms !== undefined) terms.group = undefined;
+    for (const { details } of group) if (details !== undefined) details.group = undefined;
     return group.flatMap((part) => (part.lock === lock ? [] : [part.lock]));
   }
 
@@ -85,7 +85,7 @@ export class Grants {
 
 const none: readonly Lock[] = [];
 
-/** For a record without terms. */
+/** For a record without details. */
 const plain = { upgrades: undefined, group: undefined };
 
 export const grantOf = (hold: LockRecord): Answer => ({ kind: 'granted', token: hold.token, grantedAt: hold.since });

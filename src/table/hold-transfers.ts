@@ -41,14 +41,14 @@ export class HoldTransfers {
     return { kind: 'granted', token: hold.token, grantedAt: hold.since, terms: termsOf(hold) };
   }
 
-  #refusal(session: Session, { session: former, terms }: LockRecord): Answer | undefined {
+  #refusal(session: Session, { session: former, details }: LockRecord): Answer | undefined {
     const { holdsPerSessionMax } = this.#state.limits;
     if (former !== session && session.holds.size >= holdsPerSessionMax) {
       return answers.exceeded('holds per session', holdsPerSessionMax);
     }
     // The holder keeps a safety margin of the bound, which grows with the TTL. With a longer TTL, nothing of the bound
     // would be left.
-    const ttlMsMax = (terms?.options?.holdMsMax ?? Number.POSITIVE_INFINITY) * ttlPerHoldMs;
+    const ttlMsMax = (details?.options?.holdMsMax ?? Number.POSITIVE_INFINITY) * ttlPerHoldMs;
     return session.ttlMs > ttlMsMax ? answers.exceeded('ms of session TTL under its maxHold', ttlMsMax) : undefined;
   }
 
@@ -62,16 +62,16 @@ export class HoldTransfers {
   /** Finds the hold by secret. Several holds may have the same secret, but only one for each lock name. */
   #targetHold({ name, secret, token }: TakeOver): LockRecord | undefined {
     for (const hold of this.#state.locks.get(name)?.holders ?? []) {
-      if (hold.terms?.options?.secret !== secret) continue;
+      if (hold.details?.options?.secret !== secret) continue;
       return token === undefined || hold.token === token ? hold : undefined;
     }
     return undefined;
   }
 }
 
-const termsOf = ({ mode, permits, terms }: LockRecord) => ({
+const termsOf = ({ mode, permits, details }: LockRecord) => ({
   mode,
   permits,
-  owner: terms?.owner,
-  options: terms?.options ?? {},
+  owner: details?.owner,
+  options: details?.options ?? {},
 });

@@ -4,7 +4,7 @@ import type { CommandContext } from './command-context.ts';
 import { type LockRecord, noSessionId } from './records.ts';
 import type { TableState } from './state.ts';
 
-const extensionsOf = ({ terms }: LockRecord): number => terms?.timeLimit?.extensions ?? 0;
+const extensionsOf = ({ details }: LockRecord): number => details?.timeLimit?.extensions ?? 0;
 
 /** Executes the requests about leases. A lease has no secret, so it cannot be taken over, and no other hold has an id. */
 export class Leases {
@@ -19,7 +19,7 @@ export class Leases {
   execute(request: LeaseRequest, emit: Emit): Answer {
     if (request.kind === 'take-lease') return this.#take(request, emit);
     const hold = this.#state.locks.get(request.name)?.holders.head;
-    if (hold === undefined || hold.terms?.leaseId !== request.id) return answers.notHeld;
+    if (hold === undefined || hold.details?.leaseId !== request.id) return answers.notHeld;
     if (request.kind === 'extend-lease') {
       if (request.ttlMs > 0) this.#context.locks.extend(hold, leaseLimitMs(request.ttlMs));
       return answers.leased(hold.token, extensionsOf(hold));

@@ -23,7 +23,7 @@ import {
   LockDelay,
   LockRecord,
   type LockRecordDetails,
-  leaseTerms,
+  leaseDetails,
   noSessionId,
   type RequestFingerprint,
   RequestRecord,
@@ -231,12 +231,12 @@ export class TableRestorer {
     const { lock, session } = record;
     [record.token] = numbersIn(key, 1);
     notAbove(record.token, this.#state.counters.tokens, 'token');
-    if (record.terms?.upgrades !== undefined) throw new FieldError('it is a hold that waits for an upgrade');
+    if (record.details?.upgrades !== undefined) throw new FieldError('it is a hold that waits for an upgrade');
     // A lowered limit may stay exceeded until enough holders have released the semaphore.
     if (!lock.isKept && !lock.admits(record.mode, record.permits)) {
       throw new FieldError('it conflicts with another hold of its lock');
     }
-    if (record.terms?.owner !== undefined) this.#state.owners.add(record.terms.owner, record);
+    if (record.details?.owner !== undefined) this.#state.owners.add(record.details.owner, record);
     if (hasBegun(value)) this.#begun(record, value);
     if (record.isLease) this.#lease(record, value);
     else if (session === this.#state.orphanSession && !record.isSticky)
@@ -257,7 +257,7 @@ export class TableRestorer {
   }
 
   #begun(record: LockRecord, value: unknown): void {
-    if (record.terms?.options?.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
+    if (record.details?.options?.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
     const { timeLimits } = this.#state;
     const [, last] = withOptionalCell(value, claimWidths.begun);
     if (!Array.isArray(last)) return startMaxHold(this.#state, record, timeLimits.loggedFromField(last));
@@ -290,16 +290,16 @@ export class TableRestorer {
     const [arrival] = numbersIn(key, 1);
     const record = this.#record(value, arrival);
     if (hasBegun(value) || record.isLease) throw new FieldError('it waits, but has begun');
-    const { lock, session, terms } = record;
+    const { lock, session, details } = record;
     notAbove(arrival, this.#state.counters.arrivals, 'arrival');
     const first = session.waiters.get(record.sequence);
     if (first === undefined) session.waiters.set(record.sequence, record);
     else joinGroup(first, record);
-    if (terms?.upgrades?.pendingUpgrade !== undefined) throw new FieldError('its hold waits for an upgrade already');
+    if (details?.upgrades?.pendingUpgrade !== undefined) throw new FieldError('its hold waits for an upgrade already');
     lock.enqueue(record);
     this.#awaited.add(lock);
     if (record.isSticky) this.#state.totals.sticky += 1;
-    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
+    if (details?.owner !== undefined) this.#state.owners.add(details.owner, record);
     this.#state.totals.waiters += 1;
   }
 
@@ -308,14 +308,15 @@ export class TableRestorer {
     // Most of up to two million rows are plain, so nothing is allocated for them that is not kept.
     const isPlain = cells.length === claimWidths.plain;
     if (!isPlain)
-      field.tupleOf(cells, 'it', termsWidths.find((known) => known === cells.length) ?? claimWidths.withTerms);
+      field.tupleOf(cells, 'it', detailsWidths.find((known) => known === cells.length) ?? claimWidths.withDetails);
     const [name, sessionId, sequence, mode, since] = cells;
     const isOrphan = arrival === 0 && sessionId === noSessionId;
     const session = isOrphan ? this.#state.orphanSession : this.#sessionAt(field.positive(sessionId, 'its session'));
     const read = isPlain ? exclusiveField(mode, 'its mode') : modeField(mode, 'its mode');
-    const terms = isPlain ? undefined : termsField(cells.slice(claimWidths.plain), session);
-    const lock = this.#lockAt(field.lockName(name, 'its name'), read, terms?.limit ?? 0);
-    if (terms?.upgrades !== undefined && terms.upgrades.lock !== lock) throw new FieldError('its hold is another one');
+    const details = isPlain ? undefined : detailsField(cells.slice(claimWidths.plain), session);
+    const lock = this.#lockAt(field.lockName(name, 'its name'), read, details?.limit ?? 0);
+    if (details?.upgrades !== undefined && details.upgrades.lock !== lock)
+      throw new FieldError('its hold is another one');
     const record = new LockRecord({
       lock,
       session,
@@ -323,7 +324,7 @@ export class TableRestorer {
       mode: read,
       arrival,
       since: field.nonNegative(since, 'its time'),
-      terms,
+      details,
     });
     record.isPersisted = true;
     return record;
@@ -377,7 +378,7 @@ export class TableRestorer {
   }
 }
 
-const termsWidths: readonly number[] = [
+const detailsWidths: readonly number[] = [
   claimWidths.lease,
   claimWidths.withOwner,
   claimWidths.withOptions,
@@ -396,16 +397,16 @@ function withOptionalCell(value: unknown, width: number): readonly [readonly unk
 
 /** The parts of one request are consecutive and in the order of the request. */
 function joinGroup(first: LockRecord, record: LockRecord): void {
-  if (first.terms === undefined || record.terms === undefined) throw new FieldError('its acquire waits already');
-  if (first.terms.upgrades !== undefined || record.terms.upgrades !== undefined) {
+  if (first.details === undefined || record.details === undefined) throw new FieldError('its acquire waits already');
+  if (first.details.upgrades !== undefined || record.details.upgrades !== undefined) {
     throw new FieldError('its upgrade is part of a request for several locks');
   }
-  const group = [...(first.terms.group ?? [first]), record];
-  for (const { terms } of group) if (terms !== undefined) terms.group = group;
+  const group = [...(first.details.group ?? [first]), record];
+  for (const { details } of group) if (details !== undefined) details.group = group;
 }
 
-function termsField(cells: readonly unknown[], session: Session): LockRecordDetails {
-  if (cells.length === claimWidths.lease - claimWidths.plain) return leaseTerms(field.owner(cells[0], 'its id'));
+function detailsField(cells: readonly unknown[], session: Session): LockRecordDetails {
+  if (cells.length === claimWidths.lease - claimWidths.plain) return leaseDetails(field.owner(cells[0], 'its id'));
   const [permits, limit, upgraded, owner, reentries, options, begun] = cells;
   if (begun !== undefined && begun !== true) throw new FieldError('its last value is not true');
   const token = field.nonNegative(upgraded, 'its hold');
@@ -433,17 +434,17 @@ function notAbove(number: number, counter: number, what: string): void {
 
 /** Whether this waiter, together with its group, belongs to the request `asked`. */
 function isWaiterOf(waiter: LockRecord, asked: RequestFingerprint | RequestBody | WriteBody): boolean {
-  const { terms, lock } = waiter;
+  const { details, lock } = waiter;
   switch (asked.kind) {
     case 'acquire':
-      return terms === undefined && lock.name === asked.name;
+      return details === undefined && lock.name === asked.name;
     case 'acquire-all': {
-      const records = terms?.group ?? [waiter];
-      if (!areSameOptions(terms?.options, asked.options)) return false;
+      const records = details?.group ?? [waiter];
+      if (!areSameOptions(details?.options, asked.options)) return false;
       return records.length === asked.parts.length && records.every((record, at) => isOfPart(record, asked.parts[at]));
     }
     case 'upgrade':
-      return lock.name === asked.name && terms?.upgrades?.token === asked.token;
+      return lock.name === asked.name && details?.upgrades?.token === asked.token;
     case 'guarded':
       return isWaiterOf(waiter, asked.request);
     default:
@@ -451,13 +452,13 @@ function isWaiterOf(waiter: LockRecord, asked: RequestFingerprint | RequestBody 
   }
 }
 
-const isOfPart = ({ lock, mode, permits, terms }: LockRecord, part: Part | undefined): boolean =>
+const isOfPart = ({ lock, mode, permits, details }: LockRecord, part: Part | undefined): boolean =>
   part !== undefined &&
-  terms?.upgrades === undefined &&
+  details?.upgrades === undefined &&
   lock.name === part.name &&
   mode === part.mode &&
   permits === part.permits &&
-  (terms?.limit ?? 0) === part.limit;
+  (details?.limit ?? 0) === part.limit;
 
 /**
  * Reads the value of a revoked hold, without the session id at its beginning. Throws a `FieldError` if it is invalid.

@@ -15,8 +15,8 @@ export class LockDelays {
    * Starts the delay after a hold was lost. Other holds of the lock may still exist. If the lock already has a delay,
    * it restarts with the longer of the two durations, because the table does not know exactly how much has passed.
    */
-  begin({ lock, token, terms }: LockRecord, emit: Emit): void {
-    const ms = terms?.options?.delayMs;
+  begin({ lock, token, details }: LockRecord, emit: Emit): void {
+    const ms = details?.options?.delayMs;
     if (ms === undefined) return;
     const { delayed, changes } = this.#state;
     const delay = lock.delay ?? new LockDelay(lock, token, ms);

@@ -14,7 +14,7 @@ import {
 } from '../commands/index.ts';
 import { isSinglePlace, nextInTurn, readyWaiter } from './absence.ts';
 import { invariant } from './invariant.ts';
-import { Lock, LockRecord, type LockRecordDetails, leaseTerms, type Session } from './records.ts';
+import { Lock, LockRecord, type LockRecordDetails, leaseDetails, type Session } from './records.ts';
 import { Results } from './results.ts';
 import type { TableState } from './state.ts';
 import { startHoldLimit, startMaxHold } from './time-limit-starts.ts';
@@ -61,7 +61,7 @@ export class Locks {
   hold(session: Session, { name, mode, sequence }: Pick<Acquire, 'name' | 'mode' | 'sequence'>): LockRecord {
     const lock = this.#at({ name, mode, limit: 0 });
     const since = this.#state.counters.time;
-    const record = new LockRecord({ lock, session, sequence, mode, arrival: 0, since, terms: undefined });
+    const record = new LockRecord({ lock, session, sequence, mode, arrival: 0, since, details: undefined });
     this.#grant(record);
     return record;
   }
@@ -79,7 +79,7 @@ export class Locks {
         mode,
         arrival: 0,
         since,
-        terms: termsOf(part, owner, options),
+        details: detailsOf(part, owner, options),
       });
       this.#grant(record);
       return record;
@@ -90,8 +90,8 @@ export class Locks {
   holdWrite(session: Session, name: string, sequence: Sequence): LockRecord {
     const part: Part = { name, mode: 'W', permits: 1, limit: 0 };
     const since = this.#state.counters.time;
-    const terms = termsOf(part, undefined, undefined);
-    const record = new LockRecord({ lock: this.#at(part), session, sequence, mode: 'W', arrival: 0, since, terms });
+    const details = detailsOf(part, undefined, undefined);
+    const record = new LockRecord({ lock: this.#at(part), session, sequence, mode: 'W', arrival: 0, since, details });
     this.#grant(record);
     return record;
   }
@@ -99,7 +99,7 @@ export class Locks {
   /** Adds a waiter at the end of the queue of an exclusive lock. */
   wait(session: Session, { name, mode, sequence }: Acquire): void {
     const lock = this.#at({ name, mode, limit: 0 });
-    const record = this.#waiter({ lock, session, sequence, mode, terms: undefined });
+    const record = this.#waiter({ lock, session, sequence, mode, details: undefined });
     lock.enqueue(record);
     session.waiters.set(sequence, record);
   }
@@ -108,22 +108,28 @@ export class Locks {
   waitAll(session: Session, { parts, sequence, owner, options }: AcquireAll): readonly LockRecord[] {
     const claims = parts.map((part) => {
       const lock = this.#at(part);
-      const record = this.#waiter({ lock, session, sequence, mode: part.mode, terms: termsOf(part, owner, options) });
+      const record = this.#waiter({
+        lock,
+        session,
+        sequence,
+        mode: part.mode,
+        details: detailsOf(part, owner, options),
+      });
       lock.enqueue(record);
       return record;
     });
     const [first] = claims;
     invariant(first !== undefined, 'a request has a part');
     session.waiters.set(sequence, first);
-    if (claims.length > 1) for (const { terms } of claims) if (terms !== undefined) terms.group = claims;
+    if (claims.length > 1) for (const { details } of claims) if (details !== undefined) details.group = claims;
     return claims;
   }
 
   /** Adds an upgrade of an upgradeable read at the front of the queue. */
   waitForUpgrade(hold: LockRecord, sequence: Sequence): LockRecord {
     const { lock, session } = hold;
-    const { owner, options } = hold.terms ?? plain;
-    const terms: LockRecordDetails = {
+    const { owner, options } = hold.details ?? plain;
+    const details: LockRecordDetails = {
       permits: 1,
       limit: 0,
       upgrades: hold,
@@ -133,7 +139,7 @@ export class Locks {
       timeLimit: undefined,
       group: undefined,
     };
-    const record = this.#waiter({ lock, session, sequence, mode: 'W', terms });
+    const record = this.#waiter({ lock, session, sequence, mode: 'W', details });
     lock.enqueue(record);
     session.waiters.set(sequence, record);
     return record;
@@ -142,13 +148,13 @@ export class Locks {
   /** Removes a hold. The caller must then grant the lock to waiters. */
   endHold(record: LockRecord): void {
     this.#removeHold(record);
-    this.#state.timeLimits.end(record.terms?.timeLimit);
+    this.#state.timeLimits.end(record.details?.timeLimit);
   }
 
   #removeHold(record: LockRecord): void {
     const { changes, totals } = this.#state;
     invariant(record.token > 0 && record.session.holds.delete(record.token), 'only a granted record can end as a hold');
-    if (record.terms?.owner !== undefined) this.#state.owners.remove(record.terms.owner, record);
+    if (record.details?.owner !== undefined) this.#state.owners.remove(record.details.owner, record);
     record.lock.leave(record);
     totals.holds -= 1;
     if (record.isLease) totals.leases -= 1;
@@ -160,7 +166,7 @@ export class Locks {
   reinstate({ name, token, mode, permits, limit, owner, options, hasBegun, limitMs }: HoldFact): void {
     const { orphanSession, owners, totals, changes, counters } = this.#state;
     const lock = this.#at({ name, mode, limit });
-    const terms = termsOf({ permits, limit }, owner ?? undefined, options);
+    const details = detailsOf({ permits, limit }, owner ?? undefined, options);
     const record = new LockRecord({
       lock,
       session: orphanSession,
@@ -168,7 +174,7 @@ export class Locks {
       mode,
       arrival: 0,
       since: counters.time,
-      terms,
+      details,
     });
     record.token = token;
     record.aheadMs = this.#state.aheadMs;
@@ -187,8 +193,8 @@ export class Locks {
   lease({ name, token, id, limitMs }: Omit<LeaseFact, 'kind'>): LockRecord {
     const { orphanSession: session, counters, totals } = this.#state;
     const lock = this.#at({ name, mode: 'X', limit: 0 });
-    const terms = leaseTerms(id);
-    const record = new LockRecord({ lock, session, sequence: 1, mode: 'X', arrival: 0, since: counters.time, terms });
+    const details = leaseDetails(id);
+    const record = new LockRecord({ lock, session, sequence: 1, mode: 'X', arrival: 0, since: counters.time, details });
     this.#addHold(record, token);
     totals.leases += 1;
     startHoldLimit(this.#state, record, countOf(limitMs));
@@ -227,11 +233,14 @@ export class Locks {
    */
   move(hold: LockRecord, session: Session, sequence: Sequence): void {
     const { counters, changes, timeLimits } = this.#state;
-    const { lock, terms } = hold;
-    invariant(hold.session.holds.delete(hold.token) && terms !== undefined, 'only a hold with a secret is taken over');
+    const { lock, details } = hold;
+    invariant(
+      hold.session.holds.delete(hold.token) && details !== undefined,
+      'only a hold with a secret is taken over',
+    );
     invariant(Number.isSafeInteger(counters.tokens + 1), 'there is a next token');
     changes.holds.remove(hold);
-    timeLimits.end(terms.timeLimit);
+    timeLimits.end(details.timeLimit);
     lock.leave(hold);
     counters.tokens += 1;
     hold.token = counters.tokens;
@@ -239,8 +248,8 @@ export class Locks {
     hold.sequence = sequence;
     hold.since = counters.time;
     hold.aheadMs = this.#state.aheadMs;
-    terms.reentries = 1;
-    terms.timeLimit = undefined;
+    details.reentries = 1;
+    details.timeLimit = undefined;
     lock.enter(hold);
     session.holds.set(hold.token, hold);
     changes.holds.put(hold);
@@ -249,7 +258,7 @@ export class Locks {
   /** Removes a request from the queues of all its parts. The caller must then grant these locks to other waiters. */
   endWait(record: LockRecord): void {
     invariant(record.token === 0 && record.session.waiters.delete(record.sequence), 'only a waiter can stop waiting');
-    const group = record.terms?.group;
+    const group = record.details?.group;
     if (group === undefined) this.#dequeue(record);
     else for (const part of group) this.#dequeue(part);
   }
@@ -257,7 +266,7 @@ export class Locks {
   /** Grants a waiter that is ready, with all parts of its request. */
   grantWaiter(waiter: LockRecord): void {
     this.endWait(waiter);
-    const group = waiter.terms?.group;
+    const group = waiter.details?.group;
     if (group === undefined) this.#begin(waiter);
     else for (const part of group) this.#begin(part);
   }
@@ -278,7 +287,7 @@ export class Locks {
     hold.since = this.#state.counters.time;
     invariant(lock.holders.length === 0 && hold.session === session, 'an upgraded hold is the only hold of its lock');
     this.#grant(hold);
-    if (hold.terms?.timeLimit !== undefined) this.#state.timeLimits.rename(hold.terms.timeLimit, hold.token);
+    if (hold.details?.timeLimit !== undefined) this.#state.timeLimits.rename(hold.details.timeLimit, hold.token);
   }
 
   /** Starts the time limit of a bounded hold. */
@@ -289,7 +298,7 @@ export class Locks {
 
   /** Gives a hold the whole of its time limit again, if that is running. */
   beginAgain(hold: LockRecord): void {
-    const limit = hold.terms?.timeLimit;
+    const limit = hold.details?.timeLimit;
     if (limit === undefined) return;
     startHoldLimit(this.#state, hold, { ...countOf(limit.ms), extensions: limit.extensions });
     this.#state.changes.holds.put(hold);
@@ -298,25 +307,25 @@ export class Locks {
   /** Lets a hold whose time limit is running last for at least `ms` from now. */
   extend(hold: LockRecord, ms: number): void {
     const { timeLimits, changes } = this.#state;
-    const { terms } = hold;
-    invariant(terms?.timeLimit !== undefined, 'only a running time limit is extended');
-    terms.timeLimit = timeLimits.extend(terms.timeLimit, ms, () => changes.holds.put(hold));
+    const { details } = hold;
+    invariant(details?.timeLimit !== undefined, 'only a running time limit is extended');
+    details.timeLimit = timeLimits.extend(details.timeLimit, ms, () => changes.holds.put(hold));
     changes.holds.put(hold);
   }
 
   /** Counts a reentrant acquire or a release of it. The last release ends the hold instead. */
   enter(hold: LockRecord, by: 1 | -1): void {
-    const { terms } = hold;
-    invariant(terms !== undefined && terms.reentries + by > 0, 'a hold is entered at least once while it exists');
-    terms.reentries += by;
+    const { details } = hold;
+    invariant(details !== undefined && details.reentries + by > 0, 'a hold is entered at least once while it exists');
+    details.reentries += by;
     this.#state.changes.holds.put(hold);
   }
 
   /** Changes the metadata of a hold. All other options stay the same. */
   label(hold: LockRecord, metadata: string): void {
-    hold.terms ??= termsOf({ permits: 1, limit: 0 }, undefined, undefined);
+    hold.details ??= detailsOf({ permits: 1, limit: 0 }, undefined, undefined);
     // Copied, because the parts of one request share their options.
-    hold.terms.options = { ...hold.terms.options, metadata };
+    hold.details.options = { ...hold.details.options, metadata };
     this.#state.changes.holds.put(hold);
   }
 
@@ -339,18 +348,18 @@ export class Locks {
   #waiter(origin: Omit<ConstructorParameters<typeof LockRecord>[0], 'arrival' | 'since'>): LockRecord {
     const { counters, changes, totals } = this.#state;
     counters.arrivals += 1;
-    const { lock, session, sequence, mode, terms } = origin;
+    const { lock, session, sequence, mode, details } = origin;
     const record = new LockRecord({
       lock,
       session,
       sequence,
       mode,
-      terms,
+      details,
       arrival: counters.arrivals,
       since: counters.time,
     });
     record.aheadMs = this.#state.aheadMs;
-    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
+    if (details?.owner !== undefined) this.#state.owners.add(details.owner, record);
     totals.waiters += 1;
     if (record.isSticky) totals.sticky += 1;
     changes.waiters.put(record);
@@ -359,7 +368,7 @@ export class Locks {
 
   #dequeue(record: LockRecord): void {
     const { changes, totals, owners } = this.#state;
-    if (record.terms?.owner !== undefined) owners.remove(record.terms.owner, record);
+    if (record.details?.owner !== undefined) owners.remove(record.details.owner, record);
     record.lock.dequeue(record);
     totals.waiters -= 1;
     if (record.isSticky) totals.sticky -= 1;
@@ -378,11 +387,11 @@ export class Locks {
 
   #addHold(record: LockRecord, token: number): void {
     const { changes, totals } = this.#state;
-    const { lock, terms } = record;
-    invariant(lock.admits(record.mode, terms?.permits ?? 1), 'a grant is compatible with all other holds');
+    const { lock, details } = record;
+    invariant(lock.admits(record.mode, details?.permits ?? 1), 'a grant is compatible with all other holds');
     record.token = token;
     record.aheadMs = this.#state.aheadMs;
-    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
+    if (details?.owner !== undefined) this.#state.owners.add(details.owner, record);
     lock.enter(record);
     record.session.holds.set(record.token, record);
     totals.holds += 1;
@@ -403,10 +412,10 @@ const asksForSinglePlace = (request: Acquire | AcquireAll): boolean =>
   request.kind === 'acquire' ||
   (request.parts.length === 1 && request.parts.every(({ mode, permits }) => isSinglePlace(mode, permits)));
 
-/** For a record without terms. */
+/** For a record without details. */
 const plain = { owner: undefined, options: undefined };
 
-const termsOf = (
+const detailsOf = (
   { permits, limit }: Pick<Part, 'permits' | 'limit'>,
   owner: string | undefined,
   options: HoldOptions | undefined,

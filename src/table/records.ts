@@ -220,18 +220,18 @@ export class Lock extends LinkedQueue<LockRecord> {
   /** Adds a hold after the existing ones, whose tokens are lower. */
   enter(record: LockRecord): void {
     this.push(record);
-    if (record.terms !== undefined) this.#count(record, 1);
+    if (record.details !== undefined) this.#count(record, 1);
   }
 
   leave(record: LockRecord): void {
     this.remove(record);
-    if (record.terms !== undefined) this.#count(record, -1);
+    if (record.details !== undefined) this.#count(record, -1);
   }
 
   /** Adds a waiter at the end of the queue, or an upgrade at its front. */
   enqueue(waiter: LockRecord): void {
     this.#waiters ??= new WaiterQueue();
-    if (waiter.terms?.upgrades === undefined) this.#waiters.push(waiter);
+    if (waiter.details?.upgrades === undefined) this.#waiters.push(waiter);
     else this.#waiters.unshift(waiter);
   }
 
@@ -297,7 +297,7 @@ export interface LockRecordDetails {
 }
 
 /** The details of a lease, whose time limit has yet to start. */
-export const leaseTerms = (leaseId: string): LockRecordDetails => ({
+export const leaseDetails = (leaseId: string): LockRecordDetails => ({
   permits: 1,
   limit: 0,
   upgrades: undefined,
@@ -321,7 +321,7 @@ export interface LockRecordInit {
   /** Table time of the request or the grant, in milliseconds. */
   readonly since: number;
   /** Undefined for a plain exclusive acquire. */
-  readonly terms: LockRecordDetails | undefined;
+  readonly details: LockRecordDetails | undefined;
 }
 
 /** The record of one session at one lock: a waiter until it is granted, then a hold. */
@@ -333,8 +333,8 @@ export class LockRecord {
   sequence: Sequence;
   mode: Mode;
   readonly arrival: number;
-  /** A plain hold gets terms when metadata is first added to it. */
-  terms: LockRecordDetails | undefined;
+  /** A plain hold gets details when metadata is first added to it. */
+  details: LockRecordDetails | undefined;
   /** The fencing token; 0 while the record is a waiter. */
   token = 0;
   /** Table time since when the record has been waiting or, after the grant, holding. */
@@ -354,37 +354,37 @@ export class LockRecord {
     this.mode = origin.mode;
     this.arrival = origin.arrival;
     this.since = origin.since;
-    this.terms = origin.terms;
+    this.details = origin.details;
   }
 
   get permits(): number {
-    return this.terms?.permits ?? 1;
+    return this.details?.permits ?? 1;
   }
 
   /** Whether it has a maximum hold time that has not begun. */
   get awaitsStart(): boolean {
-    return this.terms?.options?.holdMsMax !== undefined && this.terms.timeLimit === undefined;
+    return this.details?.options?.holdMsMax !== undefined && this.details.timeLimit === undefined;
   }
 
   get isLease(): boolean {
-    return this.terms?.leaseId !== undefined;
+    return this.details?.leaseId !== undefined;
   }
 
   get isSticky(): boolean {
-    return this.terms?.options?.sticky === true;
+    return this.details?.options?.sticky === true;
   }
 
   /** Whether the holders and the delay of its lock allow this waiter. An upgrade needs its own hold to be the only one. */
   get isAdmitted(): boolean {
-    const { lock, terms, mode } = this;
-    if (terms?.upgrades !== undefined) return lock.admitsUpgrade;
+    const { lock, details, mode } = this;
+    if (details?.upgrades !== undefined) return lock.admitsUpgrade;
     return lock.admits(mode, this.permits);
   }
 
   /** The waiting upgrade of this hold. */
   get pendingUpgrade(): LockRecord | undefined {
     const { head } = this.lock.queue;
-    return head?.terms?.upgrades === this ? head : undefined;
+    return head?.details?.upgrades === this ? head : undefined;
   }
 }
 

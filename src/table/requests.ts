@@ -165,7 +165,7 @@ export class Requests {
   /** Handles a reentrant acquire: the same session and owner already hold the lock. Otherwise returns undefined. */
   #reenter(session: Session, { parts: [part], owner }: AcquireAll): Answer | undefined {
     const hold = part && this.#state.locks.get(part.name)?.holders.head;
-    if (hold === undefined || hold.session !== session || hold.terms?.owner !== owner) return undefined;
+    if (hold === undefined || hold.session !== session || hold.details?.owner !== owner) return undefined;
     this.#locks.enter(hold, 1);
     return grantOf(hold);
   }
@@ -217,7 +217,7 @@ export class Requests {
       this.#leave(hold, { kind: 'lost', name, session: session.id, token, reason: 'overdue' }, emit);
       return answers.released;
     }
-    if (hold.terms !== undefined && hold.terms.reentries > 1) {
+    if (hold.details !== undefined && hold.details.reentries > 1) {
       this.#locks.enter(hold, -1);
       return answers.released;
     }
@@ -238,7 +238,7 @@ export class Requests {
 
   #begin(session: Session, { name, token }: HoldStarted): Answer {
     const hold = session.holds.get(token);
-    if (hold?.lock.name !== name || hold.terms?.options?.holdMsMax === undefined) return answers.notHeld;
+    if (hold?.lock.name !== name || hold.details?.options?.holdMsMax === undefined) return answers.notHeld;
     if (hold.awaitsStart) this.#locks.begin(hold);
     return answers.begun;
   }
@@ -246,7 +246,7 @@ export class Requests {
   #extend(session: Session, { name, token, ms }: ExtendHold): Answer {
     const bounded = session.holds.get(token);
     if (bounded?.lock.name !== name) return answers.notHeld;
-    if (bounded.terms?.options?.holdMsMax === undefined) return answers.unbounded;
+    if (bounded.details?.options?.holdMsMax === undefined) return answers.unbounded;
     // The extension can overtake the report of the start, and may be shorter than the limit.
     if (bounded.awaitsStart) this.#locks.begin(bounded);
     this.#locks.extend(bounded, ms);
@@ -256,8 +256,8 @@ export class Requests {
   /** The time of a bounded hold or a lease has passed. */
   overdue({ name, token, extensions = 0 }: MaxHoldExpired, emit: Emit): void {
     const hold = findHold(this.#state, { name, token });
-    if (hold?.terms?.timeLimit === undefined) return;
-    if (hold.terms.timeLimit.extensions !== extensions) return;
+    if (hold?.details?.timeLimit === undefined) return;
+    if (hold.details.timeLimit.extensions !== extensions) return;
     if (hold.isLease) return this.#leases.end(hold, emit);
     this.#leave(hold, { kind: 'lost', name, session: hold.session.id, token, reason: 'overdue' }, emit);
   }

@@ -74,20 +74,20 @@ export const limitForm: RowForm<Lock> = {
 export const claimWidths = {
   plain: 5,
   lease: 7,
-  withTerms: 8,
+  withDetails: 8,
   withOwner: 10,
   withOptions: 11,
   begun: 12,
   logged: 13,
 } as const;
 
-function claimValue({ lock, session, sequence, mode, since, terms }: LockRecord): RowValue {
+function claimValue({ lock, session, sequence, mode, since, details }: LockRecord): RowValue {
   const cells: (RowCell | readonly RowCell[])[] = [lock.name, session.id, sequence, mode, since];
-  if (terms === undefined) return cells;
-  const { leaseId, timeLimit } = terms;
+  if (details === undefined) return cells;
+  const { leaseId, timeLimit } = details;
   if (leaseId !== undefined && timeLimit !== undefined) return [...cells, leaseId, countCells(timeLimit)];
-  cells.push(terms.permits, terms.limit, terms.upgrades?.token ?? 0);
-  const { owner, reentries, options } = terms;
+  cells.push(details.permits, details.limit, details.upgrades?.token ?? 0);
+  const { owner, reentries, options } = details;
   if (options !== undefined) cells.push(owner ?? null, reentries, optionCells(options));
   if (timeLimit !== undefined) {
     cells.push(true, ...(timeLimit.extensions > 0 ? [countCells(timeLimit)] : loggedFromCells(timeLimit)));

@@ -43,7 +43,7 @@ export class SessionTerminator {
       }
       for (const waiter of session.waiters.values()) {
         left.add(waiter.lock);
-        for (const { lock } of waiter.terms?.group ?? []) left.add(lock);
+        for (const { lock } of waiter.details?.group ?? []) left.add(lock);
         locks.endWait(waiter);
       }
       this.#context.sessions.drop(session);

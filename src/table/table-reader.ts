@@ -77,7 +77,7 @@ export class TableReader {
   /** The time limit of the lease that holds this lock, if one does. */
   leaseAt(name: string): Readonly<TimeLimit> | undefined {
     const hold = this.#state.locks.get(name)?.holders.head;
-    return hold?.isLease === true ? hold.terms?.timeLimit : undefined;
+    return hold?.isLease === true ? hold.details?.timeLimit : undefined;
   }
 
   /** Whether the limit is that of a lease with an empty queue. A `TimeLimitWatcher` may ask this within a command. */
@@ -259,7 +259,7 @@ export class TableReader {
   positionOf(id: SessionId, sequence: Sequence): number | null {
     const record = this.#state.sessions.get(id)?.waiters.get(sequence);
     if (record === undefined) return null;
-    return Math.max(...(record.terms?.group ?? [record]).map(placeOf));
+    return Math.max(...(record.details?.group ?? [record]).map(placeOf));
   }
 
   /** The waiters of a lock in queue order, each with all queue records of its request. */
@@ -400,25 +400,25 @@ const shown = (at: number, aheadMs: number, present: number): number => Math.min
 function summaryOf(lock: Lock, present: number, times: LimitTimes | undefined): LockSummary {
   const holders = firstOf(lock.holders, (record) => ({
     ...whoOf(record, present),
-    entries: record.terms?.reentries ?? 1,
+    entries: record.details?.reentries ?? 1,
     token: record.token,
     ...(record.isLease ? { lease: true as const } : {}),
-    ...(times && record.terms?.timeLimit && { expiresIn: times.leftMsOf(record.terms.timeLimit) }),
+    ...(times && record.details?.timeLimit && { expiresIn: times.leftMsOf(record.details.timeLimit) }),
   }));
   const { name, kind, queue, delay } = lock;
   const limit = kind === 'semaphore' ? lock.limit : null;
   return { name, kind, limit, holders, waiting: queue.length, lockDelay: delay?.ms ?? null };
 }
 
-const whoOf = ({ session, mode, permits, since, aheadMs, terms }: LockRecord, present: number) => ({
+const whoOf = ({ session, mode, permits, since, aheadMs, details }: LockRecord, present: number) => ({
   session: session.id,
   label: session.label,
   node: session.home?.node ?? null,
   mode,
   permits,
-  owner: terms?.owner ?? null,
-  metadata: terms?.options?.metadata ?? null,
-  sticky: terms?.options?.sticky === true,
+  owner: details?.owner ?? null,
+  metadata: details?.options?.metadata ?? null,
+  sticky: details?.options?.sticky === true,
   since: shown(since, aheadMs, present),
 });
 
@@ -442,7 +442,7 @@ const nowhere: readonly QueuedRequest[] = [];
 const nothing: readonly RevokedHold[] = [];
 
 const waitsOfRequest = (record: LockRecord): readonly QueuedRequest[] =>
-  (record.terms?.group ?? [record]).map(({ lock, sequence }) => ({ name: lock.name, sequence }));
+  (record.details?.group ?? [record]).map(({ lock, sequence }) => ({ name: lock.name, sequence }));
 
 const sessionView = (session: Session, present: number): SessionView => ({
   session: session.id,

@@ -7,17 +7,17 @@ import { countOf, type LimitCount } from './time-limits.ts';
 // Each function gives a record its time limit, in place of one that it has. Only stored rows have a `loggedFromMs`.
 
 export function startMaxHold(state: TableState, hold: LockRecord, loggedFromMs?: number): void {
-  const ms = hold.terms?.options?.holdMsMax;
+  const ms = hold.details?.options?.holdMsMax;
   invariant(ms !== undefined, 'only a bounded hold has a time to count');
   startHoldLimit(state, hold, countOf(ms, loggedFromMs));
 }
 
 export function startHoldLimit({ timeLimits, changes }: TableState, hold: LockRecord, count: LimitCount): void {
-  const { lock, token, terms } = hold;
-  invariant(terms !== undefined, 'a plain hold has no time limit');
+  const { lock, token, details } = hold;
+  invariant(details !== undefined, 'a plain hold has no time limit');
   const limit = { endedBy: 'overdue', name: lock.name, token, ...count } as const;
-  timeLimits.end(terms.timeLimit);
-  terms.timeLimit = timeLimits.start(limit, () => changes.holds.put(hold));
+  timeLimits.end(details.timeLimit);
+  details.timeLimit = timeLimits.start(limit, () => changes.holds.put(hold));
 }
 
 export function startDelay({ timeLimits, changes }: TableState, delay: LockDelay, loggedFromMs?: number): void {

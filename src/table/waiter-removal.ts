@@ -38,7 +38,7 @@ export class WaiterRemoval {
     const left = new Set([lock]);
     // A request for more permits than the limit could never be granted, and would block the queue forever.
     for (const waiter of [...lock.queue].filter(({ permits }) => permits > limit)) {
-      for (const each of waiter.terms?.group ?? []) left.add(each.lock);
+      for (const each of waiter.details?.group ?? []) left.add(each.lock);
       this.end(waiter, answers.semaphoreLimit(name, limit), emit);
     }
     this.#context.grants.next([...left], emit);
@@ -54,7 +54,7 @@ export class WaiterRemoval {
   }
 
   #withdraw(waiter: LockRecord, emit: Emit): void {
-    const left = waiter.terms?.group?.map(({ lock }) => lock) ?? [waiter.lock];
+    const left = waiter.details?.group?.map(({ lock }) => lock) ?? [waiter.lock];
     this.end(waiter, answers.cancelled, emit);
     this.#context.grants.next(left, emit);
   }

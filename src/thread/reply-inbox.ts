@@ -9,7 +9,7 @@ import type { Port, Replies } from './messages.ts';
  * whose session has ended in a later reply.
  */
 export class ReplyInbox implements Inbox {
-  changes: Inbox['changes'] = { make: (change) => change(), tell: (call) => call() };
+  changes: Inbox['changes'] = { batch: (change) => change(), defer: (call) => call() };
   deliveries = 0;
   /** Like the given clock, but its timers deliver first. So a long block makes no confirmed release time out. */
   readonly clock: Clock;
@@ -44,7 +44,7 @@ export class ReplyInbox implements Inbox {
 
   #deliverFrom(first: ReplyBatch): void {
     this.deliveries += 1;
-    this.changes.make(() => {
+    this.changes.batch(() => {
       try {
         for (let batch: ReplyBatch | undefined = first; batch !== undefined; batch = this.#port.take()) {
           const replies = decodeReplies(batch);

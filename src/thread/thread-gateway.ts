@@ -206,7 +206,7 @@ export class ThreadGateway implements Gateway {
     this.#closedBy = failure;
     this.#pulseTimer?.cancel();
     const outcome: Failed = { ok: false, failure };
-    this.inbox.changes.make(() => {
+    this.inbox.changes.batch(() => {
       for (const [slot, { id }] of this.#sessions) {
         if (id === undefined) this.#settle(slot, outcome);
         else this.#handle({ kind: 'ended', slot, end: 'unknown', by: undefined });
@@ -292,6 +292,6 @@ export class ThreadGateway implements Gateway {
     this.#sessions.delete(slot);
     this.#waiting.delete(slot);
     if (done === undefined) session?.done(outcome as Failed);
-    else this.inbox.changes.tell(() => done(outcome as never));
+    else this.inbox.changes.defer(() => done(outcome as never));
   }
 }

@@ -10,12 +10,12 @@ it('tells in order, after the outermost change, also what a listener causes', ()
   const changes = new StateChanges(new VirtualClock());
   const seen: string[] = [];
 
-  changes.make(() => {
-    changes.tell(() => {
-      changes.make(() => changes.tell(() => seen.push('third')));
+  changes.batch(() => {
+    changes.defer(() => {
+      changes.batch(() => changes.defer(() => seen.push('third')));
       seen.push('first');
     });
-    changes.make(() => changes.tell(() => seen.push('second')));
+    changes.batch(() => changes.defer(() => seen.push('second')));
     seen.push('changed');
   });
 

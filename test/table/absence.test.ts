@@ -163,7 +163,7 @@ describe('an absent waiter', () => {
   it('is looked at only once, however many grants pass it', () => {
     const lock = new Lock('x', 'exclusive', 0);
     const session = new Session({ id: 1, nonce: '', ttlMs: 1_000, home: undefined, label: '', openedAt: 0 });
-    lock.enqueue(new LockRecord({ lock, session, sequence: 1, mode: 'X', arrival: 1, since: 0, terms: undefined }));
+    lock.enqueue(new LockRecord({ lock, session, sequence: 1, mode: 'X', arrival: 1, since: 0, details: undefined }));
     session.presence = 'absent';
     nextInTurn(lock, new OwnerIndex());
     Object.defineProperty(session, 'presence', { get: () => expect.unreachable('it was looked at again') });

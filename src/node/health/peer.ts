@@ -13,7 +13,7 @@ export interface PeerSources {
 }
 
 /** The round trips to one member. */
-export interface Link {
+export interface RoundTripRecord {
   readonly history: DelayHistory;
   /** The process of the peer that the history is about. */
   boot: string | undefined;
@@ -37,7 +37,7 @@ export class Peer {
   /** Since when it has been a member while this node has led and run without a break. `PeerHealth` writes it. */
   watchedSince: number | undefined;
   /** Undefined while it is not measured. `RoundTrips` writes it. */
-  link: Link | undefined;
+  link: RoundTripRecord | undefined;
   readonly #sources: PeerSources;
 
   constructor(id: MemberId, sources: PeerSources) {

@@ -1,7 +1,7 @@
 import type { CoreStatus, MemberId } from '../../../raft/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import { DelayHistory } from './delay-history.ts';
-import type { Link } from './peer.ts';
+import type { RoundTripRecord } from './peer.ts';
 import type { PeerHealth } from './peer-health.ts';
 import type { AskPeer } from './questions.ts';
 
@@ -103,13 +103,13 @@ export class RoundTrips {
     return times.sort((one, other) => one - other)[Math.floor(times.length / 2)] ?? 0;
   }
 
-  #onAnswer(link: Link): void {
+  #onAnswer(link: RoundTripRecord): void {
     if (link.awaited === undefined) return;
     link.longestMs = Math.max(link.longestMs ?? 0, this.#deps.clock.now() - link.awaited.sentAt);
     link.awaited = undefined;
   }
 
-  #linkTo(member: MemberId): Link {
+  #linkTo(member: MemberId): RoundTripRecord {
     const peer = this.#deps.health.of(member);
     peer.link ??= {
       history: new DelayHistory(),

@@ -132,7 +132,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   /** The hold that it was to enter has ended. Once the request is sent, its answer tells whether it had entered in time. */
   missedHold(): void {
     const { enters } = this;
-    this.#deps.changes.tell(() => {
+    this.#deps.changes.defer(() => {
       if (enters !== undefined && (this.isUnsent || this.#isTooLate)) this.fail(this.#missedError(enters));
     });
   }
@@ -144,7 +144,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     if (sent !== undefined && !this.wasQueued) this.#deps.metrics?.queued();
     super.queued();
     if (sent === undefined || onQueued === undefined) return;
-    this.#deps.changes.tell(() => onQueued(this.#askPosition(sent.session, sent.sequence, 'linearizable')));
+    this.#deps.changes.defer(() => onQueued(this.#askPosition(sent.session, sent.sequence, 'linearizable')));
   }
 
   /** Takes the request out of its queue. Its session is about to end, which tells the caller. */
@@ -161,7 +161,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     if (this.isUnsent && this.enters !== undefined) {
       const isFenced = this.#isGuardedByItsHold && over.reason !== 'closed' && over.reason !== 'failed';
       // The loss is told first, because the signal of the lost hold may be that of this call.
-      return this.#deps.changes.tell(() =>
+      return this.#deps.changes.defer(() =>
         this.refuse(isFenced ? () => this.errorFor(answers.fenced(0)) : over.refuse),
       );
     }
@@ -190,7 +190,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     const { request } = this;
     const { grants } = session;
     grants.setOpen(this, false);
-    if (request.kind === 'take-over') this.#deps.changes.tell(() => session.resumeParked());
+    if (request.kind === 'take-over') this.#deps.changes.defer(() => session.resumeParked());
     if (answer.kind !== 'granted') return;
     if (request.kind !== 'acquire-all') {
       const terms = answer.terms ?? plainTerms[request.kind === 'steal' ? request.mode : 'X'];

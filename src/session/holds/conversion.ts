@@ -91,7 +91,7 @@ export class Conversions {
   /** The hold is lost. The upgrades fail with that after the current change, which may be their own answer. */
   lose(loss: LockLostError): void {
     const { changes } = this.#grant.session.deps;
-    for (const upgrade of this.#upgrades) changes.tell(() => upgrade.fail(loss));
+    for (const upgrade of this.#upgrades) changes.defer(() => upgrade.fail(loss));
   }
 
   /** Calls `run` when all conversions so far have settled. */

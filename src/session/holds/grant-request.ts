@@ -151,7 +151,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   giveUp(why: AbandonReason): void {
-    this.#changes.make(() => {
+    this.#changes.batch(() => {
       const stage = this.#stage;
       const delay = this.unsent;
       this.#deps.sends.givenUp(this);
@@ -169,7 +169,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
 
   /** Tells the caller of an error at once, and withdraws the request. */
   fail(error: LockError): void {
-    this.#changes.make(() => {
+    this.#changes.batch(() => {
       if (this.#stage.kind !== 'cancelling') this.#settle({ kind: 'failed', error }, this.#stage);
       // Its caller has not run out of time, so this is not a sign of an overload.
       this.#deps.sends.remove(this);
@@ -216,7 +216,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (this.#stage.kind === 'retrying' && !isHeartbeat) return;
     const stage = this.#stage;
     if (stage.kind === 'granted' && stage.session.deps.gateway.inbox !== undefined) this.#proceedSoon(stage.session);
-    else this.#changes.tell(() => this.#proceed());
+    else this.#changes.defer(() => this.#proceed());
   }
 
   /**
@@ -227,9 +227,9 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
    *   3. The caller begins its work.
    */
   #proceedSoon(session: Session): void {
-    const check = (): void => this.#changes.make(() => session.check(uptimeEveryMsAtGrant));
+    const check = (): void => this.#changes.batch(() => session.check(uptimeEveryMsAtGrant));
     handOverSoon(session.deps, check, () => {
-      if (this.#stage.kind === 'granted' && this.#stage.session === session) this.#changes.tell(() => this.#proceed());
+      if (this.#stage.kind === 'granted' && this.#stage.session === session) this.#changes.defer(() => this.#proceed());
     });
   }
 
@@ -321,7 +321,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
 
   /** `stage`: the present one if the request goes on without its caller. */
   #settle(outcome: NotGranted, stage: Stage<Session> = settled): void {
-    if (this.#end(stage)) this.#changes.tell(() => this.report(outcome));
+    if (this.#end(stage)) this.#changes.defer(() => this.report(outcome));
   }
 
   /** Returns whether the caller has yet to be told. */

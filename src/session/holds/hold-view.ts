@@ -123,7 +123,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   get isHeld(): boolean {
-    this.afterDeliveries(() => this.#deps.changes.make(() => this.#check()));
+    this.afterDeliveries(() => this.#deps.changes.batch(() => this.#check()));
     return !this.isGone && this.grant.session.isSure;
   }
 
@@ -168,37 +168,37 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   release(done: (outcome: ReleaseOutcome) => void): void {
     const { changes, metrics, releases } = this.#deps;
     this.#isLetGo = true;
-    changes.make(() => {
+    changes.batch(() => {
       this.#check(uptimeEveryMsAtGrant);
       const { grant, loss, sharing } = this;
-      if (this.isGone) return changes.tell(() => done(loss === undefined ? released : { kind: 'lost', error: loss }));
+      if (this.isGone) return changes.defer(() => done(loss === undefined ? released : { kind: 'lost', error: loss }));
       const { isSure, checkedAt } = grant.session;
       metrics.released(grant.mode, checkedAt - this.since);
       if (isSure && sharing?.passOn() === true) {
         this.#state = { kind: 'passed-on' };
         grant.remove(this);
-        return changes.tell(() => done(released));
+        return changes.defer(() => done(released));
       }
       this.#state = { kind: 'releasing', wasSure: isSure, done };
       releases.add(this, checkedAt);
       grant.release(this, this);
-      if (sharing !== undefined) changes.tell(() => sharing.ended());
+      if (sharing !== undefined) changes.defer(() => sharing.ended());
     });
   }
 
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall {
     this.grant.conversions ??= new Conversions(this.grant, this);
     const { conversions } = this.grant;
-    return this.#deps.changes.make(() => conversions.add(params, done));
+    return this.#deps.changes.batch(() => conversions.add(params, done));
   }
 
   extensionRefusal(): Error | undefined {
-    this.#deps.changes.make(() => this.#check());
+    this.#deps.changes.batch(() => this.#check());
     return extensionRefusal(this);
   }
 
   extend(ms: number, done: ExtendCallback): void {
-    this.#deps.changes.make(() => {
+    this.#deps.changes.batch(() => {
       this.#check();
       new Extension(this, ms, done).send();
     });
@@ -207,7 +207,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   proclaim(params: ProclaimParams, done: ProclaimCallback): WithdrawValue {
     const proclamations = this.#proclamations ?? new Proclamations(this);
     this.#proclamations = proclamations;
-    return this.#deps.changes.make(() => proclamations.add(params, done));
+    return this.#deps.changes.batch(() => proclamations.add(params, done));
   }
 
   lose(cause: TerminationCause, by: EndedBy): void {
@@ -219,14 +219,14 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { changes, metrics, losses } = this.#deps;
     const listener = this.#listener;
     metrics.lost(this.mode, this.since, cause.reason);
-    changes.tell(() => {
+    changes.defer(() => {
       listener?.lost(error);
       metrics.publishLoss(this, error);
     });
     // A sticky hold is meant to outlive a process that closes.
     if (!(isSticky && cause.reason === 'closed')) losses.add(this.name, cause);
     const { sharing } = this;
-    if (sharing !== undefined) changes.tell(() => sharing.ended());
+    if (sharing !== undefined) changes.defer(() => sharing.ended());
     this.grant.conversions?.lose(error);
   }
 
@@ -287,7 +287,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   #tell(call: (listener: HoldListener) => void): void {
     const listener = this.#listener;
     if (listener === undefined) return;
-    this.#deps.changes.tell(() => {
+    this.#deps.changes.defer(() => {
       if (!this.#isLetGo) call(listener);
     });
   }
@@ -305,7 +305,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     if (state.kind !== 'releasing') return;
     this.#state = released;
     this.#deps.releases.remove(this);
-    this.#deps.changes.tell(() => {
+    this.#deps.changes.defer(() => {
       if (outcome.kind === 'lost') this.#deps.metrics.lostInRelease(this, outcome.error);
       state.done(outcome);
     });

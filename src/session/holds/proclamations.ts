@@ -63,7 +63,7 @@ export class Proclamations implements ReplyHandler {
     const withdraw = (): Failure | undefined => {
       if (!this.#unsent.delete(caller)) return undefined;
       const delay = sends.delayOf(this);
-      if (this.#unsent.size === 0 && this.#underWay === undefined) changes.make(() => sends.givenUp(this));
+      if (this.#unsent.size === 0 && this.#underWay === undefined) changes.batch(() => sends.givenUp(this));
       return outage?.() ?? delay;
     };
     const settle = changes.firstOutcome(done, limitMs, () => {

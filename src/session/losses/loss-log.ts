@@ -5,7 +5,7 @@ import type { StateChanges } from '../state-changes.ts';
 
 export interface LossLogDeps {
   readonly clock: Clock;
-  readonly changes: Pick<StateChanges, 'tell'>;
+  readonly changes: Pick<StateChanges, 'defer'>;
   /** Without it nothing is logged. */
   readonly logger: Logger | undefined;
   /** Node id or client label. */
@@ -64,7 +64,7 @@ export class LossLog {
   /** A logger may be slow. The inner call is queued behind all that the current change has to tell. */
   #afterHoldersAreTold(write: () => void): void {
     const { changes } = this.#deps;
-    changes.tell(() => changes.tell(write));
+    changes.defer(() => changes.defer(write));
   }
 
   #writeAll(): void {

@@ -85,7 +85,7 @@ export class ImmediateRequest implements ReplyHandler {
   withdraw(): Failure | undefined {
     const { changes, sends, outage } = this.#deps;
     const delay = this.#isSent ? undefined : sends.delayOf(this);
-    changes.make(() => sends.givenUp(this));
+    changes.batch(() => sends.givenUp(this));
     if (delay === undefined) return undefined;
     this.#timer.cancel();
     return outage?.() ?? delay;
@@ -117,6 +117,6 @@ export class ImmediateRequest implements ReplyHandler {
     const done = this.#done;
     this.#done = undefined;
     this.#timer.cancel();
-    if (done !== undefined) this.#deps.changes.tell(() => done(outcome));
+    if (done !== undefined) this.#deps.changes.defer(() => done(outcome));
   }
 }

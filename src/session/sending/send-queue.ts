@@ -45,11 +45,12 @@ interface Waiting<Session> extends Linked<Waiting<Session>> {
   readonly request: Outgoing<Session>;
   readonly since: number;
   /** Undefined once it has too little time left to be sent. */
-  line: Line<Session> | undefined;
+  line: PriorityClass<Session> | undefined;
   position: Position<Waiting<Session>>;
 }
 
-interface Line<Session> {
+/** The requests of one priority, which wait in one line and share a window. */
+interface PriorityClass<Session> {
   readonly waiting: LinkedQueue<Waiting<Session>>;
   readonly window: RequestWindow;
   /** The longest wait after which a caller has given up, since requests began to wait here. */
@@ -82,11 +83,11 @@ const probeAfterMs = 1_000;
 export class SendQueue<Session> {
   readonly times: AnswerTimes = new AnswerTimes();
   readonly #deps: SendQueueDeps<Session>;
-  readonly #urgent: Line<Session>;
-  readonly #dependent: Line<Session>;
-  readonly #writes: Line<Session>;
-  readonly #work: Line<Session>;
-  readonly #lines: readonly Line<Session>[];
+  readonly #urgent: PriorityClass<Session>;
+  readonly #dependent: PriorityClass<Session>;
+  readonly #writes: PriorityClass<Session>;
+  readonly #work: PriorityClass<Session>;
+  readonly #lines: readonly PriorityClass<Session>[];
   /** Clean-up that has nothing ahead of it any more. */
   readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
@@ -98,7 +99,7 @@ export class SendQueue<Session> {
 
   constructor(deps: SendQueueDeps<Session>) {
     this.#deps = deps;
-    const emptyLine = (): Line<Session> => ({
+    const emptyLine = (): PriorityClass<Session> => ({
       waiting: new LinkedQueue(),
       window: new RequestWindow(this.times, deps),
       patienceMs: undefined,
@@ -234,7 +235,7 @@ export class SendQueue<Session> {
       if (request.session !== session) continue;
       this.remove(request);
       if (request.isCleanUp === true) request.begin(session);
-      else this.#deps.changes.tell(() => request.begin(session));
+      else this.#deps.changes.defer(() => request.begin(session));
     }
   }
 
@@ -242,7 +243,7 @@ export class SendQueue<Session> {
   heartbeatAcknowledged(): void {
     if (this.#all.size === 0) return;
     const now = this.#deps.clock.now();
-    this.#deps.changes.tell(() => {
+    this.#deps.changes.defer(() => {
       for (const line of this.#lines) {
         if (line.window.shortestWaitMs(now) >= probeAfterMs) this.#advance(line, true);
       }
@@ -254,7 +255,7 @@ export class SendQueue<Session> {
   wake(): void {
     if (this.#isDue || this.#all.size === 0) return;
     this.#isDue = true;
-    this.#deps.changes.tell(() => {
+    this.#deps.changes.defer(() => {
       this.#isDue = false;
       this.sendDue();
     });
@@ -274,7 +275,7 @@ export class SendQueue<Session> {
     }
   }
 
-  #lineOf({ isCleanUp, body }: Outgoing<Session>): Line<Session> {
+  #lineOf({ isCleanUp, body }: Outgoing<Session>): PriorityClass<Session> {
     if (isCleanUp === true) return this.#dependent;
     const priority = priorityOf(body);
     if (priority === 'new-work') return this.#work;
@@ -298,20 +299,20 @@ export class SendQueue<Session> {
     return waiting;
   }
 
-  #mayLeave(request: Outgoing<Session>, line: Line<Session>, now: number): boolean {
+  #mayLeave(request: Outgoing<Session>, line: PriorityClass<Session>, now: number): boolean {
     if (line.waiting.length > 0 || this.isAnyAhead(request)) return false;
     if (this.#deps.gateway.route === 'down') return false;
     return this.#isTurnOpen || this.#hasRoom(line, now);
   }
 
   /** A leader with a full disk leaves requests unanswered that need space. They must not keep others from it. */
-  #hasRoom({ window }: Line<Session>, now: number): boolean {
+  #hasRoom({ window }: PriorityClass<Session>, now: number): boolean {
     if (!window.isEmpty && this.#deps.gateway.route === 'disk-full') window.clear();
     return !window.isFull(now);
   }
 
   /** Takes one request out of the queue, if it is time for that. Returns whether it did. */
-  #advance(line: Line<Session>, isProbe = false): boolean {
+  #advance(line: PriorityClass<Session>, isProbe = false): boolean {
     if (line.waiting.length === 0) return false;
     const now = this.#deps.clock.now();
     if (!(this.#hasRoom(line, now) || isProbe) || this.#deps.gateway.route === 'down') return false;
@@ -347,7 +348,7 @@ export class SendQueue<Session> {
     this.#leaveLine(waiting);
     this.#freed.delete(waiting);
     this.#all.delete(waiting.request);
-    if (this.#all.size === 0) this.#deps.changes.tell(this.#deps.emptied);
+    if (this.#all.size === 0) this.#deps.changes.defer(this.#deps.emptied);
   }
 
   #leaveLine(waiting: Waiting<Session>): void {
@@ -360,7 +361,13 @@ export class SendQueue<Session> {
     }
   }
 
-  #send(request: Outgoing<Session>, session: Session, { window }: Line<Session>, since: number, now: number): void {
+  #send(
+    request: Outgoing<Session>,
+    session: Session,
+    { window }: PriorityClass<Session>,
+    since: number,
+    now: number,
+  ): void {
     const { isCleanUp, deadline = Number.POSITIVE_INFINITY } = request;
     if (isCleanUp !== true) request.inFlight = { since, window, unanswered: window.add(now, deadline - since) };
     request.begin(session);
@@ -388,7 +395,7 @@ export class SendQueue<Session> {
     const { isCleanUp, isPatient } = waiting.request;
     const mustLeave = isCleanUp === true || (isPatient === true && this.#deps.gateway.route !== 'down');
     if (!mustLeave || session === undefined) {
-      return this.#deps.changes.tell(() => this.#deps.gateway.inbox?.deliver());
+      return this.#deps.changes.defer(() => this.#deps.gateway.inbox?.deliver());
     }
     while (waiting.line !== undefined) {
       const first = this.#order.firstFor(waiting);
@@ -405,11 +412,11 @@ export class SendQueue<Session> {
  * The oldest request goes first. But once a caller has given up, the line is longer than callers wait, and the oldest is the
  * next to give up. The newest then goes first, unless the oldest has proved to be far more patient.
  */
-function nextIn<S>({ waiting: { head, tail }, patienceMs }: Line<S>, now: number): Waiting<S> | undefined {
+function nextIn<S>({ waiting: { head, tail }, patienceMs }: PriorityClass<S>, now: number): Waiting<S> | undefined {
   return head === undefined || patienceMs === undefined || now - head.since >= 2 * patienceMs ? head : tail;
 }
 
-function notePatience<S>(line: Line<S>, waitedMs: number): void {
+function notePatience<S>(line: PriorityClass<S>, waitedMs: number): void {
   if (line.waiting.length > 0) line.patienceMs = Math.max(line.patienceMs ?? 0, waitedMs);
 }
 
@@ -420,7 +427,7 @@ function leave<S>(waiting: Waiting<S>): void {
   waiting.line = undefined;
 }
 
-function moveToEnd<S>(waiting: Waiting<S>, line: Line<S>): void {
+function moveToEnd<S>(waiting: Waiting<S>, line: PriorityClass<S>): void {
   leave(waiting);
   waiting.line = line;
   line.waiting.push(waiting);

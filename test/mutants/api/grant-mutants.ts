@@ -106,7 +106,7 @@ export const grantMutants: readonly Mutant[] = [
     id: 'grant-turns-while-closing',
     guard: 'callers that wait for a turn are refused when the process closes',
     in: 'SessionPool',
-    find: '      changes.tell(() => this.#local.close());\n',
+    find: '      changes.defer(() => this.#local.close());\n',
     plant: '',
     killer: lost,
   },

@@ -74,7 +74,7 @@ export const handOffMutants: readonly Mutant[] = [
     id: 'hand-off-forgets-those-who-wait',
     guard: 'callers queue again after a loss',
     in: 'HoldView',
-    find: '    if (sharing !== undefined) changes.tell(() => sharing.ended());\n    this.grant.conversions',
+    find: '    if (sharing !== undefined) changes.defer(() => sharing.ended());\n    this.grant.conversions',
     plant: '    this.grant.conversions',
     killer: queues,
   },

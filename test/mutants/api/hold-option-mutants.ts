@@ -17,7 +17,7 @@ const asked: readonly Mutant[] = [
   {
     id: 'options-not-restored',
     guard: 'a restored hold keeps its options',
-    in: 'termsField',
+    in: 'detailsField',
     find: "options: options === undefined ? undefined : optionsField(options, 'its options'),",
     plant: 'options: undefined,',
     killer: table,
@@ -163,7 +163,7 @@ const bounded: readonly Mutant[] = [
     id: 'bound-ends-before-it-has-begun',
     guard: 'a hold whose holder has not started its timer is not overdue',
     in: 'Requests',
-    find: 'if (hold?.terms?.timeLimit === undefined) return;',
+    find: 'if (hold?.details?.timeLimit === undefined) return;',
     plant: 'if (hold === undefined) return;',
     killer: ofTable,
   },

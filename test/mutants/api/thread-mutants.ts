@@ -179,7 +179,7 @@ export const threadMutants: readonly Mutant[] = [
     guard: 'a grant is handed over only when its caller can run',
     in: 'GrantRequest',
     find: 'this.#proceedSoon(stage.session);',
-    plant: 'this.#changes.tell(() => this.#proceed());',
+    plant: 'this.#changes.defer(() => this.#proceed());',
     killer: replies,
   },
   {

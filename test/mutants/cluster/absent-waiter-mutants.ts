@@ -32,7 +32,7 @@ export const absentWaiterMutants: readonly Mutant[] = [
     id: 'absent-waiter-in-group',
     guard: 'a request for several locks is not passed over',
     in: 'presenceOf',
-    find: 'terms.group !== undefined || ',
+    find: 'details.group !== undefined || ',
     plant: '',
     killer,
   },

@@ -247,7 +247,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'departure-unnoticed',
     guard: 'a node that is refused after its request to leave knows that it has left',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: 'this.#unknownSince.size > 0',
     plant: 'this.#unknownSince.size < 0',
     killer: platform,
@@ -263,7 +263,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'departure-by-old-refusal',
     guard: 'only a recent refusal tells a node that it has left',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: ' && this.#deps.now() - this.#unknownAt < this.#deps.graceMs',
     plant: ' && this.#deps.now() >= this.#unknownAt',
     killer: { tests: ['test/node/membership/leaving.long.test.ts'] },
@@ -279,7 +279,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'removal-before-admission-ignored',
     guard: 'a new member of a fleet stops if the leader refuses it',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: 'leaderTerm >= term',
     plant: 'leaderTerm > term',
     killer: removed,
@@ -287,7 +287,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'removal-by-lagging-voter',
     guard: 'a new member of a fleet ignores refusals of peers that do not lead',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: 'status?.leads === true',
     plant: 'status !== undefined',
     killer: removed,
@@ -295,18 +295,18 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'removal-by-former-leader',
     guard: 'a new member of a fleet ignores refusals of the leader of an earlier term',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: 'leaderTerm >= term',
     plant: 'leaderTerm >= 0',
-    killer: { tests: ['test/node/admission.test.ts'] },
+    killer: { tests: ['test/node/peer-handshakes.test.ts'] },
   },
   {
     id: 'removal-before-first-term',
     guard: 'a new member of a fleet that has no term cannot tell a former leader from the present one',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: 'term > 0 && ',
     plant: '',
-    killer: { tests: ['test/node/admission.test.ts'] },
+    killer: { tests: ['test/node/peer-handshakes.test.ts'] },
   },
   {
     id: 'removal-risked-by-early-vote',

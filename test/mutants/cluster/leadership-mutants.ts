@@ -49,7 +49,7 @@ export const leadershipMutants: readonly Mutant[] = [
   {
     id: 'leader-that-cannot-be-dialled',
     guard: 'a leader that its followers cannot dial is replaced',
-    in: 'Admission',
+    in: 'PeerHandshakes',
     find: 'if (!this.#oneWayPeers.ignores(from, packet)) ',
     plant: '',
     killer: { ...oneWay, seeds: 200 },

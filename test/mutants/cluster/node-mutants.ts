@@ -240,7 +240,7 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'held-by-timer',
     guard: '`isHeld` compares clocks at the moment of the call',
     in: 'HoldView',
-    find: '    this.afterDeliveries(() => this.#deps.changes.make(() => this.#check()));\n',
+    find: '    this.afterDeliveries(() => this.#deps.changes.batch(() => this.#check()));\n',
     plant: '',
     killer: sessions,
   },

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { membersIn } from '../../../src/api/provider/administration.ts';
 import { admissionWaits } from '../../../src/cli/admin/members.ts';
-import { Admission } from '../../../src/node/admission.ts';
+import { PeerHandshakes } from '../../../src/node/peer-handshakes.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { readyCluster, three } from '../client.ts';
 import { fleetOf, recorded } from '../founded-cluster.ts';
@@ -123,7 +123,10 @@ it('the leader advises neither a start nor a replacement of a member whose certi
   const [member] = followers;
   const lines = logOf(cluster, cluster.leader());
   // The simulated network has no TLS, so each failed attempt is reported as the real transport reports a wrong certificate.
-  using _linkDown = vi.spyOn(Admission.prototype, 'linkDown').mockImplementation(function (this: Admission, nodeId) {
+  using _linkDown = vi.spyOn(PeerHandshakes.prototype, 'linkDown').mockImplementation(function (
+    this: PeerHandshakes,
+    nodeId,
+  ) {
     this.refused(nodeId, { code: 'UNAUTHENTICATED', text: 'its certificate is not from an authority in ca', by: 'us' });
   });
 

@@ -30,7 +30,7 @@ interface AdmissionDeps {
 }
 
 /** Handles handshakes: decides which peers to accept, and notices when this node is accepted or refused. */
-export class Admission implements PeerHandlers {
+export class PeerHandshakes implements PeerHandlers {
   readonly #deps: AdmissionDeps;
   readonly #refusals: RefusalLog;
   readonly #blankWait: BlankWait;

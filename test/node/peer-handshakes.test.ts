@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { Admission } from '../../src/node/admission.ts';
+import { PeerHandshakes } from '../../src/node/peer-handshakes.ts';
 import { PeerRegistry } from '../../src/node/peers/peer-registry.ts';
 import type { Replica } from '../../src/node/replica.ts';
 
 const quiet = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
-type Deps = ConstructorParameters<typeof Admission>[0];
+type Deps = ConstructorParameters<typeof PeerHandshakes>[0];
 
-function admissionWith(deps: Partial<Deps>): Admission {
+function handshakesWith(deps: Partial<Deps>): PeerHandshakes {
   const identity = { clusterId: 'c', nodeId: 'a', incarnation: 'i', run: 1 };
   const self = { boot: 'x', address: 'a:1', first: { a: 'a:1', b: 'b:1' } };
   const members = new PeerRegistry(identity, self, {
@@ -18,7 +18,7 @@ function admissionWith(deps: Partial<Deps>): Admission {
     isQuarantined: () => false,
     level: () => 1,
   });
-  return new Admission({
+  return new PeerHandshakes({
     electionTimeoutMs: 1_000,
     members,
     logger: quiet,
@@ -37,7 +37,7 @@ describe('a refusal for an old run', () => {
   const oldRun = { code: 'OLD_RUN', text: 'b says run 2, the cluster knows run 5' } as const;
   const quarantineMessages = (by: 'peer' | 'us'): readonly string[] => {
     const messages: string[] = [];
-    admissionWith({ outlived: (text) => messages.push(text) }).refused('b', { ...oldRun, by });
+    handshakesWith({ outlived: (text) => messages.push(text) }).refused('b', { ...oldRun, by });
     return messages;
   };
 
@@ -59,13 +59,13 @@ describe('a new member of a fleet that has not seen its admission', () => {
     { term: 5, leaderTerm: 6, stops: true },
   ])('in term $term, refused by a peer that leads term $leaderTerm, stops: $stops', ({ term, leaderTerm, stops }) => {
     const removals: string[] = [];
-    const admission = admissionWith({
+    const handshakes = handshakesWith({
       replica: () => ({ wasMember: false, status: { term } }) as Replica,
       lostCluster: { met: () => {}, isElsewhere: () => {} },
       removed: (text) => removals.push(text),
     });
 
-    admission.refused('b', { code: 'UNKNOWN_MEMBER', text: 'who?', leaderTerm, by: 'peer' });
+    handshakes.refused('b', { code: 'UNKNOWN_MEMBER', text: 'who?', leaderTerm, by: 'peer' });
 
     expect(removals).toEqual(stops ? ['who?'] : []);
   });
