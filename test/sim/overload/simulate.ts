@@ -76,7 +76,7 @@ async function awaitCalm(world: OverloadWorld, after: string, fromMs: number): P
   const popularDelayMs = after === 'spikes' && conditions.retryShare > 0 ? retriesMax * conditions.timeoutMs : 0;
   // With this timeout they go on for most of the recovery. Many clients have too few requests each to shed them.
   const { population, timeoutMs, load } = conditions;
-  const drainingMs = population === 'many clients' && timeoutMs >= 2_000 && load > 0.48 ? popularDelayMs : 0;
+  const drainingMs = population === 'many clients' && timeoutMs >= 2_000 && load > 0.4 ? popularDelayMs : 0;
   const calm: Calm = { after, from: time.now + fromMs, to: time.now + fromMs + calmMs, popularDelayMs, drainingMs };
   await world.advance(fromMs + calmMs + popularDelayMs + conditions.timeoutMs);
   oracle.judge(calm);
