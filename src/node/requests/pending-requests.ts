@@ -37,6 +37,8 @@ export interface PendingRequest {
    */
   due: number;
   attempts: number;
+  /** How often a leader has put it off. Copies that have piled up during a pause of that leader count once. */
+  slowDowns?: number | undefined;
   /** Whether its sender may have submitted it before, here or at another node. */
   mayBeRepeated?: boolean;
   /** When it was first sent. */
@@ -370,9 +372,11 @@ export class PendingRequests {
     if (receipt === 'no-space') this.#noSpaceAt = now;
     for (const pending of pendingRequests) {
       if (pending.due === Number.POSITIVE_INFINITY) continue;
+      if (receipt === 'slow-down' && pending.sentAt !== undefined) pending.slowDowns = (pending.slowDowns ?? 0) + 1;
       if (receipt !== 'accepted') pending.sentAt = undefined;
       if (receipt === 'accepted') pending.due = now + retryMs.accepted;
       else if (receipt === 'try-there') pending.due = now + retryMs.tryThere;
+      else if (receipt === 'slow-down') pending.due = now + backoffMs(retryBackoff, (pending.slowDowns ?? 1) - 1);
       else pending.due = now + backoffMs(retryBackoff, pending.attempts);
     }
   }
@@ -572,6 +576,7 @@ const pendingOf = (command: Command, number: number, mayBeRepeated: boolean): Pe
   number,
   due: Number.POSITIVE_INFINITY,
   attempts: 0,
+  slowDowns: undefined,
   mayBeRepeated,
   firstSentAt: undefined,
   sentAt: undefined,

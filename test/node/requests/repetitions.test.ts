@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
+import { defaultNodeLimits } from '../../../src/node/options.ts';
+import { PendingRequests } from '../../../src/node/requests/pending-requests.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Packet } from '../../../src/transport/index.ts';
+import { VirtualClock } from '../../api/virtual-clock.ts';
 import { openOn, readyCluster, three } from '../client.ts';
 
 const commandsIn = (packet: Packet | undefined): number =>
@@ -58,4 +61,19 @@ it('a lost request is repeated although later ones keep being answered', () => {
   }
 
   expect(client.token(lost)).toBeGreaterThan(0);
+});
+
+it('the back-off after a refusal does not count the copies that piled up during a pause of the leader', () => {
+  const clock = new VirtualClock();
+  const requests = new PendingRequests({ clock, limits: defaultNodeLimits, level: () => 1, wake: () => undefined });
+  requests.begin({ kind: 'started', node: 'a', incarnation: '1', run: 1, boot: '1' }, () => undefined);
+  const waitAfterRefusal = (): number => {
+    requests.resendAll();
+    requests.resendAll();
+    const copies = requests.takeOutbox();
+    requests.receipt(copies, 'slow-down');
+    return Math.round((copies[0]?.due ?? 0) - clock.now());
+  };
+
+  expect([1, 2, 3].map(waitAfterRefusal)).toEqual([250, 500, 1_000]);
 });
