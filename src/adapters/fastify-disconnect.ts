@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { FastifyReply } from 'fastify';
 import { CancelledError } from '../errors.ts';
 import { reasonOf, whenAborted } from '../platform/index.ts';
@@ -24,10 +25,25 @@ export async function whileConnected<T>(
   // The client may have left during a hook. With HTTP/2, this socket stands for the stream.
   if (request.raw.socket?.destroyed === true) closed();
   raw.once('close', closed);
+  // The response to a pipelined request has no socket until the earlier ones are sent, and so never closes.
+  const forgetSocket = raw.socket === null ? whenAborted(closeSignalOf(request.raw.socket), closed) : undefined;
   try {
     return await wait(stop.signal);
   } finally {
     raw.off('close', closed);
     forget?.();
+    forgetSocket?.();
   }
+}
+
+const closeSignals = new WeakMap<Socket, AbortSignal>();
+
+/** All requests of a connection share one listener, because Node.js warns of more than ten. */
+function closeSignalOf(socket: Socket): AbortSignal {
+  const known = closeSignals.get(socket);
+  if (known !== undefined) return known;
+  const controller = new AbortController();
+  socket.once('close', () => controller.abort());
+  closeSignals.set(socket, controller.signal);
+  return controller.signal;
 }

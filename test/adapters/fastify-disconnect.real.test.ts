@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { connect } from 'node:http2';
+import { createConnection } from 'node:net';
 import Fastify, { type FastifyReply, type FastifyServerOptions } from 'fastify';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { holdfastPlugin, type RouteLock } from '../../src/adapters/fastify.ts';
@@ -49,7 +50,7 @@ async function service(http2: boolean, options: Omit<RouteLock, 'name'> = { canc
     await app.close();
   });
   const waiters = async (): Promise<number> => (await provider.inspect('x')).queue.length;
-  return { cluster, work, provider, seen, logged, replies, post, waiters, busy: await provider.acquireLock('x') };
+  return { url, cluster, work, provider, seen, logged, replies, post, waiters, busy: await provider.acquireLock('x') };
 }
 
 describe.each([false, true])('with http2: %s', (http2) => {
@@ -79,6 +80,17 @@ describe.each([false, true])('with http2: %s', (http2) => {
     await expect.poll(() => seen.statuses).toEqual([503]);
     expect([await waiters(), seen.runs]).toEqual([0, 0]);
   });
+});
+
+it('cancelOnDisconnect ends the waits of all pipelined requests of a connection', async () => {
+  const { url, waiters } = await service(false);
+  const socket = createConnection(Number(new URL(url).port), '127.0.0.1');
+  socket.write('POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 0\r\n\r\n'.repeat(12));
+  await expect.poll(waiters).toBe(12);
+
+  socket.destroy();
+
+  await expect.poll(waiters).toBe(0);
 });
 
 it('a grant that is on its way when the response closes is released, and the handler does not run', async () => {
