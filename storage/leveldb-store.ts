@@ -121,7 +121,7 @@ export class LevelDbStore implements Store {
     this.#space = new DiskSpace(this.#layout.root, { blocks: (path) => files.blocks(path), unit: unitByDf });
     this.#options = options;
     this.#after = options.after ?? afterByTimer;
-    this.#known = new KnownFiles(options.dataDir, files);
+    this.#known = new KnownFiles(options.dataDir, files, () => this.#member?.parts.log.currentFile);
     this.#known.addLock();
     this.#directory = new DirectoryWatch(this.#known, this.#after);
     const writeBufferBytes = options.writeBufferBytes ?? defaultDatabaseOptions.writeBufferBytes;

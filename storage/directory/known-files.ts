@@ -8,6 +8,12 @@ interface FileIds {
   fileId(path: string): Promise<string>;
 }
 
+interface KnownFile {
+  readonly path: string;
+  /** Absent until the disk has told. */
+  id?: string;
+}
+
 const whileRunning = 'while its node ran';
 const ifOnlyLock = 'If only that file was touched, a restart is enough';
 
@@ -25,22 +31,25 @@ export class KnownFiles {
   readonly #layout: Layout;
   readonly #lockFile: string;
   readonly #files: FileIds;
-  /** By path. Undefined until the disk has told. */
-  readonly #ids = new Map<string, string | undefined>();
+  /** By path. */
+  readonly #known = new Map<string, KnownFile>();
+  readonly #currentSegment: () => string | undefined;
+  #segment: KnownFile | undefined;
 
-  constructor(dataDir: string, files: FileIds) {
+  constructor(dataDir: string, files: FileIds, currentSegment: () => string | undefined = () => undefined) {
+    this.#currentSegment = currentSegment;
     this.#layout = layoutOf(dataDir);
     this.#lockFile = join(this.#layout.lock, 'LOCK');
     this.#files = files;
   }
 
   addLock(): void {
-    this.#ids.set(this.#lockFile, undefined);
+    this.#known.set(this.#lockFile, { path: this.#lockFile });
   }
 
   /** Only a member has these files. Unlike the lock file, they change, so a program that copies does not skip them. */
   addWatermarks(): void {
-    for (const path of this.#layout.watermarks) this.#ids.set(path, undefined);
+    for (const path of this.#layout.watermarks) this.#known.set(path, { path });
   }
 
   /** Records which files are at the added paths. If the disk does not tell, its next answer counts. Never rejects. */
@@ -51,15 +60,26 @@ export class KnownFiles {
   /** Compares each file with the first answer for it, and names the last one that differs. Never rejects. */
   async findLoss(files: FileIds = this.#files): Promise<StorageError | undefined> {
     let loss: StorageError | undefined;
-    for (const path of this.#ids.keys()) loss = (await this.#lossOf(path, files)) ?? loss;
-    return loss;
+    for (const file of this.#known.values()) loss = (await this.#lossOf(file, files)) ?? loss;
+    return (await this.#lossOfSegment(files)) ?? loss;
   }
 
-  async #lossOf(path: string, files: FileIds): Promise<StorageError | undefined> {
+  /** The watermarks follow the log only after a while. Until then, the current segment is all that differs from a copy. */
+  async #lossOfSegment(files: FileIds): Promise<StorageError | undefined> {
+    const path = this.#currentSegment();
+    if (path === undefined) return undefined;
+    if (this.#segment?.path !== path) this.#segment = { path };
+    const loss = await this.#lossOf(this.#segment, files);
+    // The node itself removes a segment that it has finished meanwhile.
+    return path === this.#currentSegment() ? loss : undefined;
+  }
+
+  async #lossOf(file: KnownFile, files: FileIds): Promise<StorageError | undefined> {
+    const { path } = file;
     try {
       const id = await files.fileId(path);
-      if (this.#ids.get(path) === undefined) this.#ids.set(path, id);
-      return id === this.#ids.get(path) ? undefined : this.#loss('replaced', path, 'another file');
+      file.id ??= id;
+      return id === file.id ? undefined : this.#loss('replaced', path, 'another file');
     } catch (error) {
       const isGone = codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR';
       return isGone ? this.#loss('deleted or moved', path, 'gone', error) : undefined;

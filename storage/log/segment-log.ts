@@ -115,6 +115,10 @@ export class SegmentLog implements StoredLog {
     return this.#state.hardState;
   }
 
+  get currentFile(): string {
+    return segmentPath(this.#place, this.#current.number);
+  }
+
   write(write: LogWrite, { plan, table, beforeTruncation }: WriteContext): Promise<void> {
     const bounds = { base: plan.base, last: plan.last ?? this.#positionAt(plan.lastIndex), table };
     const change = { bounds, hardState: write.hardState ?? this.hardState, entries: write.entries };

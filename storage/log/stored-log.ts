@@ -20,6 +20,8 @@ export interface WriteContext {
 
 /** An open Raft log, in LevelDB or in segments. */
 export interface StoredLog extends LogState {
+  /** The path of the file that gets the next write, if that is known. */
+  readonly currentFile?: string;
   /** Executes `write` atomically, and syncs it. */
   write(write: LogWrite, context: WriteContext): Promise<void>;
   close(): Promise<void>;

@@ -51,3 +51,14 @@ it('an answer that arrives after the watch has stopped is ignored', async () => 
 
   expect(await watched(same, late)).toEqual({ checks: 2, losses: [] });
 });
+
+it('a replaced segment is a loss, unless the log has left it during the check', async () => {
+  const ids = ['1:1', '1:2', '1:3', '1:4'];
+  const known = new KnownFiles('data', { fileId: async () => ids.shift() ?? '' }, () =>
+    ids.length > 2 ? '1.seg' : '2.seg',
+  );
+
+  for (let check = 0; check < 3; check += 1) expect(await known.findLoss()).toBeUndefined();
+
+  expect((await known.findLoss())?.message).toContain('2.seg is another file');
+});
