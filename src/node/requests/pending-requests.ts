@@ -102,7 +102,7 @@ export type Receipt = 'accepted' | 'try-there' | 'slow-down' | 'no-space';
 /** When a request without an outcome is sent again, after these receipts. */
 const retryMs = { accepted: 2_000, tryThere: 50 };
 
-/** The same without a receipt, and when the leader asks to slow down. It doubles with each attempt. */
+/** The same without a receipt, and when the leader asks to slow down. It doubles each time. */
 const retryBackoff: BackoffRange = { minMs: 250, maxMs: 4_000 };
 
 /** An older heartbeat is not repeated: its sender may be dead, and the session would last longer. Milliseconds. */
@@ -453,6 +453,7 @@ export class PendingRequests {
   #repeat(pending: PendingRequest, request: Command, lane: Lane<PendingRequest>): void {
     pending.command = request;
     pending.attempts = 0;
+    pending.slowDowns = undefined;
     pending.mayBeRepeated = true;
     if (lane.isInProgress(pending)) this.#resend(pending);
     else if (!lane.isWaiting(pending)) lane.add(pending);
