@@ -114,6 +114,8 @@ export class LevelDbStore implements Store {
   readonly #space: DiskSpace;
   readonly #known: KnownFiles;
   readonly #directory: DirectoryWatch;
+  /** No write has failed, so the close still writes the watermark. */
+  #hasOnlyLostFiles = false;
 
   constructor(options: LevelDbStoreOptions) {
     this.#layout = layoutOf(options.dataDir);
@@ -225,7 +227,15 @@ export class LevelDbStore implements Store {
   }
 
   watchDirectory(lost: (error: Error) => void): void {
-    if (this.#failure === undefined) this.#directory.start((error) => lost(this.#fail(error)));
+    if (this.#failure !== undefined) return;
+    const report = async (error: Error): Promise<void> => {
+      // If only the log was replaced, the watermark lets the next start refuse it. The process may exit as soon as it is told.
+      if (this.#failure === undefined) await this.#member?.watermark.flush().catch(() => undefined);
+      if (this.#closing !== undefined) return;
+      this.#hasOnlyLostFiles = this.#failure === undefined;
+      lost(this.#fail(error));
+    };
+    this.#directory.start((error) => void report(error));
   }
 
   /** Checks the directory once, also after the store has closed and its own threads have ended. Never rejects. */
@@ -241,7 +251,7 @@ export class LevelDbStore implements Store {
 
   close(done: Callback): void {
     this.#directory.stop();
-    const isSound = this.#failure === undefined;
+    const isSound = this.#failure === undefined || this.#hasOnlyLostFiles;
     this.#failure ??= new StorageError('CLOSED', 'this store is closed');
     this.#closing ??= this.#close(isSound);
     toCallback(this.#closing, this.#layout.root, done);

@@ -202,6 +202,29 @@ test('two nodes of three go on with their locks when the directory of the third 
   expect([a.status().role, await kept.verify(), await c.tryAcquireLock('kept')]).toEqual(['failed', true, null]);
 });
 
+test('a node stops if only its log is replaced by an earlier copy, and the next start refuses that log', async () => {
+  using directory = temporaryDirectory();
+  const [dataDir, copy] = [join(directory.path, 'locks'), join(directory.path, 'copy')];
+  const segment = join(dataDir, 'segments', '00000001.seg');
+  {
+    await using first = await open(dataDir);
+    await first.createLease('level', 'raised').tryAcquire({ ttl: 60_000 });
+    await until('the log is in segments', () => existsSync(segment) && !existsSync(layoutOf(dataDir).log));
+  }
+  {
+    await using node = await open(dataDir);
+    cpSync(segment, copy);
+    const handle = await node.acquireLock('job');
+
+    // What a process leaves that exits as soon as it is told.
+    handle.on('lost', () => cpSync(dataDir, copy, { recursive: true }));
+    renameSync(copy, segment);
+
+    expect(await lossOf(handle)).toContain('00000001.seg is another file');
+  }
+  for (const path of [dataDir, copy]) await expect(open(path)).rejects.toMatchObject({ code: 'QUARANTINED' });
+});
+
 async function expectNewMemberAfter(accident: (path: string) => unknown): Promise<void> {
   using directory = temporaryDirectory();
   const at = (path: string): string => join(directory.path, path);
