@@ -74,8 +74,8 @@ export const sendingMutants: readonly Mutant[] = [
     id: 'close-drops-writes',
     guard: 'close sends the writes that wait',
     in: 'SessionPool',
-    find: "if (reason === 'closed') this.#sends.flush",
-    plant: "if (reason === 'failed') this.#sends.flush",
+    find: "if (reason === 'closed') this.#sendLast",
+    plant: "if (reason === 'failed') this.#sendLast",
     killer: queue,
   },
   {

@@ -90,7 +90,7 @@ export const stopMutants: readonly Mutant[] = [
     id: 'suspended-session-reused',
     guard: 'no request is sent in a session that has expired in a suspend',
     in: 'SessionPool',
-    find: ' || current.wasSuspendedTooLong',
+    find: ' && !session.wasSuspendedTooLong',
     plant: '',
     killer: finished,
   },
