@@ -114,8 +114,8 @@ export class LevelDbStore implements Store {
   readonly #space: DiskSpace;
   readonly #known: KnownFiles;
   readonly #directory: DirectoryWatch;
-  /** No write has failed, so the close still writes the watermark. */
-  #hasOnlyLostFiles = false;
+  /** From then until the store fails, a write is acknowledged only when the watermark has it. */
+  #hasLostFiles = false;
 
   constructor(options: LevelDbStoreOptions) {
     this.#layout = layoutOf(options.dataDir);
@@ -229,10 +229,10 @@ export class LevelDbStore implements Store {
   watchDirectory(lost: (error: Error) => void): void {
     if (this.#failure !== undefined) return;
     const report = async (error: Error): Promise<void> => {
+      this.#hasLostFiles = true;
       // If only the log was replaced, the watermark lets the next start refuse it. The process may exit as soon as it is told.
       if (this.#failure === undefined) await this.#member?.watermark.flush().catch(() => undefined);
       if (this.#closing !== undefined) return;
-      this.#hasOnlyLostFiles = this.#failure === undefined;
       lost(this.#fail(error));
     };
     this.#directory.start((error) => void report(error));
@@ -251,7 +251,7 @@ export class LevelDbStore implements Store {
 
   close(done: Callback): void {
     this.#directory.stop();
-    const isSound = this.#failure === undefined || this.#hasOnlyLostFiles;
+    const isSound = this.#failure === undefined;
     this.#failure ??= new StorageError('CLOSED', 'this store is closed');
     this.#closing ??= this.#close(isSound);
     toCallback(this.#closing, this.#layout.root, done);
@@ -366,6 +366,7 @@ export class LevelDbStore implements Store {
     } else if (log instanceof LogDatabase) {
       await member.parts.watermark.flushDrive();
     }
+    if (this.#hasLostFiles) await member.watermark.flush();
   }
 
   /**

@@ -1,8 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryWatch } from '../../../storage/directory/directory-watch.ts';
 import { KnownFiles } from '../../../storage/directory/known-files.ts';
+import { StorageError } from '../../../storage/errors.ts';
+import { Watermark } from '../../../storage/log/watermark.ts';
+import { WatermarkFile } from '../../../storage/log/watermark-file.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
+import { asked, entriesAfter, genesis, start, write } from '../samples.ts';
 
 type Answer = (watch: DirectoryWatch) => Promise<string>;
 
@@ -61,4 +66,21 @@ it('a replaced segment is a loss, unless the log has left it during the check', 
   for (let check = 0; check < 3; check += 1) expect(await known.findLoss()).toBeUndefined();
 
   expect((await known.findLoss())?.message).toContain('2.seg is another file');
+});
+
+it('a write between the discovery of a loss and its report is in the watermark when it is acknowledged', async () => {
+  const machine = await LevelDbMachine.make({ log: 'segments', watermarkIntervalMs: 600_000 });
+  onTestFinished(() => machine.remove());
+  const { store } = await machine.open();
+  await asked((done) => store.form(genesis, done));
+  await write(store, { hardState: { term: 1, votedFor: 'a/1' } });
+  using _loss = vi.spyOn(KnownFiles.prototype, 'findLoss').mockResolvedValue(new StorageError('BACKEND', 'replaced'));
+  using _slow = vi.spyOn(Watermark.prototype, 'flush').mockReturnValueOnce(new Promise(() => {}));
+  using marks = vi.spyOn(WatermarkFile.prototype, 'write');
+  store.watchDirectory(() => undefined);
+  await nextTurn();
+
+  await write(store, { entries: entriesAfter(start, 1) });
+
+  expect(marks.mock.calls.map(([{ index }]) => index)).toEqual([start.index + 1]);
 });
