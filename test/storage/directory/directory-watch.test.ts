@@ -83,4 +83,5 @@ it('a write between the discovery of a loss and its report is in the watermark w
   await write(store, { entries: entriesAfter(start, 1) });
 
   expect(marks.mock.calls.map(([{ index }]) => index)).toEqual([start.index + 1]);
+  expect(marks).toHaveResolved();
 });
