@@ -77,7 +77,13 @@ export class TableSteps {
     const leader = await this.#stage.nodes.leader();
     // Without a name, the leader stays if the others are throttled.
     const successor = this.#stage.nodes.alive.find((node) => node !== leader)?.name;
-    await this.#stage.step('transfer', () => this.#job.transferLeader(successor).then(() => pause(afterMs)));
+    // A throttled successor declines while it counts as sick.
+    const isAccepted = (): Promise<boolean> =>
+      this.#job.transferLeader(successor).then(
+        () => true,
+        () => pause(500, false),
+      );
+    await this.#stage.step('transfer', () => until('a transfer', isAccepted).then(() => pause(afterMs)));
   }
 
   /** A quarter as many leases again, which is what the quota has left. */

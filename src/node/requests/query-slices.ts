@@ -17,8 +17,11 @@ const pauseMs = 5;
 /** A query is interrupted after this many slices. */
 const slicesPerQueryMax = 3;
 
-/** A node that is short of CPU time gives a query more slices after a while, because a client waits only 10 s for its answer. */
-const lateQuery = { afterMs: 2_000, slicesMax: 50 };
+/**
+ * That number doubles while a query lasts, because a client waits only 10 s, even for a node that is short of CPU time. With long
+ * turns from early on, such a leader would count as sick.
+ */
+const lateQuery = { doublesAfterMs: 2_000, doublingsMax: 4 };
 
 const aboutOneName: ReadonlySet<Query['kind']> = new Set([
   'inspect',
@@ -73,7 +76,8 @@ export class QuerySlices {
       this.#spentMs += clock.now() - startedAt;
       const beganAt = this.#beganAt ?? startedAt;
       this.#beganAt = isDone ? undefined : beganAt;
-      const slicesMax = startedAt - beganAt < lateQuery.afterMs ? slicesPerQueryMax : lateQuery.slicesMax;
+      const doublings = Math.min(lateQuery.doublingsMax, Math.floor((startedAt - beganAt) / lateQuery.doublesAfterMs));
+      const slicesMax = slicesPerQueryMax * 2 ** doublings;
       if (this.#spentMs >= (isDone ? sliceMs : slicesMax * sliceMs)) this.#beginPause();
     }
   }
