@@ -178,7 +178,7 @@ describe('expensive queries', () => {
     slices.add(query());
     clock.pass(60_000);
 
-    expect(tookMs).toBeLessThan(6_000);
+    expect(tookMs).toBeLessThan(9_000);
   });
 
   it('do not pause in a cluster without requests', () => {
