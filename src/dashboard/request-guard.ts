@@ -49,14 +49,17 @@ export function checkChange(request: IncomingMessage): void {
     throw new RefusedRequest(415, 'send the change as JSON, with "content-type: application/json"');
   }
   if (origin === undefined) {
-    throw new RefusedRequest(403, 'the header Origin is missing. Programs use the command line or the API of holdfast');
+    throw new RefusedRequest(
+      403,
+      'the Origin header is missing. Programs should use the command line or the API of holdfast',
+    );
   }
   const from = URL.canParse(origin) ? new URL(origin).host : '';
   const isSame = from !== '' && from === host.replace(/:(80|443)$/, '');
   if (isSame && (site === undefined || site === 'same-origin')) return;
   throw new RefusedRequest(
     403,
-    `changes are accepted only from this page at ${quoted(host)}, not from ${quoted(origin)}. A reverse proxy must pass the header Host unchanged`,
+    `changes are accepted only from this page at ${quoted(host)}, not from ${quoted(origin)}. A reverse proxy must pass the Host header unchanged`,
   );
 }
 

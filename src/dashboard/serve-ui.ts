@@ -92,7 +92,7 @@ function checkToken(token: unknown): string | undefined {
   if (token === undefined) return undefined;
   // Browsers encode other characters differently.
   if (typeof token === 'string' && /^[\x21-\x7e]{16,256}$/.test(token)) return token;
-  throw wrongType('serveUi({ token }): expected 16 to 256 letters, digits and signs of ASCII, without blanks');
+  throw wrongType('serveUi({ token }): expected 16 to 256 printable ASCII characters, without spaces');
 }
 
 /** Asks browsers for the token as a password. */
@@ -105,7 +105,7 @@ function withToken(page: UiHandler, token: string | undefined): UiHandler {
       'content-type': 'application/json',
       'cache-control': 'no-store',
     });
-    response.end(`${JSON.stringify({ error: 'enter the token as password, with any user name' })}\n`);
+    response.end(`${JSON.stringify({ error: 'enter the token as the password, with any user name' })}\n`);
   };
 }
 

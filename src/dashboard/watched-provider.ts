@@ -17,6 +17,6 @@ export function checkProvider(provider: unknown, call: string): void {
       (name) => typeof Reflect.get(provider, name) === 'function',
     );
   if (!isProvider) {
-    throw wrongType(`${call}(provider): expected the node of Holdfast.open() or the client of Holdfast.connect()`);
+    throw wrongType(`${call}(provider): expected a node from Holdfast.open() or a client from Holdfast.connect()`);
   }
 }

@@ -33,7 +33,7 @@ export function registerMetrics(register: MetricsRegister): void {
   if (typeof register?.registerMetric !== 'function' || typeof register.getSingleMetric !== 'function') {
     throw wrongType('registerMetrics(register): register must be a registry of prom-client, such as its "register"');
   }
-  warnOfSurplus('registerMetrics', arguments, 1, 'names are fixed; for labels, call setDefaultLabels of the registry');
+  warnOfSurplus('registerMetrics', arguments, 1, 'names are fixed; for labels, call setDefaultLabels on the registry');
   const missing = catalogue.filter(({ name }) => {
     const known = register.getSingleMetric(name);
     if (known === undefined || known instanceof RegisteredMetric) return known === undefined;

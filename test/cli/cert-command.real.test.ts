@@ -79,7 +79,7 @@ it('a directory without a certificate keeps its key, and gets no certificate tha
   const former = readFileSync(key, 'utf8');
   rmSync(join(dir, 'billing', 'tls.crt'));
 
-  expect(() => makeClientCertificate('billing', flags)).toThrow('there is a key already');
+  expect(() => makeClientCertificate('billing', flags)).toThrow('a key already exists');
   expect(readFileSync(key, 'utf8')).toBe(former);
 
   for (const file of [key, join(dir, 'ca.crt'), join(dir, 'ca.key')]) rmSync(file);

@@ -29,7 +29,7 @@ it.each(['locks x', 'elect x --observe', 'locks --limit 1 --limit 1', 'lock x --
 
 it.each([
   [{ HOLDFAST_CONNECT_TIMEOUT: '1s' }, 'did you mean --connect-timeout?'],
-  [{ HOLDFAST_TOKEN: 't', HOLDFAST_TOKEN_FILE: 'f' }, 'HOLDFAST_TOKEN is ignored beside HOLDFAST_TOKEN_FILE'],
+  [{ HOLDFAST_TOKEN: 't', HOLDFAST_TOKEN_FILE: 'f' }, 'HOLDFAST_TOKEN is ignored when HOLDFAST_TOKEN_FILE is set'],
 ])('a command warns of %j', async (environment, text) => {
   expect((await refusal(['locks'], { ...nowhere, ...environment })).stderr).toContain(text);
 });

@@ -210,7 +210,7 @@ it('wrong arguments are refused at once', () => {
   const node = cluster.node('a');
   const call = (provider: unknown, options?: unknown) => () => Reflect.apply(uiHandler, undefined, [provider, options]);
 
-  expect(call({})).toThrow('uiHandler(provider): expected the node of Holdfast.open()');
+  expect(call({})).toThrow('uiHandler(provider): expected a node from Holdfast.open()');
   expect(call(node, { operate: 1 })).toThrow('uiHandler({ operate }) must be true or false');
   expect(call(node, { hosts: 'ops' })).toThrow('hosts must be an array of names');
   expect(call(node, { hosts: ['http://ops'] })).toThrow('without scheme and port');

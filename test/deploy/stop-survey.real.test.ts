@@ -38,5 +38,5 @@ it('--can-stop says that it may not ask, and blames no voter, if it may open no 
   const refusal = (): Promise<unknown> => canStop(503, { nodeId: 'a', endpoint: cluster.addressOf('a') }).catch(String);
 
   // A new cluster still writes some entries by itself.
-  await expect.poll(refusal).toMatch(/"cannot tell whether a can stop: this command may not ask[^;]*an operator"/);
+  await expect.poll(refusal).toMatch(/"cannot tell whether a can stop: this command lacks permission[^;]*an operator"/);
 });

@@ -88,7 +88,9 @@ function checkRenewal({ name, names }: CertificateParams, dir: string): void {
     throw usageFailure(`${join(dir, name)} belongs to a ${kind}: use "holdfast cert ${kind} ${name} --renew"`);
   }
   if (certificatesIn(join(dir, 'ca.crt')).length === 0) {
-    throw usageFailure(`${dir}: --renew needs ca.crt and ca.key of the authority there: run it where you keep them`);
+    throw usageFailure(
+      `${dir}: --renew needs ca.crt and ca.key of the certificate authority in that directory: run this command where you keep them`,
+    );
   }
 }
 
@@ -123,13 +125,13 @@ function checkAuthority(dir: string): void {
 function check(wanted: CertificateParams, { dir, renew }: CertificateFlags): void {
   const directory = join(dir, wanted.name);
   if (existsSync(directory) && !isWritableDirectory(directory)) {
-    throw usageFailure(`${directory}: expected a directory that this user can write`);
+    throw usageFailure(`${directory}: expected a directory that this user can write to`);
   }
   const hasCertificate = existsSync(join(directory, 'tls.crt'));
   const isThere = hasCertificate || existsSync(join(directory, 'tls.key'));
   if (isThere && renew !== true) {
     const what = hasCertificate ? 'certificate' : 'key';
-    throw usageFailure(`${directory}: there is a ${what} already; replace it with --renew`);
+    throw usageFailure(`${directory}: a ${what} already exists; replace it with --renew`);
   }
   if (isThere) checkRenewal(wanted, dir);
   checkAuthority(dir);
@@ -181,7 +183,7 @@ function draftIn(dir: string): string {
     mkdirSync(draft, { mode: 0o700 });
     return draft;
   } catch {
-    if (!existsSync(draft)) throw usageFailure(`--dir: expected a directory that this user can write, got ${dir}`);
+    if (!existsSync(draft)) throw usageFailure(`--dir: expected a directory that this user can write to, got ${dir}`);
     throw usageFailure(`${dir}: another holdfast cert is running there; if not, remove ${draft}`);
   }
 }

@@ -137,6 +137,6 @@ export function admissionWaits(members: readonly ClusterMember[], nodeIds: reado
     // Only the leader knows who answers.
     if (behind === undefined) return [`waiting for ${id} at ${address}: ${remedy}`];
     if (silentMs >= lookEveryMs) return [`waiting for ${id}, which does not answer at ${address}: ${remedy}`];
-    return behind > 0 ? [`waiting for ${id}, which catches up with the log`] : [];
+    return behind > 0 ? [`waiting for ${id}, which is catching up with the log`] : [];
   });
 }

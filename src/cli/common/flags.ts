@@ -29,7 +29,7 @@ export function addClientFlags(command: Command, connectTimeoutMs: number = conn
 
 function warnOfTwoTokens({ HOLDFAST_TOKEN: token = '', HOLDFAST_TOKEN_FILE: file }: NodeJS.ProcessEnv): void {
   if (token !== '' && file !== undefined)
-    printError('HOLDFAST_TOKEN is ignored beside HOLDFAST_TOKEN_FILE: set only one');
+    printError('HOLDFAST_TOKEN is ignored when HOLDFAST_TOKEN_FILE is set: set only one');
 }
 
 export const durationOption = (flag: string, description: string, defaultMs: number): Option =>

@@ -191,7 +191,7 @@ class ElectRunner {
   #report(error: unknown): void {
     // An internal error must end the program.
     if (error instanceof CommandFailure) throw error;
-    printError(`${error instanceof TermFailure ? error.message : messageFor(error)}; it campaigns again`);
+    printError(`${error instanceof TermFailure ? error.message : messageFor(error)}; this process campaigns again`);
   }
 
   #eventPrinterOf({ name, fencingToken: token }: Leadership) {

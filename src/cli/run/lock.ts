@@ -147,7 +147,7 @@ const namesAndTokens = (handle: Held): readonly { readonly name: string; readonl
 async function concluded(end: SupervisedEnd, handle: Held, report: ReportEvent): Promise<number> {
   if (end.kind === 'exited' && end.cause !== 'itself') {
     report('lost');
-    printError(`${shownLoss(handle)} was lost while the command ran; it was killed${whyKilled(handle)}`);
+    printError(`${shownLoss(handle)} was lost while the command ran; the command was killed${whyKilled(handle)}`);
     // A release that is not confirmed soon is left to the end of the session.
     await Promise.race([handle.release().catch(() => undefined), moment()]);
     return exitCodes.lost;

@@ -43,7 +43,7 @@ export async function checkHealth(flags: HealthFlags): Promise<void> {
 
 interface Answer {
   readonly isHealthy: boolean;
-  /** Another answer is not to be expected, because this is no health port. */
+  /** Another answer is not to be expected, because this is not a health port. */
   readonly isFinal: boolean;
   readonly text: string;
 }
@@ -92,6 +92,8 @@ function nodeConfig(environment: NodeJS.ProcessEnv): ConfigFile | undefined {
   } catch {
     // The error is not shown, because it could quote a secret that was given in place of the path.
   }
-  printError('HOLDFAST_CONFIG is ignored, because it names no valid file that this user can read: pass --address');
+  printError(
+    'HOLDFAST_CONFIG is ignored, because it does not name a valid file that this user can read: pass --address',
+  );
   return undefined;
 }

@@ -132,7 +132,9 @@ async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<n
   // On a terminal the signal means that the terminal is closed, and ends the process.
   if (!process.stdin.isTTY && !stopSignals().includes('SIGHUP')) process.on('SIGHUP', () => void running?.reload());
   if (settings.join === 'auto' && leaveOnStop) {
-    throw usageFailure('--leave-on-stop: not with --join auto, where founders stay and all others leave by themselves');
+    throw usageFailure(
+      '--leave-on-stop: cannot be used with --join auto, where founders stay and all others leave by themselves',
+    );
   }
   const node = await Promise.race([open(settings, logger), signals.first]).catch((error: unknown) =>
     refused(error, settings, outputs),
@@ -189,7 +191,7 @@ async function serveOn(
   logger: NodeLog,
 ): Promise<void> {
   if (ms === 0) return;
-  logger.info({}, `node ${nodeId} serves on for ${ms} ms, and /readyz answers 503`);
+  logger.info({}, `node ${nodeId} keeps serving for ${ms} ms, and /readyz answers 503`);
   node.drain();
   await pause(ms);
 }

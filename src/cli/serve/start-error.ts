@@ -22,7 +22,7 @@ function listenErrorText(error: unknown, settings: ServeSettings, nameOf: NameOf
     case 'EADDRINUSE':
       return `${address}${origin} is in use: stop the process that listens there, or choose another port ${other}`;
     case 'EADDRNOTAVAIL':
-      return `${host} is not an address of this machine: choose one that it has ${other}, and what others use with --advertise`;
+      return `${host} is not an address of this machine: choose a local address ${other}, and set the address that others connect to with --advertise`;
     case 'EACCES':
       // Windows has no privileged ports, but keeps ranges for Hyper-V, and lets a program claim a port for itself.
       if (process.platform === 'win32') return `${address}${origin} is reserved: choose another port ${other}`;

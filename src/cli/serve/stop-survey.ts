@@ -46,7 +46,7 @@ async function obstacleFor(nodeId: string, endpoints: string): Promise<string | 
 
 const whyUnwritten = (error: unknown): string =>
   codeOf(error) === 'PERMISSION_DENIED'
-    ? `this command may not ask, because an earlier release is checked with a session (${messageOf(error)}). ` +
+    ? `this command lacks permission: checking an earlier release needs a session (${messageOf(error)}). ` +
       'Set HOLDFAST_TLS_DIR or HOLDFAST_TOKEN_FILE to the credentials of an operator'
     : `taking a test lock failed: ${messageOf(error)}`;
 

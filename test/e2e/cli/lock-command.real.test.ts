@@ -199,7 +199,7 @@ describe.runIf(isPosix)('a cluster that is gone', () => {
     await other.node('a').kill();
 
     expect(await holder.end()).toBe(76);
-    expect(holder.errors).toEqual([expect.stringContaining('was lost while the command ran; it was killed')]);
+    expect(holder.errors).toEqual([expect.stringContaining('was lost while the command ran; the command was killed')]);
     // The last heartbeat that was acknowledged was sent before the kill.
     expect(lastTickOf(holder)).toBeLessThan(goneAt + 2_000);
   });

@@ -120,7 +120,7 @@ describe('processes in a failing cluster name the cause of their loss:', () => {
 
     await unreachable.expectCause('unreachable');
     expect(command.errors).toEqual([
-      expect.stringMatching(/it was killed: .*no leader was known.*raise --ttl \(4000 ms\)/),
+      expect.stringMatching(/the command was killed: .*no leader was known.*raise --ttl \(4000 ms\)/),
     ]);
   });
 });

@@ -51,7 +51,7 @@ describe('holdfast elect', () => {
     const tokens = (await lines(cli, 3)).map(Number);
 
     expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
-    expect(cli.stderr).toContain('the command ended with exit code 3; it campaigns again');
+    expect(cli.stderr).toContain('the command ended with exit code 3; this process campaigns again');
   });
 
   it('forwards a signal, and no other candidate leads until the command has exited', async () => {
