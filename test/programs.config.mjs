@@ -27,6 +27,7 @@ const programs = [
   'bench/soak/process/main',
   'bench/table/node/main',
   'bench/table/replicas/main',
+  'bench/table/throttle/main',
 ];
 
 /** No file imports these lists: `test/mutants/catalogue.ts` finds them in its folder. */

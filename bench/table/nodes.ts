@@ -1,17 +1,16 @@
 import { join } from 'node:path';
-import { nowMs, sleepUntil, until } from '../clock.ts';
+import { until } from '../clock.ts';
 import { CommandProcess } from '../processes/command-process.ts';
-import { freezeUntil } from '../processes/freeze.ts';
 import type { NodeAnswers, NodeCommands, NodeSettings } from './node/messages.ts';
+import type { ThrottleSettings } from './throttle/messages.ts';
 
 export type NodeProcess = CommandProcess<NodeCommands, NodeAnswers>;
-
-const periodMs = 100;
 
 /** The processes of a cluster. */
 export class Nodes {
   readonly #settings: Omit<NodeSettings, 'nodeId'>;
   readonly #started: NodeProcess[] = [];
+  #throttle: CommandProcess<object, object> | undefined;
 
   /** Each node gets a folder below `dataDir`. */
   constructor(settings: Omit<NodeSettings, 'nodeId'>) {
@@ -49,14 +48,14 @@ export class Nodes {
   }
 
   /** From now on each node runs for `runMs` in each 100 ms, at another time than the others. */
-  throttle(runMs: number): void {
-    const fromMs = nowMs();
-    const throttleOne = async (node: NodeProcess, firstMs: number): Promise<void> => {
-      for (let atMs = firstMs; node.isAlive; atMs += periodMs) {
-        await freezeUntil([node.pid], atMs);
-        await sleepUntil(atMs + runMs);
-      }
-    };
-    for (const [at, node] of this.alive.entries()) void throttleOne(node, fromMs + (at * periodMs) / this.alive.length);
+  async throttle(runMs: number): Promise<void> {
+    const settings: ThrottleSettings = { pids: this.alive.map(({ pid }) => pid), runMs };
+    this.#throttle = new CommandProcess('throttle', new URL('throttle/main.js', import.meta.url), settings);
+    await this.#throttle.ready();
+  }
+
+  async kill(): Promise<void> {
+    await this.#throttle?.kill();
+    await Promise.all(this.alive.map((node) => node.kill()));
   }
 }

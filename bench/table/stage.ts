@@ -54,7 +54,7 @@ export class Stage {
       stage.report('locks lost', '', stage.#lost + stage.kept.filter(({ isHeld }) => !isHeld).length);
     } finally {
       await Promise.allSettled(stage.#clients.map((client) => client.close()));
-      await Promise.all([stage.replicas, ...nodes.alive].map((each) => each.kill()));
+      await Promise.all([stage.replicas.kill(), nodes.kill()]);
     }
   }
 
