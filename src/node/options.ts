@@ -76,7 +76,7 @@ export const defaultNodeLimits: NodeLimits = {
   querySliceMs: 5,
   namesPerStep: 4_096,
   factsPerStep: 1_024,
-  timeLimitsPerRead: 8_192,
+  timeLimitsPerRead: 2_048,
   timeLimitsPerStep: 512,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,

@@ -20,7 +20,7 @@ const cheapRowsMax = 512;
 const postponementMax = 8;
 
 /** Over how many turns `checkpointRows` rows are encoded. More turns are shorter, but more rows change again meanwhile. */
-const turnsPerCheckpoint = 10;
+const turnsPerCheckpoint = 20;
 
 /**
  * Decides when changed rows of the table are written to disk. The rows show one applied index, and are written

@@ -128,7 +128,7 @@ it('a large checkpoint takes several turns, ends however fast rows change, and h
   const { checkpoints, applier, taken, apply, end } = node({ checkpointRows: 100 });
   const left: number[] = [];
 
-  for (let index = 1; index <= 50 && taken.length === 0; index += 1) {
+  for (let index = 1; index <= 100 && taken.length === 0; index += 1) {
     apply(
       index,
       Array.from({ length: 99 }, (_, at) => open(100 * index + at)),
@@ -138,7 +138,7 @@ it('a large checkpoint takes several turns, ends however fast rows change, and h
     end();
   }
 
-  expect([left[0], left.at(-1)]).toEqual([90, 0]);
+  expect([left[0], left.at(-1)]).toEqual([95, 0]);
   expect(taken).toEqual([left.length]);
 });
 
@@ -160,7 +160,7 @@ it('the rows of one large entry during a checkpoint are encoded over many turns'
     return before - applier.table.changedRows;
   });
 
-  expect(encoded).toEqual([20, 10, 10]);
+  expect(encoded).toEqual([10, 5, 5]);
 });
 
 it('a checkpoint that is partly encoded is dropped when a snapshot replaces the table', () => {
