@@ -12,6 +12,7 @@ export { resetDataDir } from './directory/quarantine.ts';
 export { realPathOf } from './directory/real-path.ts';
 export { lockDataDir } from './directory/wait-for-lock.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';
+export { oneFileAtATime } from './files/file-ids.ts';
 export { ThreadFiles } from './files/thread-files.ts';
 export { chainOf } from './format/chain.ts';
 export { addChunk, noChunks } from './format/chunk.ts';

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
 /** The memory by which Node.js sizes its heap: the lowest limit of the container, or else that of the machine. */
@@ -48,7 +48,8 @@ const belowMachine = (bytes = 0): number | undefined => (bytes > 0 && bytes < to
 
 function textOf(path: string): string {
   try {
-    return readFileSync(path, 'latin1');
+    // Most of these files are missing, and an error costs more than the check.
+    return existsSync(path) ? readFileSync(path, 'latin1') : '';
   } catch {
     // It belongs to the other version, or a sandbox hides it.
     return '';

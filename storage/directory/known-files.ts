@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { StorageError } from '../errors.ts';
+import type { FileId, FileIdReader } from '../files/file-ids.ts';
 import { codeOf } from '../translate-error.ts';
 import { type Layout, layoutOf } from './layout.ts';
 
 /** See `Files`. */
 interface FileIds {
-  fileId(path: string): Promise<string>;
+  readonly fileIds: FileIdReader;
 }
 
 interface KnownFile {
@@ -59,31 +60,30 @@ export class KnownFiles {
 
   /** Compares each file with the first answer for it, and names the last one that differs. Never rejects. */
   async findLoss(files: FileIds = this.#files): Promise<StorageError | undefined> {
-    let loss: StorageError | undefined;
-    for (const file of this.#known.values()) loss = (await this.#lossOf(file, files)) ?? loss;
-    return (await this.#lossOfSegment(files)) ?? loss;
+    const segment = this.#followSegment();
+    const known = [...this.#known.values(), ...(segment === undefined ? [] : [segment])];
+    // A file thread that has ended reports that itself.
+    const ids = await files.fileIds(known.map(({ path }) => path)).catch(() => []);
+    // The node itself removes a segment that it has finished meanwhile.
+    if (segment !== undefined && segment.path !== this.#currentSegment()) known.pop();
+    return known.flatMap((file, at) => this.#lossOf(file, ids[at]) ?? []).at(-1);
   }
 
   /** The watermarks follow the log only after a while. Until then, the current segment is all that differs from a copy. */
-  async #lossOfSegment(files: FileIds): Promise<StorageError | undefined> {
+  #followSegment(): KnownFile | undefined {
     const path = this.#currentSegment();
     if (path === undefined) return undefined;
     if (this.#segment?.path !== path) this.#segment = { path };
-    const loss = await this.#lossOf(this.#segment, files);
-    // The node itself removes a segment that it has finished meanwhile.
-    return path === this.#currentSegment() ? loss : undefined;
+    return this.#segment;
   }
 
-  async #lossOf(file: KnownFile, files: FileIds): Promise<StorageError | undefined> {
-    const { path } = file;
-    try {
-      const id = await files.fileId(path);
+  #lossOf(file: KnownFile, id: FileId | undefined): StorageError | undefined {
+    if (typeof id === 'string') {
       file.id ??= id;
-      return id === file.id ? undefined : this.#loss('replaced', path, 'another file');
-    } catch (error) {
-      const isGone = codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR';
-      return isGone ? this.#loss('deleted or moved', path, 'gone', error) : undefined;
+      return id === file.id ? undefined : this.#loss('replaced', file.path, 'another file');
     }
+    const isGone = codeOf(id) === 'ENOENT' || codeOf(id) === 'ENOTDIR';
+    return isGone ? this.#loss('deleted or moved', file.path, 'gone', id) : undefined;
   }
 
   #loss(how: string, path: string, state: string, cause?: unknown): StorageError {

@@ -2,6 +2,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { messageOf } from '../translate-error.ts';
 import {
   type FileCalls,
+  type FileFailure,
   type FileReply,
   type FileRequest,
   type FileThreadTask,
@@ -98,8 +99,9 @@ export class FileThread {
     const call = this.#pending.shift();
     const [next] = this.#pending;
     if (next !== undefined) this.#send(next.request);
-    const failure = typeof reply === 'object' && 'failure' in reply ? reply.failure : undefined;
-    if (failure === undefined) call?.resolve(reply);
-    else call?.reject(Object.assign(new Error(failure.message), failure));
+    if (typeof reply === 'object' && 'failure' in reply) call?.reject(errorOf(reply));
+    else call?.resolve(reply);
   }
 }
+
+export const errorOf = ({ failure }: FileFailure): Error => Object.assign(new Error(failure.message), failure);

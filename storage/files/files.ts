@@ -1,4 +1,5 @@
 import type { FileSystemBlocks } from '../directory/disk-space.ts';
+import type { FileIdReader } from './file-ids.ts';
 
 /** A file that is open for writing. */
 export interface OpenFile {
@@ -23,8 +24,7 @@ export interface Files {
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
   blocks(path: string): Promise<FileSystemBlocks>;
-  /** The device and inode of a file, which is not opened for that. */
-  fileId(path: string): Promise<string>;
+  readonly fileIds: FileIdReader;
 }
 
 /** For a write that has neither failed nor written anything. */

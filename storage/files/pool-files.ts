@@ -1,6 +1,7 @@
 import { write } from 'node:fs';
 import { type FileHandle, open, rename, rm, stat, statfs } from 'node:fs/promises';
 import { syncContent, syncDirectory } from '../descriptor-sync.ts';
+import { oneFileAtATime } from './file-ids.ts';
 import { type Files, nothingWritten, type OpenFile } from './files.ts';
 
 /** Uses the thread pool of libuv, where calls wait for all earlier tasks of the process. */
@@ -11,7 +12,7 @@ export const poolFiles: Files = {
   remove: (path) => rm(path, { force: true }),
   syncDirectory: (path) => syncDirectory(path),
   blocks: (path) => statfs(path),
-  fileId: (path) => stat(path, { bigint: true }).then(({ dev, ino }) => `${dev}:${ino}`),
+  fileIds: oneFileAtATime((path) => stat(path, { bigint: true }).then(({ dev, ino }) => `${dev}:${ino}`)),
 };
 
 class PoolFile implements OpenFile {

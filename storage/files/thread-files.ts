@@ -2,7 +2,8 @@ import { constants } from 'node:fs';
 import { ifDisabled, syncDirectory, syncPath } from '../descriptor-sync.ts';
 import type { FileSystemBlocks } from '../directory/disk-space.ts';
 import { isMissing } from '../directory/layout.ts';
-import { FileThread } from './file-thread.ts';
+import type { FileId } from './file-ids.ts';
+import { errorOf, FileThread } from './file-thread.ts';
 import { type Files, nothingWritten, type OpenFile } from './files.ts';
 
 type Thread = Pick<FileThread, 'call' | 'close'>;
@@ -74,8 +75,10 @@ export class ThreadFiles implements Files {
     return this.#forOthers.call('statfs', path);
   }
 
-  fileId(path: string): Promise<string> {
-    return this.#forOthers.call('stat', path);
+  /** One request for all, because waking the thread costs more than the system calls. */
+  async fileIds(paths: readonly string[]): Promise<readonly FileId[]> {
+    const ids = await this.#forOthers.call('stat', paths);
+    return ids.map((id) => (typeof id === 'string' ? id : errorOf(id)));
   }
 
   /** Resolves when neither thread can write any more. */

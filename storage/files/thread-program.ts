@@ -14,8 +14,8 @@ export interface FileCalls {
   rename(from: string, to: string): void;
   unlink(path: string): void;
   statfs(path: string): FileSystemBlocks;
-  /** Returns only the device and inode. */
-  stat(path: string): string;
+  /** Returns only the device and inode of each file. */
+  stat(paths: readonly string[]): readonly (string | FileFailure)[];
 }
 
 export type FileRequest = { [Name in keyof FileCalls]: [Name, ...Parameters<FileCalls[Name]>] }[keyof FileCalls];
@@ -48,6 +48,19 @@ export const programText = (): string =>
 /** Runs from its own text, so it can use nothing else of this module. */
 function serveFileCalls(fs: typeof FileSystem, threads: typeof WorkerThreads): never {
   const { signal, write, bytes, port }: FileThreadTask = threads.workerData;
+  const failureOf = (error: unknown): FileFailure => {
+    const { message, code, errno, syscall, path } = Object(error);
+    const failure = { message, code, errno, syscall, path };
+    return { failure };
+  };
+  const idOf = (path: string): string | FileFailure => {
+    try {
+      const { dev, ino } = fs.statSync(path, { bigint: true });
+      return `${dev}:${ino}`;
+    } catch (error) {
+      return failureOf(error);
+    }
+  };
   const calls: FileCalls = {
     open: (path, flags) => fs.openSync(path, flags, 0o600),
     write: (descriptor, content, offset) => fs.writeSync(descriptor, content, 0, content.length, offset),
@@ -57,10 +70,7 @@ function serveFileCalls(fs: typeof FileSystem, threads: typeof WorkerThreads): n
     close: fs.closeSync,
     rename: fs.renameSync,
     unlink: fs.unlinkSync,
-    stat(path) {
-      const { dev, ino } = fs.statSync(path, { bigint: true });
-      return `${dev}:${ino}`;
-    },
+    stat: (paths) => paths.map(idOf),
     statfs(path) {
       const { type, bsize, frsize = 0, blocks, bavail, files = 0, ffree = 0 }: FileSystemBlocks = fs.statfsSync(path);
       return { type, bsize, frsize, blocks, bavail, files, ffree };
@@ -78,8 +88,7 @@ function serveFileCalls(fs: typeof FileSystem, threads: typeof WorkerThreads): n
     try {
       port.postMessage(execute());
     } catch (error) {
-      const { message, code, errno, syscall, path } = Object(error);
-      port.postMessage({ failure: { message, code, errno, syscall, path } });
+      port.postMessage(failureOf(error));
     }
   }
 }

@@ -5,6 +5,7 @@ import {
   KnownFiles,
   lockDataDir,
   networkFileSystem,
+  oneFileAtATime,
   realPathOf,
   StorageError,
 } from '../../../storage/index.ts';
@@ -84,7 +85,7 @@ export class SharedNode extends SwitchingHost {
     super({ ...dialling, pingIntervalMs: Math.min(1_000, sessionTtl / 10), lost: () => this.#findHost() }, listener);
     this.#settings = settings;
     this.#listener = listener;
-    this.#known = new KnownFiles(settings.dataDir, { fileId: (path) => this.#fileId(path) });
+    this.#known = new KnownFiles(settings.dataDir, { fileIds: oneFileAtATime((path) => this.#fileId(path)) });
   }
 
   /**

@@ -3,6 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryWatch } from '../../../storage/directory/directory-watch.ts';
 import { KnownFiles } from '../../../storage/directory/known-files.ts';
 import { StorageError } from '../../../storage/errors.ts';
+import { oneFileAtATime } from '../../../storage/files/file-ids.ts';
 import { Watermark } from '../../../storage/log/watermark.ts';
 import { WatermarkFile } from '../../../storage/log/watermark-file.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
@@ -24,7 +25,7 @@ async function watched(...answers: readonly Answer[]): Promise<{ checks: number;
   const clock = new VirtualClock();
   const seen = { checks: 0, losses: [] as string[] };
   const fileId = (): Promise<string> => (answers[seen.checks++] ?? same)(watch);
-  const known = new KnownFiles('data', { fileId });
+  const known = new KnownFiles('data', { fileIds: oneFileAtATime(fileId) });
   known.addLock();
   const watch = new DirectoryWatch(known, (ms, fire) => clock.after(ms, fire));
   watch.start(({ message }) => seen.losses.push(message));
@@ -59,7 +60,7 @@ it('an answer that arrives after the watch has stopped is ignored', async () => 
 
 it('a replaced segment is a loss, unless the log has left it during the check', async () => {
   const ids = ['1:1', '1:2', '1:3', '1:4'];
-  const known = new KnownFiles('data', { fileId: async () => ids.shift() ?? '' }, () =>
+  const known = new KnownFiles('data', { fileIds: async () => ids.splice(0, 1) }, () =>
     ids.length > 2 ? '1.seg' : '2.seg',
   );
 
