@@ -166,6 +166,7 @@ export {
 export { partCells, partField, type RestorePart, type Seal, type Unseal } from './recovery.ts';
 export type { PlainBody } from './request-body.ts';
 export { bodyCells, isSameBody, parseBody, type RequestBody, type WriteBody } from './request-body.ts';
+export { isLapsing, lapsingNonce, nextNonce, sharedPartOf } from './session-nonce.ts';
 export { tokenFloor, tokensPerSecond } from './token-floor.ts';
 export type {
   Contention,

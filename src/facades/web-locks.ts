@@ -3,6 +3,7 @@
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
 import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
+import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import {
   isAbortOf,
@@ -49,7 +50,7 @@ export interface WebLock {
 export interface WebLockInfo {
   readonly name: string;
   readonly mode: WebLockMode;
-  /** Identifies the session. A node or client usually has one, and gets another if it makes many calls during a long wait. */
+  /** All locks and requests of one node or client have the same value. It identifies the oldest of their sessions. */
   readonly clientId: string;
 }
 
@@ -241,11 +242,11 @@ export class WebLocks {
     }
   }
 
-  #infoOf(name: string, who: { readonly label: string; readonly session: number; readonly mode: string }): WebLockInfo {
+  #infoOf(name: string, who: HolderView | WaiterView): WebLockInfo {
     return {
       name: name.slice(this.#prefix.length),
       mode: sharedModes.has(who.mode) ? 'shared' : 'exclusive',
-      clientId: `${who.label}#${who.session}`,
+      clientId: `${who.label}#${who.oldestSession ?? who.session}`,
     };
   }
 }

@@ -115,5 +115,4 @@ export {
 } from './outage.ts';
 export { quotaShortageOf } from './quotas.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
-export { isLapsing, lapsingNonce } from './session-nonce.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

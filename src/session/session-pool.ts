@@ -1,9 +1,8 @@
-import type { RequestBody, SessionId } from '../commands/index.ts';
+import { lapsingNonce, nextNonce, type RequestBody, type SessionId } from '../commands/index.ts';
 import { type LockError, type LockOutcome, SessionExpiredError, ShuttingDownError } from '../errors.ts';
 import {
   errorFor,
   type Failure,
-  lapsingNonce,
   type OutageSource,
   sealedCluster,
   waitingFleet,
@@ -73,6 +72,8 @@ export class SessionPool implements OutageSource {
   #isFresh = false;
   /** It takes the place of the current session as soon as it is open. */
   #successor: Session | undefined;
+  /** That of the latest session. */
+  #nonce = '';
   /** Makes the error for new requests. Set once the node or client is closed or has failed. */
   #refusal: ((outcome: LockOutcome) => LockError | RangeError) | undefined;
   #whenGone: (() => void) | undefined;
@@ -498,6 +499,8 @@ export class SessionPool implements OutageSource {
 
   #open(role: 'current' | 'successor' = 'current'): void {
     const { gateway, clock, random, ttlMs, label, isHome } = this.#options;
+    const hasSibling = [...this.#known].some(({ isOpen }) => isOpen);
+    this.#nonce = hasSibling ? nextNonce(this.#nonce) : lapsingNonce(random.hex(16));
     const session: Session = new Session(this.#deps, {
       over: () => {
         if (this.#successor === session) this.#successor = undefined;
@@ -515,7 +518,7 @@ export class SessionPool implements OutageSource {
     else this.#successor = session;
     this.#known.add(session);
     const [askedAt, askedIn] = [clock.now(), gateway.clusterId];
-    gateway.open({ nonce: lapsingNonce(random.hex(16)), ttlMs, label, isHome }, session.listener, (outcome) =>
+    gateway.open({ nonce: this.#nonce, ttlMs, label, isHome }, session.listener, (outcome) =>
       this.#deps.changes.batch(() => {
         if (!outcome.ok) return this.#notOpened(session, outcome.failure);
         if (session !== this.#successor) this.#sends.sessionOpened(askedAt);

@@ -205,6 +205,7 @@ export class TableRestorer {
     if (sessionsByNonce.has(session.nonce)) throw new FieldError('its nonce is that of another session');
     sessions.set(id, session);
     sessionsByNonce.set(session.nonce, session);
+    this.#state.siblings.add(session);
   }
 
   #presence(session: Session, [presence, host]: readonly unknown[]): void {

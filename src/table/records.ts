@@ -100,6 +100,8 @@ export class Session {
   readonly home: OpenSession['home'];
   readonly label: string;
   readonly openedAt: number;
+  /** The oldest session of the same node or client, usually this one. See `SiblingSessions`. */
+  oldestId: SessionId;
   /** How far `openedAt` is ahead of the leader's clock at that time. See `TableState`. */
   aheadMs: number = 0;
   /** Number of commands of this session that were applied, including its open. */
@@ -125,6 +127,7 @@ export class Session {
 
   constructor(origin: SessionOrigin) {
     this.id = origin.id;
+    this.oldestId = origin.id;
     this.nonce = origin.nonce;
     this.ttlMs = origin.ttlMs;
     this.home = origin.home;

@@ -53,6 +53,7 @@ export class Sessions {
     session.aheadMs = this.#state.aheadMs;
     sessions.set(session.id, session);
     sessionsByNonce.set(nonce, session);
+    this.#state.siblings.add(session);
     changes.sessions.put(session);
     return { session };
   }
@@ -75,6 +76,7 @@ export class Sessions {
     this.#state.marked.delete(session.id);
     sessions.delete(session.id);
     sessionsByNonce.delete(session.nonce);
+    this.#state.siblings.delete(session);
     changes.sessions.remove(session);
   }
 

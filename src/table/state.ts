@@ -31,6 +31,7 @@ import { type Result, type ResultRows, resultForm } from './result-rows.ts';
 import { ChangedRows, type RowTally } from './row-format/changed-rows.ts';
 import { claimForms, delayForm, limitForm, lossForm, requestForm, runForm, sessionForm } from './rows.ts';
 import { noSeal, type Seal } from './seal.ts';
+import { SiblingSessions } from './sibling-sessions.ts';
 import { TimeLimits } from './time-limits.ts';
 
 /** Counters. All but the time never fall. */
@@ -64,6 +65,7 @@ export interface TableState {
   /** In order of their ids. */
   readonly sessions: Map<SessionId, Session>;
   readonly sessionsByNonce: Map<string, Session>;
+  readonly siblings: SiblingSessions;
   /** The sessions that are disconnected or absent, in no particular order. */
   readonly marked: Set<SessionId>;
   /** Not a real session. It contains the leases, and the sticky holds whose sessions have ended, in no particular order. */
@@ -145,6 +147,7 @@ export const newState = (limits: TableLimits): TableState => ({
   locks: new ChurnMap(),
   sessions: new Map(),
   sessionsByNonce: new Map(),
+  siblings: new SiblingSessions(),
   marked: new Set(),
   orphanSession: new Session({ id: noSessionId, nonce: '', ttlMs: 0, home: undefined, label: '', openedAt: 0 }),
   runs: new Map(),

@@ -207,6 +207,26 @@ describe('query', () => {
     expect(pending.find(({ name }) => name === one)?.clientId).not.toBe(holders[0]?.clientId);
   });
 
+  it('shows one client id although a long wait has made the client open another session', async () => {
+    const prefix = `${freshName()}/`;
+    const [client, other] = [harness().cluster.client('web'), harness().cluster.client()];
+    const locks = new WebLocks(client, { prefix });
+    const leading = await other.acquireLock(`${prefix}leader`);
+    const standby = client.createLock(`${prefix}leader`).use(() => undefined);
+    for (let call = 0; call < 200; call += 1) await locks.request('work', () => undefined);
+
+    const { held, pending } = await locks.request('work', () => locks.query());
+    const { sessions } = await client.sessions();
+    await leading.release();
+    await standby;
+
+    expect(sessions.filter(({ label }) => label === 'web')).toHaveLength(2);
+    expect(held.map(({ name, clientId }) => [name, clientId === pending[0]?.clientId])).toEqual([
+      ['leader', false],
+      ['work', true],
+    ]);
+  });
+
   it('is empty when no lock under the prefix is held', async () => {
     expect(await new WebLocks(harness().cluster.node('b'), { prefix: 'nobody/' }).query()).toEqual({
       held: [],

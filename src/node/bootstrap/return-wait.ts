@@ -1,6 +1,6 @@
 import { type CoreStatus, type MemberId, membersOf } from '../../../raft/index.ts';
-import { type Command, type SessionId, type TableEvent, tokenFloor } from '../../commands/index.ts';
-import { type AdminOutcome, type AdminRequest, isLapsing, servesAllQuestion } from '../../gateway/index.ts';
+import { type Command, isLapsing, type SessionId, type TableEvent, tokenFloor } from '../../commands/index.ts';
+import { type AdminOutcome, type AdminRequest, servesAllQuestion } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 

@@ -76,7 +76,7 @@ const probeAfterMs = 1_000;
  * Admission control: holds the requests of a process until the cluster can take them. A caller that gives up meanwhile costs the
  * cluster nothing, so a backlog ends with its cause. See docs/internals/overload.md.
  *
- * Each priority has a line, with an adaptive concurrency limit (`RequestWindow`) and adaptive LIFO (`nextIn`). When it is a
+ * Each priority has a queue, with an adaptive concurrency limit (`RequestWindow`) and adaptive LIFO (`nextIn`). When it is a
  * request's turn, those that it must not overtake leave first, and take room in its window. So work that has begun waits in a
  * further line while it depends on a request of another priority. Clean-up waits only there, and takes no room itself.
  */

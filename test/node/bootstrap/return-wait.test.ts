@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { memberId } from '../../../raft/index.ts';
-import { type AdminOutcome, lapsingNonce } from '../../../src/gateway/index.ts';
+import { lapsingNonce } from '../../../src/commands/index.ts';
+import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { ReturnWait } from '../../../src/node/bootstrap/return-wait.ts';
 import { defaultNodeLimits } from '../../../src/node/index.ts';
 import { Table } from '../../../src/table/index.ts';
