@@ -1,4 +1,4 @@
-import { Packr } from 'msgpackr';
+import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import { type Command, field, parseCommand } from '../../commands/index.ts';
 import { inScratchBuffer, pooledCopy } from '../../platform/index.ts';
 import { ownStringsIn } from './own-strings.ts';
@@ -17,7 +17,7 @@ export interface Batch {
 /** Encodes the payload of a `commands` entry. The same bytes go to the disk and to every peer. */
 export function encodeBatch(stamp: number, tuples: readonly (readonly unknown[])[]): Uint8Array {
   // The packed bytes are a view of a shared buffer that later calls overwrite.
-  return pooledCopy(packr.pack([batchVersion, stamp, tuples]));
+  return pooledCopy(packr.pack([batchVersion, stamp, tuples], RESET_BUFFER_MODE));
 }
 
 /**

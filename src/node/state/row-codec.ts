@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Packr } from 'msgpackr';
+import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import type { Row, RowChange } from '../../../storage/index.ts';
 import { MalformedRowError, type RowTuple, type Table } from '../../table/index.ts';
 
@@ -10,7 +10,7 @@ const scratch: Buffer = Buffer.alloc(256);
 
 /** Encodes a row of the table for the store. */
 export function rowChangeOf(row: RowTuple): RowChange {
-  const value = row.value === undefined ? undefined : Buffer.from(packr.pack(row.value));
+  const value = row.value === undefined ? undefined : Buffer.from(packr.pack(row.value, RESET_BUFFER_MODE));
   return { key: Buffer.from(row.key, 'utf8'), value };
 }
 

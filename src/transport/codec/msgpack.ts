@@ -1,4 +1,4 @@
-import { Packr } from 'msgpackr';
+import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import { inScratchBuffer } from '../../platform/index.ts';
 import { defaultTransportLimits, type TransportLimits } from '../limits.ts';
 import type { Value } from '../transport.ts';
@@ -16,10 +16,14 @@ const packr = new Packr(format);
 const copyingPackr = new Packr({ ...format, copyBuffers: true });
 
 /**
- * Encodes `value`. The result is not modified later, but it shares a larger buffer, so copy what you keep for long.
+ * Encodes `value`. The result is not modified later, but it may share a larger buffer, so copy what you keep for long.
  * Lone surrogates in strings are not preserved, and -0 becomes 0.
+ *
+ * The bytes are copied, so that msgpackr can reuse its buffer. Otherwise it fills one after the other, each of several MiB
+ * once it has seen a large message. They reach the old generation, and after 64 MiB of them, V8 collects the whole heap
+ * almost without interruption.
  */
-export const encodeValue = (value: Value): Buffer => packr.pack(value);
+export const encodeValue = (value: Value): Buffer => Buffer.from(packr.pack(value, RESET_BUFFER_MODE));
 
 /** The inverse of `encodeValue`. Binary values share no memory with `bytes`. Never throws. */
 export function decodeValue(bytes: Uint8Array, bounds: CodecBounds = defaultTransportLimits): Decoded<Value> {

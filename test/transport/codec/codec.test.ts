@@ -284,3 +284,12 @@ describe('an append', () => {
     expect(decoded.ok).toBe(false);
   });
 });
+
+it('messages after a large one keep no large buffer alive, and later ones do not change them', () => {
+  const values = ['x'.repeat(256 * 1024), 'first', 'other'];
+
+  const encoded = values.map(encodeValue);
+
+  expect(encoded.map((bytes) => decodeValue(bytes))).toEqual(values.map((value) => ({ ok: true, value })));
+  expect(encoded[1]?.buffer.byteLength).toBeLessThanOrEqual(Buffer.poolSize);
+});
