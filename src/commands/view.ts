@@ -5,8 +5,8 @@ import type { LockKind, Mode } from './lock-mode.ts';
 export interface HolderView {
   /** 0 for a sticky hold whose session has ended and which was not taken over yet, and for a lease. */
   readonly session: SessionId;
-  /** The oldest open session of the same node or client, if that is another one. Nodes up to release 0.6.0 leave it out. */
-  readonly oldestSession?: SessionId;
+  /** The session with which the same node or client began, if that is another one. Nodes up to release 0.6.0 leave it out. */
+  readonly firstSession?: SessionId;
   /** The node id, or the label of a client. */
   readonly label: string;
   /** The node to which the session belongs; null for a remote client. */
@@ -42,8 +42,8 @@ export interface WaiterView {
   readonly position: number;
   /** The number of its session. */
   readonly session: SessionId;
-  /** The oldest open session of the same node or client, if that is another one. Nodes up to release 0.6.0 leave it out. */
-  readonly oldestSession?: SessionId;
+  /** The session with which the same node or client began, if that is another one. Nodes up to release 0.6.0 leave it out. */
+  readonly firstSession?: SessionId;
   /** The node id, or the label of a client. */
   readonly label: string;
   /** The node to which the session belongs; null for a remote client. */

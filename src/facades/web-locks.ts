@@ -50,7 +50,7 @@ export interface WebLock {
 export interface WebLockInfo {
   readonly name: string;
   readonly mode: WebLockMode;
-  /** All locks and requests of one node or client have the same value. It identifies the oldest of their sessions. */
+  /** All locks and requests of one node or client have the same value. It identifies the first of its sessions. */
   readonly clientId: string;
 }
 
@@ -246,7 +246,7 @@ export class WebLocks {
     return {
       name: name.slice(this.#prefix.length),
       mode: sharedModes.has(who.mode) ? 'shared' : 'exclusive',
-      clientId: `${who.label}#${who.oldestSession ?? who.session}`,
+      clientId: `${who.label}#${who.firstSession ?? who.session}`,
     };
   }
 }

@@ -100,8 +100,8 @@ export class Session {
   readonly home: OpenSession['home'];
   readonly label: string;
   readonly openedAt: number;
-  /** The oldest session of the same node or client, usually this one. See `SiblingSessions`. */
-  oldestId: SessionId;
+  /** The first session of the same node or client, usually this one. See `SiblingSessions`. */
+  firstId: SessionId;
   /** How far `openedAt` is ahead of the leader's clock at that time. See `TableState`. */
   aheadMs: number = 0;
   /** Number of commands of this session that were applied, including its open. */
@@ -127,7 +127,7 @@ export class Session {
 
   constructor(origin: SessionOrigin) {
     this.id = origin.id;
-    this.oldestId = origin.id;
+    this.firstId = origin.id;
     this.nonce = origin.nonce;
     this.ttlMs = origin.ttlMs;
     this.home = origin.home;

@@ -1,24 +1,25 @@
-import { sharedPartOf } from '../commands/index.ts';
+import { type SessionId, sharedPartOf } from '../commands/index.ts';
 import type { Session } from './records.ts';
 
-/** Groups the sessions of each node or client, and keeps their `oldestId` up to date. Only views depend on it. */
+/**
+ * Gives the overlapping sessions of one node or client the same `firstId`, which stays when that first session ends. Only
+ * views depend on it, and it is not stored: a table that is loaded from rows begins with a session that still exists.
+ */
 export class SiblingSessions {
-  readonly #groups = new Map<string, readonly Session[]>();
+  readonly #groups = new Map<string, { readonly firstId: SessionId; size: number }>();
 
   add(session: Session): void {
-    this.#change(session, (group) => [...group, session]);
+    const key = sharedPartOf(session.nonce);
+    const group = this.#groups.get(key) ?? { firstId: session.id, size: 0 };
+    this.#groups.set(key, group);
+    group.size += 1;
+    session.firstId = group.firstId;
   }
 
   delete(session: Session): void {
-    this.#change(session, (group) => group.filter((each) => each !== session));
-  }
-
-  #change({ nonce }: Session, changed: (group: readonly Session[]) => readonly Session[]): void {
-    const key = sharedPartOf(nonce);
-    const group = changed(this.#groups.get(key) ?? []);
-    if (group.length === 0) this.#groups.delete(key);
-    else this.#groups.set(key, group);
-    const oldestId = group.reduce((least, { id }) => Math.min(least, id), Number.POSITIVE_INFINITY);
-    for (const each of group) each.oldestId = oldestId;
+    const key = sharedPartOf(session.nonce);
+    const group = this.#groups.get(key);
+    if (group !== undefined && group.size > 1) group.size -= 1;
+    else this.#groups.delete(key);
   }
 }

@@ -412,7 +412,7 @@ function summaryOf(lock: Lock, present: number, times: LimitTimes | undefined): 
 
 const whoOf = ({ session, mode, permits, since, aheadMs, details }: LockRecord, present: number) => ({
   session: session.id,
-  ...(session.oldestId === session.id ? {} : { oldestSession: session.oldestId }),
+  ...(session.firstId === session.id ? {} : { firstSession: session.firstId }),
   label: session.label,
   node: session.home?.node ?? null,
   mode,

@@ -215,12 +215,16 @@ describe('query', () => {
     const standby = client.createLock(`${prefix}leader`).use(() => undefined);
     for (let call = 0; call < 200; call += 1) await locks.request('work', () => undefined);
 
-    const { held, pending } = await locks.request('work', () => locks.query());
-    const { sessions } = await client.sessions();
+    await using _work = await client.acquireLock(`${prefix}work`);
+    const sessions = async () => (await client.sessions()).sessions.filter(({ label }) => label === 'web').length;
+
+    const { held, pending } = await locks.query();
+    expect(await sessions()).toBe(2);
     await leading.release();
     await standby;
+    await expect.poll(sessions).toBe(1);
 
-    expect(sessions.filter(({ label }) => label === 'web')).toHaveLength(2);
+    expect((await locks.query()).held).toEqual([held[1]]);
     expect(held.map(({ name, clientId }) => [name, clientId === pending[0]?.clientId])).toEqual([
       ['leader', false],
       ['work', true],

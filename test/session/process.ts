@@ -27,8 +27,8 @@ export class Process {
     this.pool = new SessionPool({
       gateway: this.gateway,
       clock,
-      // A nonce keeps only the first 24 digits.
-      random: { u32: random.u32, hex: (bytes) => (nonce.padStart(8, '0') + random.hex(8)).padEnd(2 * bytes, '0') },
+      // Only the first 16 digits tell processes and their groups of sessions apart.
+      random: { u32: random.u32, hex: (bytes) => (nonce.padStart(8, '0') + random.hex(4)).padEnd(2 * bytes, '0') },
       ttlMs: ttl,
       label: 'p',
       isHome: false,

@@ -89,7 +89,7 @@ export const checkListOptions = (
 
 const who = {
   session: z.number(),
-  oldestSession: z.number().exactOptional(),
+  firstSession: z.number().exactOptional(),
   label: z.string(),
   node: z.string().nullable(),
   mode: z.enum(['X', 'R', 'U', 'W', 'S']),
