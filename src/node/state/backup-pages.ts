@@ -78,7 +78,17 @@ function* copyOf(applier: Pick<Applier, 'table' | 'head'>, factsPerStep?: number
     if (applier.table !== table) continue;
     const { term, index } = applier.head.position;
     const { counters, others, sessionTtlMax } = yield* sorting;
+    const level = yield* levelInSteps(others, factsPerStep);
     const first: readonly Fact[] = [counters];
-    return { level: levelOfFacts(others), term, index, sessionTtlMax, facts: first.concat(others) };
+    return { level, term, index, sessionTtlMax, facts: first.concat(others) };
   }
+}
+
+function* levelInSteps(facts: readonly Fact[], factsPerStep: number = facts.length): Steps<number> {
+  let level = levelOfFacts([]);
+  for (let at = 0; at < facts.length; at += factsPerStep) {
+    if (at > 0) yield;
+    level = Math.max(level, levelOfFacts(facts.slice(at, at + factsPerStep)));
+  }
+  return level;
 }
