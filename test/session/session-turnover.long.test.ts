@@ -256,7 +256,7 @@ describe('a long wait', () => {
 
   it('is granted in its turn or never, and leaves nothing behind, through changes of session and lost connections', () => {
     const step = fc.constantFrom('wait', 'wait', 'brief wait', 'work', 'work', 'cut', 'heal', 'heal');
-    let changes = 0;
+    let [changes, overlaps] = [0, 0];
     fc.assert(
       fc.property(fc.array(step, { minLength: 20 }), (steps) => {
         const { clock, cluster, a, holder, opened } = besideHolder();
@@ -276,6 +276,9 @@ describe('a long wait', () => {
         a.gateway.heal();
         clock.pass(1_000);
         changes += opened() - 1;
+        const queue = cluster.table.views.inspect('long')?.queue ?? [];
+        expect(new Set(queue.map((each) => each.firstSession ?? each.session)).size).toBeLessThanOrEqual(1);
+        if (new Set(queue.map(({ session }) => session)).size > 1) overlaps += 1;
         holder.hold.release(() => undefined);
         clock.pass(1_000);
 
@@ -287,6 +290,7 @@ describe('a long wait', () => {
     );
 
     expect(changes).toBeGreaterThan(12);
+    expect(overlaps).toBeGreaterThan(5);
   });
 });
 
