@@ -5,20 +5,27 @@ const by = { actor: 'ann@desk', reason: 'it hangs' };
 
 /** Lock delays. These tests run at the same time, so each has its own `expect`. */
 export const delaying = (pair: () => Pair): void => {
-  it('keeps a lock unavailable after a forced release, and then grants it to a waiter', async ({ expect }) => {
+  it('keeps a lock unavailable after a forced release', async ({ expect }) => {
+    const { subject, other } = pair();
+    const name = freshName();
+    await subject.acquireLock(name, { lockDelay: 600_000 });
+
+    await other.forceRelease(name, by);
+
+    expect(await other.inspect(name)).toMatchObject({ kind: 'exclusive', holders: [], waiting: 0, lockDelay: 600_000 });
+    expect((await subject.list({ prefix: name })).locks).toMatchObject([{ name, holders: [], lockDelay: 600_000 }]);
+    expect(await other.tryAcquireLock(name)).toBeNull();
+    await other.forceRelease(name, by);
+  });
+
+  it('ends by itself, and then the lock is granted to a waiter', async ({ expect }) => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireLock(name, { lockDelay: 1_000 });
     await other.forceRelease(name, by);
-    const seen = await other.inspect(name);
-    const [listed] = (await subject.list({ prefix: name })).locks;
 
-    const tried = await other.tryAcquireLock(name);
     const next = await subject.acquireLock(name);
 
-    expect(seen).toMatchObject({ kind: 'exclusive', holders: [], waiting: 0, lockDelay: 1_000 });
-    expect(listed).toMatchObject({ name, holders: [], lockDelay: 1_000 });
-    expect(tried).toBeNull();
     expect(next.fencingToken).toBeGreaterThan(held.fencingToken);
     expect((await other.inspect(name)).lockDelay).toBeNull();
     await next.release();
