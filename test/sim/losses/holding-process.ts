@@ -44,6 +44,7 @@ export class HoldingProcess {
   readonly #gateway: Gateway;
   readonly #cluster: SimulatedCluster;
   readonly pool: SessionPool;
+  #dialledAt: number | undefined;
 
   constructor(cluster: SimulatedCluster, options: HoldingOptions) {
     const { mode, nodeId, ttlMs, blockMsMax } = options;
@@ -67,6 +68,11 @@ export class HoldingProcess {
   /** The node that serves it. */
   get server(): string | undefined {
     return this.#gateway instanceof RemoteGateway ? this.#gateway.server?.nodeId : this.options.nodeId;
+  }
+
+  /** Since a process of a fleet first dialled the node of its options. Infinite if it has not. */
+  get msSinceFirstDial(): number {
+    return this.#cluster.time.now - (this.#dialledAt ?? Number.NEGATIVE_INFINITY);
   }
 
   acquire(name: string, holdMsMax: number | undefined): void {
@@ -98,7 +104,12 @@ export class HoldingProcess {
     }
     const clock = mode === 'host' ? cluster.clock(nodeId) : new NodeClock(cluster.time);
     const common = { clock, random: cluster.random, logger: silentLogger, label: this.host, insecure: true };
-    const connection = new FleetConnection({ ...common, pingIntervalMs, dial: cluster.dialFrom(this.host, clock) });
+    const connect = cluster.dialFrom(this.host, clock);
+    const dial: typeof connect = (options) => {
+      if (options.endpoint === `${nodeId}:7400`) this.#dialledAt ??= cluster.time.now;
+      return connect(options);
+    };
+    const connection = new FleetConnection({ ...common, pingIntervalMs, dial });
     connection.gateway.start(() => undefined);
     const service = cluster.processes.get(nodeId)?.service;
     if (mode === 'host' && service !== undefined) {

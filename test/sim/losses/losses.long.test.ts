@@ -24,12 +24,15 @@ it.each([874000454, 874001354])(
   },
 );
 
-it('a client may call all nodes unreachable if two are paused and the third answers too late', async () => {
-  const { failure, loss: message } = await simulateLoss(15043352);
+it.each([15043352, 242264472])(
+  'a client may call all nodes unreachable if two are paused and the third answers too late, in seed %i',
+  async (seed) => {
+    const { failure, loss: message } = await simulateLoss(seed);
 
-  expect(failure?.report).toBeUndefined();
-  expect(message).toContain('no node was reachable in time');
-});
+    expect(failure?.report).toBeUndefined();
+    expect(message).toContain('no node was reachable in time');
+  },
+);
 
 it('a guest may call its shared node unreachable if the others are down and it answers too late', async () => {
   const { failure, loss: message } = await simulateLoss(699011456);

@@ -98,7 +98,9 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   if (chosen.length === 1) journal.count(`any single fault: ${outcome}`);
   const isRemote = mode === 'client' || mode === 'fleet client' || mode === 'guest';
   const isCutOff = isRemote
-    ? isLastNodeTooLate(message, holder.options.nodeId, injected) || areAllTooLate(message, injected)
+    ? isLastNodeTooLate(message, holder.options.nodeId, injected) ||
+      isLastDialTooLate(message, holder, injected) ||
+      areAllTooLate(message, injected)
     : isLastPeerTooLate(message, world.cluster.timings.electionTimeoutMs, injected);
   if (/could be reached \(.*: it knows no leader/.test(message)) journal.count(leaderlessOther);
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
@@ -150,6 +152,16 @@ function isLastNodeTooLate(message: string, nodeId: string, injected: readonly I
   return (
     injected.some(({ silencesMajority }) => silencesMajority) &&
     injected.some(({ delayMs }) => (delayMs?.() ?? 0) >= silentMs)
+  );
+}
+
+/** Two of three nodes hang, and the third was dialled less than a round trip ago. */
+function isLastDialTooLate(message: string, holder: HoldingProcess, injected: readonly Injected[]): boolean {
+  const reasons = `[^;]+; [^;]+; ${holder.options.nodeId}:7400: no answer yet`;
+  return (
+    new RegExp(`could be reached \\(${reasons}\\)`).test(message) &&
+    injected.some(({ silencesMajority }) => silencesMajority) &&
+    injected.some(({ delayMs }) => delayMs !== undefined && delayMs() >= holder.msSinceFirstDial)
   );
 }
 
