@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { defaultTableLimits } from '../../src/commands/index.ts';
+import { defaultTableLimits, lossesKeptMax } from '../../src/commands/index.ts';
 import { SequenceTracker } from '../../src/session/requests/sequence-tracker.ts';
+import { SessionTurnover } from '../../src/session/session-turnover.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { runs } from '../linearizability/runs.ts';
@@ -303,4 +304,14 @@ it('a busy process with many short waits opens few sessions', () => {
   }
 
   expect(opened()).toBeLessThanOrEqual(3);
+});
+
+it('a session has no room before its refused releases could pass for missed revocations', () => {
+  const [requests, turnover] = [new SequenceTracker(), new SessionTurnover(new VirtualClock())];
+  requests.queue(requests.next());
+  let refusals = 0;
+
+  for (; turnover.hasRoom(requests); refusals += 1) requests.settle(requests.next(), true);
+
+  expect(refusals).toBeLessThan(lossesKeptMax);
 });

@@ -52,7 +52,7 @@ export const grantMutants: readonly Mutant[] = [
     in: 'SequenceTracker',
     find: ' + 15 * this.#refusals',
     plant: '',
-    killer: { tests: ['test/node/forwarding/uncounted-revocations.long.test.ts'] },
+    killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },
   {
     id: 'grant-never-abandoned',

@@ -152,8 +152,8 @@ export const fleetMutants: readonly Mutant[] = [
     id: 'replacement-stuck-from-last-time',
     guard: 'a repeated replacement has its full time again',
     in: 'VoterKeeper',
-    find: 'this.#watchReplacement(waiting, view);\n    this.#newcomer = undefined;',
-    plant: 'this.#watchReplacement(waiting, view);',
+    find: 'this.#newcomer = undefined;\n      return;',
+    plant: 'return;',
     killer: unfinished,
   },
   {

@@ -132,6 +132,18 @@ it('a holder releases behind 9,000 of its own waiters, which get the lock in the
   expect(granted.map(({ call }) => call)).toEqual([0, 1, 2, 3]);
 });
 
+it('requests that wait for a lock take no room in their lane', () => {
+  const { cluster } = readyCluster({ limits });
+  const client = remoteClient(cluster, 1);
+  grantedTo(cluster, client, 'x');
+
+  const sequences = Array.from({ length: 5 * limits.inProgressMax }, () => client.acquire('x'));
+  cluster.time.advance(500);
+
+  expect(sequences.filter((sequence) => !client.answers.has(sequence))).toEqual([]);
+  expect(backlogOf(cluster)).toBe(0);
+});
+
 describe('expensive queries', () => {
   it('pause after each slice of time, or three within one query, and go on in order', () => {
     const clock = new VirtualClock();
