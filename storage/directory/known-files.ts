@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { StorageError } from '../errors.ts';
-import type { FileId, FileIdReader } from '../files/file-ids.ts';
 import { codeOf } from '../translate-error.ts';
+import type { FileId, FileIdReader } from './file-ids.ts';
 import { type Layout, layoutOf } from './layout.ts';
 
 /** See `Files`. */

@@ -1,5 +1,5 @@
 import type { FileSystemBlocks } from '../directory/disk-space.ts';
-import type { FileIdReader } from './file-ids.ts';
+import type { FileIdReader } from '../directory/file-ids.ts';
 
 /** A file that is open for writing. */
 export interface OpenFile {

@@ -1,7 +1,7 @@
 import { write } from 'node:fs';
 import { type FileHandle, open, rename, rm, stat, statfs } from 'node:fs/promises';
 import { syncContent, syncDirectory } from '../descriptor-sync.ts';
-import { oneFileAtATime } from './file-ids.ts';
+import { oneFileAtATime } from '../directory/file-ids.ts';
 import { type Files, nothingWritten, type OpenFile } from './files.ts';
 
 /** Uses the thread pool of libuv, where calls wait for all earlier tasks of the process. */

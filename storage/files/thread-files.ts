@@ -1,8 +1,8 @@
 import { constants } from 'node:fs';
 import { ifDisabled, syncDirectory, syncPath } from '../descriptor-sync.ts';
 import type { FileSystemBlocks } from '../directory/disk-space.ts';
+import type { FileId } from '../directory/file-ids.ts';
 import { isMissing } from '../directory/layout.ts';
-import type { FileId } from './file-ids.ts';
 import { errorOf, FileThread } from './file-thread.ts';
 import { type Files, nothingWritten, type OpenFile } from './files.ts';
 

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryWatch } from '../../../storage/directory/directory-watch.ts';
+import { oneFileAtATime } from '../../../storage/directory/file-ids.ts';
 import { KnownFiles } from '../../../storage/directory/known-files.ts';
 import { StorageError } from '../../../storage/errors.ts';
-import { oneFileAtATime } from '../../../storage/files/file-ids.ts';
 import { Watermark } from '../../../storage/log/watermark.ts';
 import { WatermarkFile } from '../../../storage/log/watermark-file.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
