@@ -92,7 +92,7 @@ export class SystemCalls {
       close: (descriptor) => this.#close(descriptor),
       rename: (from, to) => this.#process.call(`rename ${to}`, () => this.#files.rename(from, to)),
       unlink: (path) => this.#remove(path),
-      stat: (path) => this.#process.call(`stat ${path}`, () => this.#files.inode(path) && '1:1'),
+      stat: (paths) => this.#process.call('stat', () => paths.map((path) => this.#files.inode(path) && '1:1')),
       statfs: () => this.#statfs(),
     };
   }
