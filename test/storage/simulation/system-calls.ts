@@ -83,6 +83,8 @@ export class SystemCalls {
   get ofFileThread(): { [Name in keyof FileCalls]: (...given: Parameters<FileCalls[Name]>) => Promise<unknown> } {
     const sync = (descriptor: number): Promise<void> =>
       this.threadsMaySync ? this.#sync(descriptor) : Promise.reject(systemError('ERR_ACCESS_DENIED'));
+    const idOf = (path: string): unknown =>
+      this.#files.find(path) === undefined ? { failure: { message: path, code: 'ENOENT' } } : '1:1';
     return {
       open: (path, flags) => this.#openFile(path, flags),
       write: (descriptor, bytes, at) => this.#write(descriptor, Buffer.from(bytes), at),
@@ -92,7 +94,7 @@ export class SystemCalls {
       close: (descriptor) => this.#close(descriptor),
       rename: (from, to) => this.#process.call(`rename ${to}`, () => this.#files.rename(from, to)),
       unlink: (path) => this.#remove(path),
-      stat: (paths) => this.#process.call('stat', () => paths.map((path) => this.#files.inode(path) && '1:1')),
+      stat: (paths) => this.#process.call('stat', () => paths.map(idOf)),
       statfs: () => this.#statfs(),
     };
   }
