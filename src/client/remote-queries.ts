@@ -46,6 +46,12 @@ export interface RemoteQueriesDeps {
 const openMax = 10_000;
 
 /**
+ * How long a page of a backup is awaited while a node is connected, in milliseconds. The node copies its whole table for the
+ * first page, and serves other calls meanwhile.
+ */
+const backupTimeoutMs = 60_000;
+
+/**
  * The most queries that are sent at a time. Every node accepts their total, and `ReadBudget` admits more reads. Queries with
  * long answers are sent one by one, as the node executes them. A query for the events after a position stays
  * open until there is one. The place in `starts` lets readers of events start while the others are taken.
@@ -152,7 +158,7 @@ export class RemoteQueries {
     const id = takeId();
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
     // stops by itself.
-    const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, () => this.#giveUp(id));
+    const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, () => this.#onTimeout(id));
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
     const polledAt = query.kind === 'events' && query.after !== undefined ? clock.now() : undefined;
@@ -160,6 +166,18 @@ export class RemoteQueries {
     window.add(id, query, isUrgent(query));
     if (followsFullPage(query)) this.#catchingUp.add(id);
     this.#sendFrom(window);
+  }
+
+  #onTimeout(id: number, waitedMs: number = queryTimeoutMs): void {
+    const { clock, connection } = this.#deps;
+    const pending = this.#open.get(id);
+    if (pending?.query.kind !== 'backup' || !connection.isConnected) return this.#giveUp(id);
+    if (waitedMs >= backupTimeoutMs) {
+      this.failed(id, noAnswerWithin(waitedMs));
+      return;
+    }
+    const timer = clock.after(queryTimeoutMs, () => this.#onTimeout(id, waitedMs + queryTimeoutMs));
+    this.#open.set(id, { ...pending, timer });
   }
 
   /**
@@ -322,6 +340,12 @@ const withGeneration = (outcome: QueryOutcome, generation: number): QueryOutcome
 /** The log of a restored cluster begins anew. */
 const eventsLost: QueryOutcome = { ok: true, value: { firstIndex: 1 }, appliedIndex: Number.MAX_SAFE_INTEGER };
 
-const tooLate: Failure = { code: 'CONNECTION', kind: 'silent', text: `no answer within ${queryTimeoutMs} ms` };
+const noAnswerWithin = (ms: number): Failure => ({
+  code: 'CONNECTION',
+  kind: 'silent',
+  text: `no answer within ${ms} ms`,
+});
+
+const tooLate: Failure = noAnswerWithin(queryTimeoutMs);
 
 const tooMany: Failure = { code: 'OVERLOADED', text: `more than ${openMax} queries are pending` };

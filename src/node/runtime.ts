@@ -42,7 +42,6 @@ import type { Replica } from './replica.ts';
 import { ContentionWatches } from './requests/contention-watches.ts';
 import { PendingRequests } from './requests/pending-requests.ts';
 import { Queries } from './requests/queries.ts';
-import { QuerySlices } from './requests/query-slices.ts';
 import { digestOf } from './state/row-codec.ts';
 import { checkupOf } from './status/checkup.ts';
 import { isDiskLow } from './status/disk-watch.ts';
@@ -62,7 +61,6 @@ export class Runtime implements Gateway {
   readonly #options: RuntimeOptions;
   readonly #pendingRequests: PendingRequests;
   readonly #queries: Queries;
-  readonly #slices: QuerySlices;
   readonly #watches: ContentionWatches;
   readonly #lifecycle: NodeLifecycle;
   readonly #startedAtWall: number;
@@ -79,8 +77,8 @@ export class Runtime implements Gateway {
     const wake = (): void => this.#replica?.driver.wake();
     this.#pendingRequests = new PendingRequests({ clock, limits, wake, level: () => this.level });
     const expectsRequests = (): boolean => this.#pendingRequests.isClusterInUse;
-    this.#slices = new QuerySlices({ clock, wake, expectsRequests, sliceMs: limits.querySliceMs });
-    this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, this.#slices, limits);
+    const slices = { clock, wake, expectsRequests, sliceMs: limits.querySliceMs };
+    this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, slices, limits);
     this.#watches = new ContentionWatches({
       clock: options.clock,
       perSessionMax: options.limits.table.holdsPerSessionMax,
@@ -456,7 +454,7 @@ export class Runtime implements Gateway {
   /** How many requests and expensive queries wait for their turn. See also `RequestLanes.sentByWindow`. */
   get backlog(): { readonly requests: number; readonly queries: number; readonly sentByWindow: number } {
     const { backlog: requests, sentByWindow } = this.#pendingRequests;
-    return { requests, queries: this.#slices.backlog, sentByWindow };
+    return { requests, queries: this.#queries.backlog, sentByWindow };
   }
 
   /** Whether this node's table has an answer to the request already, including `queued`. */

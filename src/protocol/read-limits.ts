@@ -16,5 +16,5 @@ export const needsQuorum = (query: Query): boolean => 'consistency' in query && 
 /** The most reads in one queue of a stream. It includes room for those that the client has given up. */
 export const queuedReadsMax: number = 2 * extraReadsMax;
 
-/** How long a client waits for the answer to a query, in milliseconds. Longer than a node itself waits for a leader. */
+/** How long a client waits for the answer to a query other than for events or a backup, in milliseconds. Longer than a node itself waits for a leader. */
 export const queryTimeoutMs = 10_000;

@@ -12,14 +12,15 @@ const setUp = () => {
   const sent: Sent[] = [];
   const levels = { min: 1, max: 5 };
   let ids = 0;
+  const connection = {
+    send: (message: ClientMessage) => message.kind === 'query' && sent.push(message) > 0,
+    isConnected: true,
+    levels,
+    failure: { code: 'CONNECTION', text: 'nobody' } as const,
+  };
   const questions = new RemoteQueries({
     clock,
-    connection: {
-      send: (message) => message.kind === 'query' && sent.push(message) > 0,
-      isConnected: true,
-      levels,
-      failure: { code: 'CONNECTION', text: 'nobody' },
-    },
+    connection,
     takeId: () => {
       ids += 1;
       return ids;
@@ -27,7 +28,7 @@ const setUp = () => {
   });
   const answer = (id: number, value: unknown, appliedIndex = 1): void =>
     questions.answered({ kind: 'result', id, json: JSON.stringify(value), appliedIndex });
-  return { clock, sent, questions, answer, levels };
+  return { clock, sent, questions, answer, levels, connection };
 };
 
 const inspect = (at: number): Query => ({ kind: 'inspect', name: `n${at}`, consistency: 'linearizable' });
@@ -251,6 +252,48 @@ it('a query that a connected node leaves unanswered fails with the kind of a sil
   clock.pass(10_000);
 
   expect(outcomes).toMatchObject([{ failure: { code: 'CONNECTION', kind: 'silent' } }]);
+});
+
+describe('a backup that its node is slow to copy', () => {
+  const backup: Query = { kind: 'backup', backup: 'ab'.repeat(16), from: 0, consistency: 'linearizable' };
+
+  function askedForBackup() {
+    const client = setUp();
+    const outcomes: QueryOutcome[] = [];
+    client.questions.ask(backup, (outcome) => outcomes.push(outcome));
+    return { ...client, outcomes };
+  }
+
+  it('succeeds after the time limit of other queries, without a second request', () => {
+    const { clock, sent, answer, outcomes } = askedForBackup();
+
+    clock.pass(59_000);
+    answer(1, 'page');
+
+    expect(outcomes).toMatchObject([{ ok: true, value: 'page' }]);
+    expect(clock.time.nextAt).toBeUndefined();
+    expect(sent).toHaveLength(1);
+  });
+
+  it('fails after a minute, and the next query is sent', () => {
+    const { clock, sent, questions, outcomes } = askedForBackup();
+
+    clock.pass(60_000);
+    questions.ask(list, () => undefined);
+
+    expect(outcomes).toMatchObject([{ failure: { code: 'CONNECTION', text: 'no answer within 60000 ms' } }]);
+    expect(sent.map(({ query }) => query.kind)).toEqual(['backup', 'list']);
+  });
+
+  it.each([0, 25_000])('fails within 10 s if all nodes are gone after %i ms', (goneAfterMs) => {
+    const { clock, connection, outcomes } = askedForBackup();
+
+    clock.pass(goneAfterMs);
+    connection.isConnected = false;
+    clock.pass(10_000);
+
+    expect(outcomes).toEqual([{ ok: false, failure: connection.failure }]);
+  });
 });
 
 it.each([

@@ -10,6 +10,7 @@ export type BacklogEvent =
   | 'closes behind a backlog'
   | 'connections that end with a backlog'
   | 'sessions beside an open one'
+  | 'lists that overtake a backup'
   | 'queries that wait for a slice';
 
 /** With these limits, two calls of a process are like a burst of thousands, and each list is like one of a huge table. */
@@ -42,12 +43,19 @@ export function countBacklogEvents(runtime: Runtime, count: (event: BacklogEvent
     if (runtime.backlog.requests > 0) count('heartbeats beside a backlog');
     beat(session, counter);
   };
-  runtime.query = (asked, done) =>
+  let openBackups = 0;
+  runtime.query = (asked, done) => {
+    if (asked.kind === 'backup') openBackups += 1;
+    const isBehindBackup = openBackups > 0;
     query(asked, (outcome) => {
-      if (asked.kind === 'list' && asked.limit > 0 && runtime.backlog.queries > 0)
+      if (asked.kind === 'backup') openBackups -= 1;
+      if (asked.kind === 'list' && asked.limit > 0 && runtime.backlog.queries > 0) {
         count('queries that wait for a slice');
+        if (isBehindBackup && openBackups > 0) count('lists that overtake a backup');
+      }
       done(outcome);
     });
+  };
 }
 
 /** Counts the sessions that a process opens although it has one, as it does during a long wait. It wraps the gateway in place. */

@@ -7,7 +7,7 @@ import type { NodeLimits } from '../options.ts';
 import type { Applier } from '../state/applier.ts';
 import { BackupPages } from '../state/backup-pages.ts';
 import type { LimitClock } from '../time-limits/limit-clock.ts';
-import { isExpensive, type QuerySlices } from './query-slices.ts';
+import { isExpensive, QuerySlices, type QuerySlicesDeps } from './query-slices.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
 interface QueriedReplica {
@@ -40,18 +40,26 @@ export class Queries {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #slices: QuerySlices;
+  /** Copying the table for a backup can take many seconds, so it has its own queue. Lists and later pages do not wait for it. */
+  readonly #copySlices: QuerySlices;
   readonly #limits: NodeLimits;
   readonly #open = new Set<PendingQuery>();
   /** Unanswered queries for which no read is under way, with the time from which on they can be read. */
   #waiting: { readonly asked: PendingQuery; readonly from: number }[] = [];
 
-  constructor(clock: Clock, timeoutMs: number, slices: QuerySlices, limits: NodeLimits) {
+  constructor(clock: Clock, timeoutMs: number, slices: QuerySlicesDeps, limits: NodeLimits) {
     this.events = new EventPolls(clock);
     this.#backups = new BackupPages(clock);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#slices = slices;
+    this.#slices = new QuerySlices(slices);
+    this.#copySlices = new QuerySlices(slices);
     this.#limits = limits;
+  }
+
+  /** How many expensive queries wait for their turn. */
+  get backlog(): number {
+    return this.#slices.backlog + this.#copySlices.backlog;
   }
 
   ask(query: TableQuery, done: (outcome: QueryOutcome) => void): void {
@@ -69,6 +77,7 @@ export class Queries {
   /** Starts all queries that are due, with one read for all linearizable ones. Call it within a turn. */
   flush(now: number, reads: ReadBarriers, replica: QueriedReplica): void {
     this.#slices.advance();
+    this.#copySlices.advance();
     if (this.#waiting.length > 0) this.#flushDue(now, reads, replica);
   }
 
@@ -80,7 +89,8 @@ export class Queries {
       if (!isExpensive(asked.query)) return this.#answer(asked, replica);
       // The time limit is for the quorum, which has done its part.
       asked.timer.cancel();
-      if (this.#open.has(asked)) this.#slices.add(this.#answerInSteps(asked, replica));
+      const slices = beginsBackup(asked.query) ? this.#copySlices : this.#slices;
+      if (this.#open.has(asked)) slices.add(this.#answerInSteps(asked, replica));
     };
     const linearizable: PendingQuery[] = [];
     for (const { asked } of due) {
@@ -97,7 +107,7 @@ export class Queries {
 
   *#answerInSteps(asked: PendingQuery, replica: QueriedReplica): Steps<void> {
     const { query } = asked;
-    if (query.kind === 'backup' && query.from === 0 && !replica.isSealed) {
+    if (beginsBackup(query) && !replica.isSealed) {
       if (isBehind(query, replica.applier.table)) return this.#settle(asked, behind);
       yield* this.#backups.take(query.backup, replica.applier, this.#limits.factsPerStep);
     }
@@ -131,6 +141,7 @@ export class Queries {
     this.events.close(outcome);
     this.#backups.close();
     this.#slices.close();
+    this.#copySlices.close();
   }
 
   #settle(asked: PendingQuery, outcome: QueryOutcome): void {
@@ -139,6 +150,9 @@ export class Queries {
     asked.done(outcome);
   }
 }
+
+const beginsBackup = (query: Query): query is Query & { readonly kind: 'backup'; readonly from: 0 } =>
+  query.kind === 'backup' && query.from === 0;
 
 const tooLate: QueryOutcome = {
   ok: false,

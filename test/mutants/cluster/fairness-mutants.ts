@@ -105,8 +105,8 @@ export const fairnessMutants: readonly Mutant[] = [
     id: 'slice-wait-times-out',
     guard: 'a query does not time out while it waits for its turn',
     in: 'Queries',
-    find: '      asked.timer.cancel();\n      if (this.#open.has(asked))',
-    plant: '      if (this.#open.has(asked))',
+    find: '      asked.timer.cancel();\n      const slices',
+    plant: '      const slices',
     killer: bursts,
   },
 ];
