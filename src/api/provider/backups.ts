@@ -154,7 +154,9 @@ export class BackupReader {
     for (let last = first; last.hasMore; from += last.facts.length) {
       // Further pages show the table at the time of the first, so a quorum has nothing to confirm.
       const next = await ask(from, 'local');
-      if (next === undefined) return undefined;
+      // The client asks node A for the first page, moves to B, gets it there, and returns to A. A has made a copy too, but at
+      // another log position, so its pages would skip or repeat facts.
+      if (next?.index !== first.index || next.term !== first.term) return undefined;
       pages.push(next);
       last = next;
     }

@@ -87,6 +87,14 @@ export const backupMutants: readonly Mutant[] = [
     killer: nodes,
   },
   {
+    id: 'pages-of-two-copies',
+    guard: 'all pages of a backup are from one log position',
+    in: 'BackupReader',
+    find: 'next?.index !== first.index ||',
+    plant: 'next === undefined ||',
+    killer: { tests: ['test/backup/changing-nodes.test.ts'] },
+  },
+  {
     id: 'hash-not-compared',
     guard: 'an edited backup is refused',
     in: 'BackupReader',
