@@ -255,6 +255,13 @@ export class TableReader {
     return record === undefined ? nowhere : waitsOfRequest(record);
   }
 
+  /** The name of the lock of each waiter, with repeats. The table may change between two of them. */
+  *awaitedNames(): Generator<string, void> {
+    for (const { waiters } of this.#state.sessions.values()) {
+      for (const record of waiters.values()) for (const { lock } of record.details?.group ?? [record]) yield lock.name;
+    }
+  }
+
   /** The position of a waiting request in the longest of its queues, where 1 is the next. Null if it does not wait. */
   positionOf(id: SessionId, sequence: Sequence): number | null {
     const record = this.#state.sessions.get(id)?.waiters.get(sequence);

@@ -42,6 +42,8 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   #isCaughtUp = false;
   /** The running limits that a new leader has yet to read. Until it has, only reading adds to the schedule, which keeps that in order. */
   #unread: Iterator<Readonly<TimeLimit>> | undefined;
+  /** The waiters are read beside the limits, so that a lease with a waiter does not end late behind all the others. */
+  #unreadWaiters: Iterator<string> | undefined;
   /** Whether the last step has left expired leases. */
   #isBehind = false;
   /** Each limit that starts makes the next step larger, so that the steps keep up with any rate of calls. */
@@ -56,6 +58,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
     this.#deps.limitClock().watch(this);
     this.#isCaughtUp = true;
     this.#unread = this.#deps.table().timeLimits.running[Symbol.iterator]();
+    this.#unreadWaiters = this.#deps.table().views.awaitedNames();
     this.#read(this.#deps.timeLimitsPerRead);
   }
 
@@ -91,10 +94,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   onEvent(event: TableEvent): void {
     if (event.kind !== 'answered' || event.answer.kind !== 'queued') return;
     const { views } = this.#deps.table();
-    for (const { name } of views.waitsAt(event.session, event.sequence)) {
-      const lease = views.leaseAt(name);
-      if (lease !== undefined && !this.#ending.has(lease)) this.#enqueue(lease);
-    }
+    for (const { name } of views.waitsAt(event.session, event.sequence)) this.#enqueueLeaseAt(name);
   }
 
   /** Call it before these commands are proposed. It ends the expired leases that they name, ahead of them in the log. */
@@ -174,7 +174,24 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
         if (!this.#ending.has(next.value)) this.#enqueue(next.value);
       }
     }
-    if (this.#unread !== undefined) this.#deps.wake();
+    if (this.#unread === undefined) this.#unreadWaiters = undefined;
+    else {
+      this.#readWaiters(count);
+      this.#deps.wake();
+    }
+  }
+
+  #readWaiters(count: number): void {
+    for (let left = count; left > 0 && this.#unreadWaiters !== undefined; left -= 1) {
+      const next = this.#unreadWaiters.next();
+      if (next.done === true) this.#unreadWaiters = undefined;
+      else this.#enqueueLeaseAt(next.value);
+    }
+  }
+
+  #enqueueLeaseAt(name: string): void {
+    const lease = this.#deps.table().views.leaseAt(name);
+    if (lease !== undefined && !this.#ending.has(lease)) this.#enqueue(lease);
   }
 
   #endDue(now: number): void {

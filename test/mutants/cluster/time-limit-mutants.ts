@@ -21,6 +21,14 @@ export const timeLimitMutants: readonly Mutant[] = [
     killer,
   },
   {
+    id: 'awaited-lease-read-last',
+    guard: 'a new leader first reads the leases that have waiters',
+    in: 'LimitDeadlines',
+    find: 'this.#readWaiters(count);',
+    plant: '',
+    killer,
+  },
+  {
     id: 'time-limit-measured-from-an-old-checkpoint',
     guard: 'the periods of time records do not overlap',
     in: 'LimitClock',

@@ -465,6 +465,23 @@ describe('many leases', () => {
     expect(leader.proposed[0]?.command).toMatchObject({ kind: 'overdue', name: '31' });
   });
 
+  it.each([
+    [-1, 0],
+    [0, 20],
+  ])('are read first by a new leader if they have waiters: %i ms after they are due, %i end', (ms, count) => {
+    const leader = withLeases(200);
+    const names = Array.from({ length: 20 }, (_, at) => `${180 + at}`);
+    for (const name of names) leader.ask({ kind: 'acquire', name, mode: 'X', waits: true });
+    leader.stepDown();
+    leader.now = dueAt + ms;
+    leader.elect();
+
+    leader.flush();
+    leader.commit();
+
+    expect(names.filter((name) => !leader.harness.table.views.hasWaiters(name))).toHaveLength(count);
+  });
+
   it('end faster than new ones are taken', () => {
     const leader = withLeases(120);
     leader.sweepAt(dueAt);
@@ -516,5 +533,41 @@ describe('many leases', () => {
     );
 
     expect(endedForCallers).toBeGreaterThan(50);
+  });
+
+  it('go to their waiters exactly when they are due, however far a new leader has read', () => {
+    const step = fc.oneof(fc.nat(9), fc.constantFrom('sweep', 'flush', 'refuse', 'elect'));
+    let grantsAfterElections = 0;
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 12, maxLength: 16 }), (steps) => {
+        const leader = withLeases(200);
+        const { views } = leader.harness.table;
+        const names = new Set<string>();
+        let inherited = 0;
+        for (const each of steps) {
+          if (each === 'elect') {
+            leader.stepDown();
+            leader.proposed.length = 0;
+            inherited = names.size;
+          }
+          if (each === 'refuse') for (const { refused } of leader.proposed.splice(0)) refused();
+          else if (each === 'sweep') leader.sweepAt(dueAt - 1);
+          else if (typeof each === 'string') leader[each]();
+          else {
+            names.add(`${20 * each}`);
+            leader.ask({ kind: 'acquire', name: `${20 * each}`, mode: 'X', waits: true });
+          }
+        }
+        const leased = [dueAt - 1, dueAt].map((at) => {
+          leader.sweepAt(at);
+          leader.commit();
+          return [...names].filter((name) => views.leaseAt(name) !== undefined).length;
+        });
+        expect(leased).toEqual([names.size, 0]);
+        grantsAfterElections += inherited;
+      }),
+    );
+
+    expect(grantsAfterElections).toBeGreaterThan(50);
   });
 });
