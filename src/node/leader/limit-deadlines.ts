@@ -42,7 +42,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
   #isCaughtUp = false;
   /** The running limits that a new leader has yet to read. Until it has, only reading adds to the schedule, which keeps that in order. */
   #unread: Iterator<Readonly<TimeLimit>> | undefined;
-  /** The waiters are read beside the limits, so that a lease with a waiter does not end late behind all the others. */
+  /** Waiters are usually far fewer than limits. Reading both at the same pace finds the leases that have waiters early. */
   #unreadWaiters: Iterator<string> | undefined;
   /** Whether the last step has left expired leases. */
   #isBehind = false;

@@ -482,6 +482,19 @@ describe('many leases', () => {
     expect(names.filter((name) => !leader.harness.table.views.hasWaiters(name))).toHaveLength(count);
   });
 
+  it('are read first for each part of a request of another session', () => {
+    const leader = withLeases(200);
+    const parts = ['198', '199'].map((name) => ({ name, mode: 'X', permits: 1, limit: 0 }) as const);
+    const header = { session: leader.harness.open(2), sequence: 1, mark: 0 };
+    leader.harness.apply({ ...header, kind: 'acquire-all', parts, waits: true, owner: undefined, reenters: false });
+    leader.stepDown();
+    leader.elect();
+
+    leader.sweepAt(dueAt);
+
+    expect(leader.proposed.slice(0, 2)).toMatchObject(parts.map(({ name }) => ({ command: { name } })));
+  });
+
   it('end faster than new ones are taken', () => {
     const leader = withLeases(120);
     leader.sweepAt(dueAt);
@@ -535,7 +548,7 @@ describe('many leases', () => {
     expect(endedForCallers).toBeGreaterThan(50);
   });
 
-  it('go to their waiters exactly when they are due, however far a new leader has read', () => {
+  it('go to a few waiters exactly when they are due, however many limits a new leader has yet to read', () => {
     const step = fc.oneof(fc.nat(9), fc.constantFrom('sweep', 'flush', 'refuse', 'elect'));
     let grantsAfterElections = 0;
     fc.assert(
