@@ -104,6 +104,7 @@ export const rareEvents: readonly string[] = [
   'extended holds that met a change of members',
   'extended holds that met the loss of all disks',
   'extensions by workers',
+  'lists that overtake a backup',
   'outages of all clients',
   'slowdowns of all disks',
   'stalls of over a TTL',
