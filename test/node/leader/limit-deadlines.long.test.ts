@@ -540,9 +540,12 @@ describe('many leases', () => {
           }
         }
         for (let turn = 0; turn < 20; turn += 1) leader.flush();
-        leader.run(2_000);
+        // Every lease is due within `dueAt`. From then on, each sweep of 100 ms ends one step of them.
+        leader.run(dueAt + 100 * Math.ceil(leader.running / timeLimitsPerStep));
         expect(leader.running).toBe(0);
       }),
+      // The slowest case: no lease is due yet, and only the sweeps end them.
+      { examples: [[['elect']]] },
     );
 
     expect(endedForCallers).toBeGreaterThan(50);
