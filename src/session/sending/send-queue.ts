@@ -45,11 +45,11 @@ interface Waiting<Session> extends Linked<Waiting<Session>> {
   readonly request: Outgoing<Session>;
   readonly since: number;
   /** Undefined once it has too little time left to be sent. */
-  line: PriorityClass<Session> | undefined;
+  priorityClass: PriorityClass<Session> | undefined;
   position: Position<Waiting<Session>>;
 }
 
-/** The requests of one priority, which wait in one line and share a window. */
+/** The requests of one priority, which wait in one queue and share a window. */
 interface PriorityClass<Session> {
   readonly waiting: LinkedQueue<Waiting<Session>>;
   readonly window: RequestWindow;
@@ -78,7 +78,7 @@ const probeAfterMs = 1_000;
  *
  * Each priority has a queue, with an adaptive concurrency limit (`RequestWindow`) and adaptive LIFO (`nextIn`). When it is a
  * request's turn, those that it must not overtake leave first, and take room in its window. So work that has begun waits in a
- * further line while it depends on a request of another priority. Clean-up waits only there, and takes no room itself.
+ * further queue while it depends on a request of another priority. Clean-up waits only there, and takes no room itself.
  */
 export class SendQueue<Session> {
   readonly times: AnswerTimes = new AnswerTimes();
@@ -87,7 +87,7 @@ export class SendQueue<Session> {
   readonly #dependent: PriorityClass<Session>;
   readonly #writes: PriorityClass<Session>;
   readonly #work: PriorityClass<Session>;
-  readonly #lines: readonly PriorityClass<Session>[];
+  readonly #classes: readonly PriorityClass<Session>[];
   /** Clean-up that has nothing ahead of it any more. */
   readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
@@ -99,16 +99,16 @@ export class SendQueue<Session> {
 
   constructor(deps: SendQueueDeps<Session>) {
     this.#deps = deps;
-    const emptyLine = (): PriorityClass<Session> => ({
+    const emptyClass = (): PriorityClass<Session> => ({
       waiting: new LinkedQueue(),
       window: new RequestWindow(this.times, deps),
       patienceMs: undefined,
     });
-    this.#urgent = emptyLine();
-    this.#dependent = emptyLine();
-    this.#writes = emptyLine();
-    this.#work = emptyLine();
-    this.#lines = [this.#urgent, this.#dependent, this.#writes, this.#work];
+    this.#urgent = emptyClass();
+    this.#dependent = emptyClass();
+    this.#writes = emptyClass();
+    this.#work = emptyClass();
+    this.#classes = [this.#urgent, this.#dependent, this.#writes, this.#work];
     deps.gateway.watchRoute?.(() => {
       this.times.rerouted(deps.clock.now());
       this.wake();
@@ -142,18 +142,18 @@ export class SendQueue<Session> {
     const now = clock.now();
     const since = this.#all.get(request)?.since ?? now;
     const isOutage =
-      this.times.reroutedAt > since || this.#lines.some(({ window }) => window.wasMostlySilent(since, now));
+      this.times.reroutedAt > since || this.#classes.some(({ window }) => window.wasMostlySilent(since, now));
     return isOutage ? noAnswer : backlog;
   }
 
   /** Sends the request now or in its turn. `session`: the open one that it would use now, if there is one. */
   add(request: Outgoing<Session>, session: Session | undefined): void {
     const now = this.#deps.clock.now();
-    const line = this.#lineOf(request);
-    if (line.waiting.length === 0) line.window.restart(now);
-    if (session !== undefined && this.#mayLeave(request, line, now)) {
+    const priorityClass = this.#classOf(request);
+    if (priorityClass.waiting.length === 0) priorityClass.window.restart(now);
+    if (session !== undefined && this.#mayLeave(request, priorityClass, now)) {
       this.#leftAtOnce();
-      return this.#send(request, session, line, now, now);
+      return this.#send(request, session, priorityClass, now, now);
     }
     const waiting = this.#enqueue(request, 'push');
     if (this.#mayBlock) this.#beforeBlock(waiting, session);
@@ -185,7 +185,7 @@ export class SendQueue<Session> {
     const { inFlight } = request;
     const since = (inFlight ?? this.#all.get(request))?.since;
     const now = this.#deps.clock.now();
-    if (since !== undefined) notePatience(this.#lineOf(request), now - since);
+    if (since !== undefined) notePatience(this.#classOf(request), now - since);
     if (inFlight === undefined) this.remove(request);
     else inFlight.window.givenUp(inFlight.unanswered, now - inFlight.since, now);
   }
@@ -206,8 +206,8 @@ export class SendQueue<Session> {
   flush(sessionFor: SendQueueDeps<Session>['sessionFor']): void {
     for (const request of this.#requests) {
       const session = asksForHold(request.body) ? undefined : (request.session ?? sessionFor(request));
-      // One that has left its line may have been overtaken.
-      if (session === undefined || this.#all.get(request)?.line === undefined) continue;
+      // One that has left its queue may have been overtaken.
+      if (session === undefined || this.#all.get(request)?.priorityClass === undefined) continue;
       this.remove(request);
       request.begin(session);
     }
@@ -244,8 +244,8 @@ export class SendQueue<Session> {
     if (this.#all.size === 0) return;
     const now = this.#deps.clock.now();
     this.#deps.changes.defer(() => {
-      for (const line of this.#lines) {
-        if (line.window.shortestWaitMs(now) >= probeAfterMs) this.#advance(line, true);
+      for (const priorityClass of this.#classes) {
+        if (priorityClass.window.shortestWaitMs(now) >= probeAfterMs) this.#advance(priorityClass, true);
       }
     });
     this.wake();
@@ -264,7 +264,7 @@ export class SendQueue<Session> {
   /** Sends the requests whose turn it is. */
   sendDue(): void {
     do this.#sendFreed();
-    while (this.#lines.some((line) => this.#advance(line)));
+    while (this.#classes.some((priorityClass) => this.#advance(priorityClass)));
   }
 
   #sendFreed(): void {
@@ -275,7 +275,7 @@ export class SendQueue<Session> {
     }
   }
 
-  #lineOf({ isCleanUp, body }: Outgoing<Session>): PriorityClass<Session> {
+  #classOf({ isCleanUp, body }: Outgoing<Session>): PriorityClass<Session> {
     if (isCleanUp === true) return this.#dependent;
     const priority = priorityOf(body);
     if (priority === 'new-work') return this.#work;
@@ -283,26 +283,29 @@ export class SendQueue<Session> {
   }
 
   #enqueue(request: Outgoing<Session>, how: 'push' | 'unshift'): Waiting<Session> {
-    const [line, since] = [this.#lineOf(request), this.#deps.clock.now()];
+    const [priorityClass, since] = [this.#classOf(request), this.#deps.clock.now()];
     const waiting: Waiting<Session> = {
       request,
       since,
-      line,
+      priorityClass,
       position: noPosition,
       ahead: undefined,
       behind: undefined,
     };
     waiting.position = this.#order.add(waiting, request, how);
-    waiting.line = line !== this.#work && this.#order.firstFor(waiting).line !== line ? this.#dependent : line;
-    waiting.line.waiting[how](waiting);
+    waiting.priorityClass =
+      priorityClass !== this.#work && this.#order.firstFor(waiting).priorityClass !== priorityClass
+        ? this.#dependent
+        : priorityClass;
+    waiting.priorityClass.waiting[how](waiting);
     this.#all.set(request, waiting);
     return waiting;
   }
 
-  #mayLeave(request: Outgoing<Session>, line: PriorityClass<Session>, now: number): boolean {
-    if (line.waiting.length > 0 || this.isAnyAhead(request)) return false;
+  #mayLeave(request: Outgoing<Session>, priorityClass: PriorityClass<Session>, now: number): boolean {
+    if (priorityClass.waiting.length > 0 || this.isAnyAhead(request)) return false;
     if (this.#deps.gateway.route === 'down') return false;
-    return this.#isTurnOpen || this.#hasRoom(line, now);
+    return this.#isTurnOpen || this.#hasRoom(priorityClass, now);
   }
 
   /** A leader with a full disk leaves requests unanswered that need space. They must not keep others from it. */
@@ -312,52 +315,55 @@ export class SendQueue<Session> {
   }
 
   /** Takes one request out of the queue, if it is time for that. Returns whether it did. */
-  #advance(line: PriorityClass<Session>, isProbe = false): boolean {
-    if (line.waiting.length === 0) return false;
+  #advance(priorityClass: PriorityClass<Session>, isProbe = false): boolean {
+    if (priorityClass.waiting.length === 0) return false;
     const now = this.#deps.clock.now();
-    if (!(this.#hasRoom(line, now) || isProbe) || this.#deps.gateway.route === 'down') return false;
-    const turn = nextIn(line, now);
+    if (!(this.#hasRoom(priorityClass, now) || isProbe) || this.#deps.gateway.route === 'down') return false;
+    const turn = nextIn(priorityClass, now);
     if (turn === undefined) return false;
     const next = this.#order.firstFor(turn);
     const { request } = next;
     const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
     const patienceMs = now + leftMs - next.since;
-    const displacesNewer = next !== turn && line.patienceMs !== undefined && line.waiting.length > line.window.room;
+    const displacesNewer =
+      next !== turn &&
+      priorityClass.patienceMs !== undefined &&
+      priorityClass.waiting.length > priorityClass.window.room;
     // After a stall, the window soon has room for the newer ones too.
-    const yields = displacesNewer && !line.window.wasMostlySilent(next.since, now);
-    if (leftMs < line.window.neededMs(yields ? patienceMs : 0)) {
-      this.#leaveLine(next);
-      notePatience(this.#lineOf(request), patienceMs);
+    const yields = displacesNewer && !priorityClass.window.wasMostlySilent(next.since, now);
+    if (leftMs < priorityClass.window.neededMs(yields ? patienceMs : 0)) {
+      this.#leaveClass(next);
+      notePatience(this.#classOf(request), patienceMs);
       return true;
     }
     // While a queue grows, the typical latency lags behind.
-    if (!isProbe && line.window.longestWaitMs(now) > (turn.request.deadline ?? Number.POSITIVE_INFINITY) - now)
+    if (!isProbe && priorityClass.window.longestWaitMs(now) > (turn.request.deadline ?? Number.POSITIVE_INFINITY) - now)
       return false;
     const session = request.session ?? this.#deps.sessionFor(request) ?? turn.request.session;
     // The search for a session can end one, and the requests with it.
-    if (next.line === undefined || turn.line === undefined) return true;
+    if (next.priorityClass === undefined || turn.priorityClass === undefined) return true;
     if (session === undefined) return false;
-    // A request with many others ahead of it takes turns with the rest of its line.
-    if (line !== this.#work && next !== turn) moveToEnd(turn, line);
+    // A request with many others ahead of it takes turns with the rest of its class.
+    if (priorityClass !== this.#work && next !== turn) moveToEnd(turn, priorityClass);
     this.#takeOut(next);
-    this.#send(request, session, line, next.since, now);
+    this.#send(request, session, priorityClass, next.since, now);
     return true;
   }
 
   #takeOut(waiting: Waiting<Session>): void {
-    this.#leaveLine(waiting);
+    this.#leaveClass(waiting);
     this.#freed.delete(waiting);
     this.#all.delete(waiting.request);
     if (this.#all.size === 0) this.#deps.changes.defer(this.#deps.emptied);
   }
 
-  #leaveLine(waiting: Waiting<Session>): void {
-    if (waiting.line === undefined) return;
+  #leaveClass(waiting: Waiting<Session>): void {
+    if (waiting.priorityClass === undefined) return;
     leave(waiting);
     for (const next of this.#order.remove(waiting)) {
-      if (next.line !== this.#dependent || this.#order.firstFor(next) !== next) continue;
+      if (next.priorityClass !== this.#dependent || this.#order.firstFor(next) !== next) continue;
       if (next.request.isCleanUp === true) this.#freed.add(next);
-      else moveToEnd(next, this.#lineOf(next.request));
+      else moveToEnd(next, this.#classOf(next.request));
     }
   }
 
@@ -397,11 +403,11 @@ export class SendQueue<Session> {
     if (!mustLeave || session === undefined) {
       return this.#deps.changes.defer(() => this.#deps.gateway.inbox?.deliver());
     }
-    while (waiting.line !== undefined) {
+    while (waiting.priorityClass !== undefined) {
       const first = this.#order.firstFor(waiting);
       const { request } = first;
       const own = request.session ?? this.#deps.sessionFor(request) ?? session;
-      if (first.line === undefined || waiting.line === undefined) continue;
+      if (first.priorityClass === undefined || waiting.priorityClass === undefined) continue;
       this.remove(request);
       request.begin(own);
     }
@@ -409,28 +415,28 @@ export class SendQueue<Session> {
 }
 
 /**
- * The oldest request goes first. But once a caller has given up, the line is longer than callers wait, and the oldest is the
+ * The oldest request goes first. But once a caller has given up, the queue is longer than callers wait, and the oldest is the
  * next to give up. The newest then goes first, unless the oldest has proved to be far more patient.
  */
 function nextIn<S>({ waiting: { head, tail }, patienceMs }: PriorityClass<S>, now: number): Waiting<S> | undefined {
   return head === undefined || patienceMs === undefined || now - head.since >= 2 * patienceMs ? head : tail;
 }
 
-function notePatience<S>(line: PriorityClass<S>, waitedMs: number): void {
-  if (line.waiting.length > 0) line.patienceMs = Math.max(line.patienceMs ?? 0, waitedMs);
+function notePatience<S>(priorityClass: PriorityClass<S>, waitedMs: number): void {
+  if (priorityClass.waiting.length > 0) priorityClass.patienceMs = Math.max(priorityClass.patienceMs ?? 0, waitedMs);
 }
 
 function leave<S>(waiting: Waiting<S>): void {
-  const { line } = waiting;
-  line?.waiting.remove(waiting);
-  if (line?.waiting.length === 0) line.patienceMs = undefined;
-  waiting.line = undefined;
+  const { priorityClass } = waiting;
+  priorityClass?.waiting.remove(waiting);
+  if (priorityClass?.waiting.length === 0) priorityClass.patienceMs = undefined;
+  waiting.priorityClass = undefined;
 }
 
-function moveToEnd<S>(waiting: Waiting<S>, line: PriorityClass<S>): void {
+function moveToEnd<S>(waiting: Waiting<S>, priorityClass: PriorityClass<S>): void {
   leave(waiting);
-  waiting.line = line;
-  line.waiting.push(waiting);
+  waiting.priorityClass = priorityClass;
+  priorityClass.waiting.push(waiting);
 }
 
 const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
