@@ -389,7 +389,7 @@ export class Leader implements RoleState {
 
   /**
    * Whether the learner can vote without delaying commits: recent contact, replicating, and at most one append behind. It
-   * also needs the newest configuration, because without its admission it could conclude that it is no member.
+   * also needs the newest configuration, because without its admission it could conclude that it is not a member.
    */
   #mayVote(id: MemberId): boolean {
     const { now, options, commit, membership } = this.#state;

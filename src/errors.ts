@@ -106,7 +106,8 @@ export interface TimeoutErrorInit extends LockErrorInit {
 }
 
 /**
- * The time limit of a call has passed. `cause` is set if the cluster did not answer; without it, the lock was busy.
+ * The time limit of a call has passed. `cause` is set if the cluster did not answer, or if the request never left
+ * this process. If there is no `cause`, the lock was busy.
  *
  * @example
  * ```ts
@@ -277,7 +278,7 @@ export class SessionExpiredError extends LockError {
 }
 
 /**
- * A limit on holds, waiters, sessions or locks is reached. The message names the limit.
+ * A limit has been reached, such as that on holds, waiters, sessions, locks, leases or registers. The message names the limit.
  *
  * @example
  * ```ts
@@ -517,8 +518,8 @@ export class EventsLostError extends LockError {
 }
 
 /**
- * The call needs a feature that some nodes do not know yet, because they run an earlier version. The message names
- * them. Upgrade and start all nodes, then retry.
+ * The call needs a feature that the cluster cannot use yet: a node runs an earlier version or is not connected, or the feature
+ * level is frozen. The message says which. Upgrade and start all nodes, or raise the level, and then retry.
  *
  * @example
  * ```ts

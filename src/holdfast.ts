@@ -70,9 +70,9 @@ export class HoldfastNode extends Provider {
   }
 
   /**
-   * Resolves with the reason if the node stops by itself: its disk failed, an internal check failed, its thread
-   * ended, or a newer process of this node has started. From then on every call rejects with this reason. The process keeps running. The promise
-   * stays pending otherwise, and never rejects.
+   * Resolves with the reason if the node stops by itself: its disk failed, its data directory was deleted or replaced, an
+   * internal check failed, its thread ended, or a newer process of this node has started. From then on every call rejects
+   * with this reason. The process keeps running. The promise stays pending otherwise, and never rejects.
    *
    * @example
    * ```ts
@@ -187,8 +187,8 @@ async function openHost(mode: Mode, plan: HostPlan, listener: HostListener): Pro
  */
 export const Holdfast: {
   /**
-   * Opens the node of a data directory for all processes of this machine that call this with the same options. One of
-   * them hosts the node, and another takes over when it ends.
+   * Opens the node of a data directory for all processes of this machine that call `open` with the same options. One of
+   * them hosts the node, and another takes over when that process exits.
    *
    * @example
    * ```ts
@@ -215,7 +215,8 @@ export const Holdfast: {
    */
   open(options: HoldfastOptions): Promise<HoldfastNode>;
   /**
-   * Opens a process that joins by itself. Resolves when a node serves it, in this process or in another one.
+   * Joins a fleet, which decides whether this process hosts a node. Resolves when a node, here or in another process,
+   * serves this process.
    *
    * @example
    * ```ts
@@ -237,7 +238,7 @@ export const Holdfast: {
    * Opens an embedded node or a process that joins by itself, for options that decide this at run time, such as those of
    * `optionsFromEnv`. Narrow the result with `instanceof` for the calls that only one of them has.
    *
-   * @throws Rejects as the form that the options select.
+   * @throws Rejects like the overload that the options select.
    */
   open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode | FleetProvider>;
   /**

@@ -241,7 +241,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Sets the time of day of a host forward by `ms` milliseconds, or back if `ms` is negative. Its timers are not affected.
+   * Moves the time of day of a host forward by `ms` milliseconds, or back if `ms` is negative. Its timers are not affected.
    * A jump forward by more than the session margin puts the host's locks in doubt until its next heartbeat is
    * acknowledged, and ends those with `maxHold`. Throws a RangeError unless `ms` is within ten years.
    */

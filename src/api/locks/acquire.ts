@@ -314,7 +314,7 @@ function givenUpError(
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     // Without a cause, the error would say that the lock was busy.
     const cause = outage ?? unsent ?? (isUnanswered ? unanswered : undefined);
-    return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, cause, account);
+    return timeoutError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
   }
   const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage ?? unsent);
   return new CancelledError(text, { outcome, cause: why.reason });

@@ -90,10 +90,10 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * @throws Synchronously: {@link InvalidNameError} for an invalid key.
    * @throws Rejects with a TypeError or RangeError for other invalid arguments.
    * @throws Rejects with {@link UpgradePendingError}, before `work` runs, if the cluster cannot reach feature level 5.
-   * @throws Rejects like {@link DistributedLock.acquire} while it waits, and with `shareErrors` with the error of a caller
-   * of the same node or client whose work ran.
-   * @throws Rejects, if its own `work` ran, with what that throws, with {@link LockLostError}, with a TypeError for a
-   * result that is not JSON, and with {@link LimitExceededError} for one that is too large.
+   * @throws Rejects like {@link DistributedLock.acquire} while it waits. With `shareErrors`, it also rejects with the
+   * error from the `work` of another caller of the same node or client.
+   * @throws Rejects, if this caller's own `work` ran, with the error that `work` throws, with {@link LockLostError}, with a
+   * TypeError if the result is not JSON, or with {@link LimitExceededError} if the result is too large.
    */
   singleFlight<T>(
     key: string,
@@ -136,9 +136,9 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   metrics(format?: MetricsFormat): string;
 
   /**
-   * Returns the lines of a backup: the counters, registers, limits of semaphores, sticky holds and the policy for
-   * members. It contains secrets. All lines show one moment, which is not before the call. Sessions and their locks are
-   * not in it, because they end with the cluster. See docs/backup.md.
+   * Returns the lines of a backup: the counters, registers, limits of semaphores, sticky holds, leases and the policy for
+   * members. A backup contains secrets. All its lines show the same moment, no earlier than the call. Sessions and their
+   * locks are left out, because they end with the cluster. See docs/backup.md.
    *
    * @example
    * ```ts

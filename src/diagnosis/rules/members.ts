@@ -125,7 +125,7 @@ const replaceDisk = (state: ClusterState): string =>
     ? 'the other voters have all data, so replace this node: see "A disk is lost" in docs/backup.md'
     : 'keep its disk until a majority of the voters is seen to work without it. If there can be none, see docs/backup.md';
 
-/** That is no fault of the cluster, but nothing else can be checked of this node. */
+/** That is not the cluster's fault, but nothing else can be checked of this node. */
 function outOfReach({ id, silence, witness }: MemberState): Finding | undefined {
   if (silence === undefined || silence.cause === 'expired') return undefined;
   const evidence = witness === undefined ? 'leads' : `runs and ${witness} reaches it`;

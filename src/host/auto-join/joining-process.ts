@@ -205,7 +205,7 @@ export class JoiningProcess {
     });
   }
 
-  /** A member that is no founder may never come back under the same name, so it leaves the cluster first. */
+  /** A member that is not a founder may never come back under the same name, so it leaves the cluster first. */
   #leaveAndClose(leftMs: number, done: () => void): void {
     const { clock, connection, logger, isFounder, nodeId } = this.#deps;
     // Data that this process could not open may belong to another process with its name, whose node must stay.

@@ -58,7 +58,7 @@ export class ReturnWait {
   #servesAll: boolean;
   /** Since when this node has known leaders without a long break. */
   #led: { readonly since: number } | undefined;
-  /** When this node last knew a leader. For one that is no founder, a break can also begin with its start. */
+  /** When this node last knew a leader. For one that is not a founder, a break can also begin with its start. */
   #ledAt: Moment | undefined;
   #isRaising = false;
   /** The members whose answers are awaited. */

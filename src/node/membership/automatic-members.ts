@@ -86,7 +86,7 @@ export class AutomaticMembers implements Duty {
     this.#places.delete(nodeId);
   }
 
-  /** A member that is not connected keeps the feature level from rising, and a standby that is no founder may never return. */
+  /** A member that is not connected keeps the feature level from rising, and a standby that is not a founder may never return. */
   levelNeeded(level: number, now: number): void {
     if (this.#levelled.membersInWayOf(level).length > 0) this.#needed = { level, at: now };
   }

@@ -128,7 +128,7 @@ export class LeaveRequests implements Duty {
   }
 
   /**
-   * Silent voters that are no founders lose their votes in the same change. If they stayed, it could need every other voter, and
+   * Silent voters that are not founders lose their votes in the same change. If they stayed, it could need every other voter, and
    * would never end if a founder stopped at the same time.
    */
   #stepTo(

@@ -21,7 +21,7 @@ export function silentOthersIn(members: readonly Member[], deps: MembershipDeps,
 }
 
 /**
- * Passes the votes of silent voters that are no founders to these standbys. If those are too few, the fleet shrinks as far as it
+ * Passes the votes of silent voters that are not founders to these standbys. If those are too few, the fleet shrinks as far as it
  * may by itself. Only silent voters go, so those that answer stay a majority.
  */
 export function withoutSilentOthers(

@@ -125,7 +125,7 @@ export class VoterKeeper implements Duty {
   }
 
   /**
-   * Silent voters that are no founders must not make a fleet weaker than its founders alone. If the next stop would end the
+   * Silent voters that are not founders must not make a fleet weaker than its founders alone. If the next stop would end the
    * majority, or a voter is about to stop, they all lose their votes in one change.
    */
   *#withoutSilentOthers(view: View, standbys: readonly Member[]): Generator<Plan> {

@@ -6,7 +6,7 @@ import type { PeerRegistry } from './peer-registry.ts';
 
 interface OneWayPeersDeps {
   readonly members: Pick<PeerRegistry, 'self' | 'introductionOf'>;
-  /** Undefined while this node is no member. */
+  /** Undefined while this node is not a member. */
   readonly configuration: () => Configuration | undefined;
   readonly electionTimeoutMs: number;
   readonly logger: Logger;

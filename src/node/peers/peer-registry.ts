@@ -398,7 +398,7 @@ export class PeerRegistry {
   }
 
   /**
-   * Whether this node can tell that a peer is no member, given the index of the peer's newest configuration. That needs a
+   * Whether this node can tell that a peer is not a member, given the index of the peer's newest configuration. That needs a
    * committed configuration, and the committed log up to that index: the peer's entry there is then old, or was lost.
    */
   #canJudge(configIndex: LogIndex): boolean {

@@ -17,7 +17,7 @@ import { InboundStream } from './inbound-stream.ts';
 import { answerSearches, type Origin } from './origin-search.ts';
 
 export interface PeerStreamsDeps {
-  /** The hosts where the cluster knows this node. Empty if it is no member. */
+  /** The hosts where the cluster knows this node. Empty if it is not a member. */
   hostsOf(nodeId: string): readonly string[];
   /** The control stream of a peer was accepted. */
   arrived(hello: Hello): void;

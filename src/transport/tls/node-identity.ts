@@ -4,7 +4,7 @@ import { isValidFor, matchesPattern, namesOf, shownNames } from './certificate-n
 /** What the other side of a connection says of itself, and what is known of that node. */
 export interface NodeClaim {
   readonly nodeId: string;
-  /** The hosts of its addresses in the configuration. Empty for a node that is no member. */
+  /** The hosts of its addresses in the configuration. Empty for a node that is not a member. */
   readonly hosts: readonly string[];
 }
 
