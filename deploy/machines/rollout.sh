@@ -19,7 +19,7 @@ ops() { npx holdfast "$@" --endpoints "$(endpoint a),$(endpoint b),$(endpoint c)
 # Whether the node of a replica is ready. A second argument is passed on to "holdfast health".
 health() { remote "$1" "set -ae; cd /opt/shop/current; . ./cluster.env; . ./node.env; node_modules/.bin/holdfast health ${2-}"; }
 
-# Whether the service itself answers.
+# Whether the service itself answers. 3000 is the PORT of cluster.env.
 serves() { remote "$1" 'curl -fsS -m 5 --retry 5 --retry-connrefused http://127.0.0.1:3000/healthz'; }
 
 # Waits until both the node and the service are ready.
@@ -43,7 +43,7 @@ activate() {
     systemctl enable shop && systemctl restart shop"
 }
 
-# Installs the project at one replica, and restarts it once the cluster can spare it. Gives up after a minute of refusals.
+# Installs the project at one replica, and restarts it once the cluster can spare it. Gives up with status 69 after a minute of refusals.
 deploy() {
   release=/opt/shop/$(date +%Y%m%d-%H%M%S)
   upload "$1" "$release" || return
@@ -55,6 +55,7 @@ deploy() {
   activate "$1" "$release"
 }
 
+# Deploys to one replica, and waits until it is ready.
 update() { deploy "$1" && ready "$1"; }
 
 # Updates the replica $1 if it is broken. If it still runs, it is left alone unless both others, $2 and $3, are ready.
