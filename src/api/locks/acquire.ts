@@ -38,7 +38,7 @@ import type { Levels } from './level-requests.ts';
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
-import { mayStayHeld } from './unconfirmed-release.ts';
+import { isHarmless, stickyReleaseError } from './unconfirmed-release.ts';
 import { accountOf } from './wait-text.ts';
 
 export interface LockContext {
@@ -286,13 +286,17 @@ export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope
   try {
     await handle.release();
   } catch (error) {
-    if (!(error instanceof TimeoutError) || mayStayHeld(error)) throw afterEffect(error);
+    if (!isHarmless(error)) throw afterEffect(error);
     // The lock was certainly held until the release: otherwise the error would be a `LockLostError`.
     logger.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
   }
   // Only the first release of a handle rejects, and `fn` may have made that one.
   const { loss } = handle;
   if (loss !== undefined) throw afterEffect(loss);
+  for (const hold of handle.holds) {
+    const error = stickyReleaseError(hold);
+    if (error !== undefined) throw error;
+  }
   return result;
 }
 

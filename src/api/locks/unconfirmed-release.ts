@@ -2,20 +2,25 @@ import type { TimeoutError } from '../../errors.ts';
 import { type Failure, timeoutError } from '../../gateway/index.ts';
 import type { Hold } from '../../session/index.ts';
 
-/** The errors of releases that were called in time, and that the cluster has not confirmed. */
-const errors = new WeakMap<object, { readonly isSticky: boolean; readonly isSessionOver: boolean }>();
+/** The errors of releases that the cluster has not confirmed, but whose locks end by themselves. */
+const harmless = new WeakSet<object>();
 
+/** The sticky holds whose release the cluster has not confirmed, each with that error. */
+const stickyErrors = new WeakMap<Hold, TimeoutError>();
+
+/** The error of a release that was called in time, and that the cluster has not confirmed. */
 export function unconfirmedRelease(
-  { name, options }: Hold,
+  hold: Hold,
   isSessionOver: boolean,
   ttlMs: number,
   outage: Failure | undefined,
 ): TimeoutError {
-  const isSticky = options?.sticky === true;
+  const isSticky = hold.options?.sticky === true;
   const when = isSessionOver ? 'before its session ended' : `within ${ttlMs} ms`;
-  const text = `the release of lock ${JSON.stringify(name)} was not confirmed ${when}`;
+  const text = `the release of lock ${JSON.stringify(hold.name)} was not confirmed ${when}`;
   const error = timeoutError(`${text}; ${consequenceOf(isSticky, isSessionOver)}`, 'unknown', outage);
-  errors.set(error, { isSticky, isSessionOver });
+  if (isSticky) stickyErrors.set(hold, error);
+  else harmless.add(error);
   return error;
 }
 
@@ -26,13 +31,13 @@ function consequenceOf(isSticky: boolean, isSessionOver: boolean): string {
 }
 
 /** Whether this error of a release leaves nothing to do: the lock was held until then, and ends by itself. */
-export const isHarmless = (error: unknown): boolean => errors.get(Object(error))?.isSticky === false;
+export const isHarmless = (error: unknown): boolean => harmless.has(Object(error));
 
-/** Whether this error of a release means that a sticky hold may stay for ever. */
-export function mayStayHeld(error: unknown): boolean {
-  const facts = errors.get(Object(error));
-  return facts?.isSticky === true && facts.isSessionOver;
-}
+/**
+ * The error of an unconfirmed release, if the hold is sticky and so may stay for ever. It does not help that the session seems to
+ * live: the cluster may have ended it, or the process may exit before the release arrives.
+ */
+export const stickyReleaseError = (hold: Hold): TimeoutError | undefined => stickyErrors.get(hold);
 
 /** Settles like `release`. But a harmless error is no unhandled rejection, which would end the process. */
 export function mayGoUnawaited(release: Promise<void>): Promise<void> {
