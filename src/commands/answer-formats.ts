@@ -74,6 +74,7 @@ const declarations: { readonly [Of in Answer as Of['kind']]: Declaration<Of> } =
   extended: { number: 60, level: 6, fields: answers.extended },
   unbounded: { number: 61, level: 6, fields: answers.unbounded },
   leased: { number: 62, level: 6, fields: { token: 'positive', extensions: 'nonNegative' } },
+  confirmed: { number: 0, level: 7, fields: answers.confirmed },
   denied: { number: 0, level: 2, fields: { text: 'text' } },
 };
 

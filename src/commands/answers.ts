@@ -37,6 +37,8 @@ export type Answer =
   | { readonly kind: 'published'; readonly keepMs: number }
   | { readonly kind: 'begun' }
   | { readonly kind: 'extended' }
+  /** The answer to a `Confirm`. Never stored. */
+  | { readonly kind: 'confirmed' }
   /** Not executed: the hold has no time limit that could be extended. */
   | { readonly kind: 'unbounded' }
   /** The id has the lease, which was extended so often. Unlike a grant, it gives the session nothing. */
@@ -72,7 +74,7 @@ export type Answer =
   | { readonly kind: 'session-expired' }
   /**
    * Not executed. For the limit `answers per session`, the refusal itself is not stored. So a repetition may be
-   * executed after the mark has risen. Clients must keep their number of open requests below that limit.
+   * executed after the mark has risen, and the client must not take this refusal as final.
    */
   | { readonly kind: 'limit-exceeded'; readonly limit: string; readonly max: number }
   /** The number of ended holds, and the first `reportedTokensMax` of their tokens. */
@@ -107,6 +109,8 @@ export const downgraded: Answer = { kind: 'downgraded' };
 
 export const begun: Answer = { kind: 'begun' };
 
+export const confirmed: Answer = { kind: 'confirmed' };
+
 export const extended: Answer = { kind: 'extended' };
 export const unbounded: Answer = { kind: 'unbounded' };
 export const limitChanged: Answer = { kind: 'limit-changed' };
@@ -125,6 +129,12 @@ export const ofHolds = (kind: 'force-released' | 'revoke-requested', tokens: rea
 });
 
 export const exceeded = (limit: LimitName, max: number): Answer => ({ kind: 'limit-exceeded', limit, max });
+
+/** The table has no room for another answer of the session. */
+export const noRoom = (max: number): Answer => exceeded('answers per session', max);
+
+export const isNoRoom = (answer: Answer): boolean =>
+  answer.kind === 'limit-exceeded' && answer.limit === ('answers per session' satisfies LimitName);
 
 export const wrongMode = (mode: Mode): Answer => ({ kind: 'wrong-mode', mode });
 

@@ -6,14 +6,7 @@ import { markedPerCommandMax } from './limits.ts';
 import { memberSettingsField } from './member-settings.ts';
 import { exclusiveField } from './modes.ts';
 import { partCells, partField } from './recovery.ts';
-import {
-  bodyCells,
-  type PlainBody,
-  parseBody,
-  type RequestBody,
-  requestLayout,
-  type WriteBody,
-} from './request-body.ts';
+import { bodyCells, parseBody, type RequestBody, requestLayout, type WriteBody } from './request-body.ts';
 
 export type Scalar = string | number | boolean | null;
 
@@ -232,7 +225,8 @@ function markBelow(sequence: number, value: unknown): number {
   throw new FieldError(`its mark is ${mark}, expected a sequence below its own, ${sequence}`);
 }
 
-function checkTarget(body: PlainBody | WriteBody, { sequence }: Header): void {
+function checkTarget(body: RequestBody | WriteBody, { sequence }: Header): void {
+  if (body.kind === 'confirm') markBelow(sequence, body.upTo);
   if (body.kind !== 'cancel' || body.target < sequence) return;
   throw new FieldError(`its target is ${body.target}, expected a sequence below its own, ${sequence}`);
 }

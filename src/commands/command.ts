@@ -21,10 +21,9 @@ export interface SessionCommand {
   readonly session: SessionId;
   readonly sequence: Sequence;
   /**
-   * The client has received the answers of all sequences up to this one, so they are never executed again and their
-   * answers are deleted. Exceptions are acquires that were answered `queued`: their answers are kept until they end
-   * without a grant, or until their hold ends. So one long wait does not prevent the deletion of later answers. The
-   * mark is below the command's own sequence and never falls.
+   * The client has the final answers of all sequences up to this one, so they are never executed again and their answers
+   * are deleted. The exceptions are waits that a `Confirm` has named. The mark is below the command's own sequence and
+   * never falls.
    */
   readonly mark: Sequence;
 }
@@ -388,8 +387,27 @@ export interface Guarded extends SessionCommand {
   readonly request: PlainRequest | WriteRegister;
 }
 
-/** A request of a session. It has its own sequence, is executed at most once, and gets an answer. */
-export type SessionRequest = PlainRequest | Guarded;
+/**
+ * Raises the mark past requests that still wait, so that the answers after them can be deleted. Needs level 7.
+ *
+ * Say request 1 waits for a lock, and 2 to 200 are answered. The client sends `upTo: 200` and `waiting: [1]`. The table
+ * deletes 199 answers, and keeps that of request 1, whether or not it is final by now. Once the client has that final
+ * answer, a later `Confirm` names it in `received`.
+ *
+ * A repetition has no further effect. So its own answer is not stored, and it is never refused for a limit.
+ */
+export interface Confirm extends SessionCommand {
+  readonly kind: 'confirm';
+  /** The new mark. Other requests may carry it only after this one is answered, or they would delete the answers of `waiting`. */
+  readonly upTo: Sequence;
+  /** The requests between the old and the new mark whose final answers the client lacks. At most `confirmedPerCommandMax`. */
+  readonly waiting: readonly Sequence[];
+  /** Requests that an earlier `Confirm` has named as waiting, and whose final answers have arrived. At most as many. */
+  readonly received: readonly Sequence[];
+}
+
+/** A request of a session. It has its own sequence, takes effect at most once, and gets an answer. */
+export type SessionRequest = PlainRequest | Guarded | Confirm;
 
 /**
  * Raises the feature level of the cluster. Ignored if the cluster is at this level or above. Release 0.1.0 does not know

@@ -23,6 +23,7 @@ export type {
   ChangeLimit,
   Command,
   CommandFilter,
+  Confirm,
   CycleStep,
   Downgrade,
   EndSession,
@@ -93,6 +94,7 @@ export {
   abandonLevel,
   abandons,
   absenceLevel,
+  confirmLevel,
   firstLevel,
   formatsByLevel,
   isLevelHeld,
@@ -111,6 +113,7 @@ export {
 export {
   actorBytesMax,
   comparedPart,
+  confirmedPerCommandMax,
   cycleStepsMax,
   defaultTableLimits,
   delayMsMax,
@@ -120,7 +123,6 @@ export {
   leaseLimitMs,
   leaseTtlMs,
   listMax,
-  lossesKeptMax,
   markedPerCommandMax,
   metadataBytesMax,
   nameBytesMax,
@@ -164,8 +166,8 @@ export {
   partitionsText,
 } from './partition-locks.ts';
 export { partCells, partField, type RestorePart, type Seal, type Unseal } from './recovery.ts';
-export type { PlainBody } from './request-body.ts';
-export { bodyCells, isSameBody, parseBody, type RequestBody, type WriteBody } from './request-body.ts';
+export type { ConfirmBody, PlainBody } from './request-body.ts';
+export { addsSomething, bodyCells, isSameBody, parseBody, type RequestBody, type WriteBody } from './request-body.ts';
 export { isLapsing, lapsingNonce, nextNonce, sharedPartOf } from './session-nonce.ts';
 export { tokenFloor, tokensPerSecond } from './token-floor.ts';
 export type {

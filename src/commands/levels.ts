@@ -144,6 +144,18 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     answers: answersOf(6),
     queries: [],
   },
+  // Rows of requests at or below the mark of their session can have any answer.
+  7: {
+    commands: [90],
+    rows: '',
+    raftMessages: [],
+    clientMessages: [],
+    forwardedMessages: [],
+    snapshotMessages: [],
+    adminRequests: [],
+    answers: answersOf(7),
+    queries: [],
+  },
 };
 
 /**
@@ -176,6 +188,9 @@ export const absenceLevel = 6;
 /** From this level on, there are leases, and time limits can be extended. */
 export const leasesLevel = 6;
 
+/** From this level on, the mark of a session can pass a request that waits. See `Confirm`. No call raises the level for it. */
+export const confirmLevel = 7;
+
 /** The level that a node must know before a command of a session is sent to it. It is cheaper than `levelOfTuple`. */
 export function levelToSend(command: Command): number {
   switch (withoutGuard(command).kind) {
@@ -186,6 +201,8 @@ export function levelToSend(command: Command): number {
     case 'extend-lease':
     case 'release-lease':
       return leasesLevel;
+    case 'confirm':
+      return confirmLevel;
     default:
       return abandons(command) ? abandonLevel : firstLevel;
   }

@@ -6,10 +6,13 @@ export interface TableLimits {
   /** An acquire of a session with this many holds is refused. Waiters that are granted later can exceed the limit. */
   readonly holdsPerSessionMax: number;
   readonly waitersPerSessionMax: number;
-  /**
-   * Maximum number of stored answers above the session's mark. Cancels and releases have twice the limit of acquires.
-   */
+  /** With this many stored answers, a session's requests that add something are refused. With twice as many, all are. */
   readonly answersPerSessionMax: number;
+  /**
+   * Maximum number of revoked holds that are stored for a session until it has been notified. Beyond it, the one with the
+   * lowest token is deleted.
+   */
+  readonly lossesPerSessionMax: number;
   readonly sessionsMax: number;
   /** A further limit of sessions, which applies below `manySessionsLevel`. */
   readonly earlySessionsMax: number;
@@ -36,6 +39,7 @@ export const defaultTableLimits: TableLimits = {
   holdsPerSessionMax: 10_000,
   waitersPerSessionMax: 10_000,
   answersPerSessionMax: 40_000,
+  lossesPerSessionMax: 1_000,
   sessionsMax: 100_000,
   earlySessionsMax: 10_000,
   locksMax: 2_000_000,
@@ -93,6 +97,9 @@ export const partsMax = 64;
 /** The most sessions whose presence one command changes. */
 export const markedPerCommandMax = 5_000;
 
+/** The most sequences in each list of a `Confirm`. */
+export const confirmedPerCommandMax = 1_000;
+
 /** Maximum number of steps of a deadlock that are reported. */
 export const cycleStepsMax = 16;
 
@@ -117,12 +124,6 @@ export const raisedTokenMax: number = 2 ** 52;
 
 /** Maximum number of tokens in an answer to an operator request. */
 export const reportedTokensMax = 1_000;
-
-/**
- * Maximum number of revoked holds that are stored for a session until it has been notified. Beyond it, the one with the
- * lowest token is deleted.
- */
-export const lossesKeptMax = 1_000;
 
 /** Maximum number of permits of a semaphore. */
 export const permitsMax = 2_147_483_647;

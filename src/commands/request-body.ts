@@ -1,5 +1,6 @@
 import type {
   AcquireAll,
+  Confirm,
   Guarded,
   HoldName,
   Part,
@@ -11,17 +12,19 @@ import type {
 import * as field from './fields.ts';
 import { FieldError, type RowCell } from './fields.ts';
 import { type HoldOptions, optionCells, optionsField } from './hold-options.ts';
-import { partsMax } from './limits.ts';
+import { confirmedPerCommandMax, partsMax } from './limits.ts';
 import { exclusiveField, modeField, weakerField } from './modes.ts';
 
 /** A request without session, sequence and mark. */
-export type RequestBody = PlainBody | GuardedBody;
+export type RequestBody = PlainBody | GuardedBody | ConfirmBody;
 
 /** The body of a request without a guard. */
 export type PlainBody = BodyOf<PlainRequest>;
 
 /** The body of a register write, which is only valid with a guard. */
 export type WriteBody = BodyOf<WriteRegister>;
+
+export type ConfirmBody = BodyOf<Confirm>;
 
 export interface GuardedBody extends Pick<Guarded, 'kind' | 'guard'> {
   readonly request: PlainBody | WriteBody;
@@ -55,6 +58,7 @@ export const requestLayout = {
   takeLease: 87,
   extendLease: 88,
   releaseLease: 89,
+  confirm: 90,
 } as const;
 
 const layout = requestLayout;
@@ -84,6 +88,8 @@ export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {
       return [layout.releaseLease, body.name, body.id, body.token, body.extensions];
     case 'cancel':
       return [layout.cancel, body.target];
+    case 'confirm':
+      return [layout.confirm, body.upTo, body.waiting.length, ...body.waiting, ...body.received];
     case 'release':
       return [layout.release, body.name, body.token];
     case 'abandon':
@@ -113,12 +119,34 @@ export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {
 
 /** The inverse of `bodyCells`. Throws a `FieldError` for any other input. */
 export function parseBody(cells: readonly unknown[]): RequestBody {
+  if (cells[0] === layout.confirm) return parseConfirmBody(cells);
   return cells[0] === layout.guarded ? parseGuardedBody(cells) : parsePlainBody(cells);
 }
 
 /** Whether a request with the same sequence is a repetition. */
 export function isSameBody(one: RequestBody, other: SessionRequest): boolean {
   return field.areSameCells(bodyCells(one), bodyCells(other));
+}
+
+/**
+ * Whether the request asks for a hold or stores a value. Such requests are refused when a session has used half of its room
+ * for answers, so that it can still keep and end what it has. This decides refusals, so it must not change without a level.
+ */
+export function addsSomething(body: RequestBody): boolean {
+  switch ((body.kind === 'guarded' ? body.request : body).kind) {
+    case 'acquire':
+    case 'acquire-all':
+    case 'upgrade':
+    case 'steal':
+    case 'take-over':
+    case 'take-lease':
+    case 'limit':
+    case 'write':
+    case 'proclaim':
+      return true;
+    default:
+      return false;
+  }
 }
 
 function parseGuardedBody(cells: readonly unknown[]): GuardedBody {
@@ -128,6 +156,24 @@ function parseGuardedBody(cells: readonly unknown[]): GuardedBody {
     guard: holdField([name, token], "its guard's"),
     request: request[0] === layout.write ? parseWriteBody(request) : parsePlainBody(request),
   };
+}
+
+function parseConfirmBody([, upTo, count, ...cells]: readonly unknown[]): ConfirmBody {
+  const waits = field.nonNegative(count, 'its number of waits');
+  if (waits > cells.length) throw new FieldError(`it has ${cells.length} sequences, expected at least ${waits}`);
+  return {
+    kind: 'confirm',
+    upTo: field.nonNegative(upTo, 'its new mark'),
+    waiting: sequencesField(cells.slice(0, waits), 'waiting requests'),
+    received: sequencesField(cells.slice(waits), 'received answers'),
+  };
+}
+
+function sequencesField(cells: readonly unknown[], what: string): readonly number[] {
+  if (cells.length > confirmedPerCommandMax) {
+    throw new FieldError(`it has ${cells.length} ${what}, expected at most ${confirmedPerCommandMax}`);
+  }
+  return Array.from(cells, (cell) => field.positive(cell, `one of its ${what}`));
 }
 
 function parsePlainBody(cells: readonly unknown[]): PlainBody {

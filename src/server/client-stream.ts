@@ -52,8 +52,8 @@ export interface ClientStreamDeps {
 }
 
 /**
- * Limits for one stream. A request beyond them is refused or postponed, without an effect on others. A client has
- * several sessions if it has sent thousands of requests while an earlier one still waits; see `SessionPool`.
+ * Limits for one stream. A request beyond them is refused or postponed, without an effect on others. A client can
+ * have several sessions; see `SessionTurnover`.
  */
 const limits = { openings: 16, sessions: 1_024, requests: 32_768, adminRequests: 1 };
 

@@ -82,6 +82,7 @@ function needsOfRequest(request: SessionRequest): readonly Need[] {
     case 'release':
     case 'abandon':
     case 'cancel':
+    case 'confirm':
     case 'downgrade':
     case 'begun':
     case 'proclaim':

@@ -21,6 +21,7 @@ export type {
   ReleaseOutcome,
   WaitReport,
 } from './requests/reply-handler.ts';
+export type { SessionLimits } from './requests/session-limits.ts';
 export { escapeControls } from './requests/termination-cause.ts';
 export { heartbeatIntervalOf, marginOf, maxHoldMargin } from './session-liveness.ts';
 export { SessionPool, type SessionPoolOptions } from './session-pool.ts';

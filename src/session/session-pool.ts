@@ -26,6 +26,7 @@ import { afterDeliveries } from './requests/after-deliveries.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
 import type { PendingCall, TerminationCause } from './requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from './requests/request-session.ts';
+import { defaultSessionLimits, type SessionLimits } from './requests/session-limits.ts';
 import { openCallsMax, RequestLimits } from './sending/request-limits.ts';
 import { SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
@@ -44,8 +45,8 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
   readonly isShared?: boolean | undefined;
   /** Logs losses, and that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
-  /** See `SessionTurnover`. The simulator lowers it, because its processes make few calls. */
-  readonly pinnedMax?: number | undefined;
+  /** Random tests lower them, because their processes make few calls. */
+  readonly limits?: SessionLimits | undefined;
 }
 
 const replacedCluster = 'the session ended: a new cluster has taken the place of the former one';
@@ -97,13 +98,13 @@ export class SessionPool implements OutageSource {
 
   constructor(options: SessionPoolOptions) {
     this.#options = options;
-    const { clock, gateway, ttlMs, label, logger, outage, stoppedBy } = options;
+    const { clock, gateway, ttlMs, label, logger, outage, stoppedBy, limits = defaultSessionLimits } = options;
     const metrics = new LockMetrics(clock);
     const changes = new StateChanges(clock);
     if (gateway.inbox !== undefined) gateway.inbox.changes = changes;
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
-    this.#turnover = new SessionTurnover(clock, options.pinnedMax);
+    this.#turnover = new SessionTurnover({ clock, gateway, limits });
     this.#losses = new LossLog({ clock, changes, logger, label });
     const sessionFor = ({ body }: { readonly body: RequestBody }): RequestSession | undefined =>
       this.#openOrNone(this.#sessionFor(body));
@@ -117,6 +118,7 @@ export class SessionPool implements OutageSource {
       gateway,
       clock,
       ttlMs,
+      limits,
       metrics,
       countdowns: new Countdowns(clock, marginOf(ttlMs)),
       changes,
@@ -217,7 +219,7 @@ export class SessionPool implements OutageSource {
   /** Counts all sessions: retired ones may have many waiters. */
   get #requests(): number {
     let open = this.#sends.size;
-    for (const session of this.#known) if (session.isOpen) open += session.requests.open;
+    for (const session of this.#known) if (session.isOpen) open += session.requests.sequences.open;
     return open;
   }
 
@@ -471,7 +473,7 @@ export class SessionPool implements OutageSource {
     return session.isOpen && this.#turnover.hasRoom(session.requests) && !session.wasSuspendedTooLong;
   }
 
-  /** If a wait pins many answers, new requests move to another session. No call waits for its opening, or fails with it. */
+  /** If a wait pins many answers below level 7, new requests move to another session. No call waits for its opening, or fails with it. */
   #prepareSuccessor(current: Session): void {
     if (this.#successor !== undefined || this.#isRetiring || this.#refusal !== undefined) return;
     if (!this.#turnover.leavesEarly(current.requests, this.#known.size)) return;

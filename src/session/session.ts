@@ -1,15 +1,13 @@
 import {
   type Answer,
   abandonLevel,
-  ChurnMap,
+  answers,
   ChurnSet,
   type OperatorAction,
   type RequestBody,
   type Sequence,
   type SessionEnd,
   type SessionId,
-  type SessionRequest,
-  withHeader,
 } from '../commands/index.ts';
 import type { LossReason } from '../errors.ts';
 import { errorFor, type SessionListener } from '../gateway/index.ts';
@@ -17,17 +15,12 @@ import type { Timer } from '../platform/index.ts';
 import { type AcquiringSession, Acquisition } from './acquire/acquisition.ts';
 import { OwnerRequests } from './acquire/owner-requests.ts';
 import { Grants } from './holds/grants.ts';
+import { RememberedGrants } from './holds/remembered-grants.ts';
 import { againstOtherCluster, diagnose } from './losses/diagnosis.ts';
 import { EvidenceRecord } from './losses/evidence-record.ts';
-import {
-  type ParkedRequest,
-  type ReplyHandler,
-  type SessionTermination,
-  type TerminationCause,
-  whenAnswered,
-} from './requests/reply-handler.ts';
+import { ignoreReply, OpenRequests } from './requests/open-requests.ts';
+import type { ParkedRequest, ReplyHandler, SessionTermination, TerminationCause } from './requests/reply-handler.ts';
 import type { SessionDeps } from './requests/request-session.ts';
-import { SequenceTracker } from './requests/sequence-tracker.ts';
 import { replacedCluster, sessionEndCause, sessionExpiredError } from './requests/termination-cause.ts';
 import { SessionLiveness, uptimeEveryMsAtGrant } from './session-liveness.ts';
 
@@ -39,8 +32,6 @@ export interface SessionLifecycleListener {
   gone(): void;
 }
 
-const ignoreReply = whenAnswered(() => undefined);
-
 const jumped: TerminationCause = {
   reason: 'overdue',
   finding: 'jump',
@@ -48,7 +39,7 @@ const jumped: TerminationCause = {
 };
 
 /**
- * One session of this process in the cluster. It numbers requests, sends heartbeats, and knows by its own clocks until
+ * One session of this process in the cluster. It has the open requests, sends heartbeats, and knows by its own clocks until
  * when its holds are certain. A session that has ended never becomes open again.
  */
 export class Session implements AcquiringSession {
@@ -58,8 +49,7 @@ export class Session implements AcquiringSession {
   readonly #lifecycle: SessionLifecycleListener;
   readonly #liveness: SessionLiveness;
   readonly #evidence: EvidenceRecord;
-  readonly #sequences = new SequenceTracker();
-  readonly #handlers = new ChurnMap<Sequence, ReplyHandler>();
+  readonly #requests: OpenRequests;
   readonly #parked = new ChurnSet<ParkedRequest>();
   /** 0 until the cluster has opened the session. */
   #id: SessionId = 0;
@@ -70,7 +60,7 @@ export class Session implements AcquiringSession {
   #isInJeopardy = false;
   #isRetired = false;
   #isClosing = false;
-  /** How many calls of `ask` wait for earlier requests. */
+  /** How many calls of `ask` wait for earlier requests, and how many requests for their refusal. */
   #unsent = 0;
   #beatTimer: Timer | undefined;
   #deadlineTimer: Timer | undefined;
@@ -81,7 +71,9 @@ export class Session implements AcquiringSession {
     this.#lifecycle = lifecycle;
     this.#liveness = new SessionLiveness(deps.clock, deps.ttlMs, deps.clock.now());
     this.#evidence = new EvidenceRecord(deps, this.#liveness);
-    this.grants = new Grants(this, this.#sequences);
+    const remembered = new RememberedGrants((grant) => this.grants.forget(grant));
+    this.#requests = new OpenRequests(this, remembered);
+    this.grants = new Grants(this, this.#requests, remembered);
   }
 
   /** For the gateway. Each message is one change of state. */
@@ -140,14 +132,18 @@ export class Session implements AcquiringSession {
     return this.#liveness.heartbeatAgeMs;
   }
 
+  get hasSpareRoom(): boolean {
+    return this.#requests.room.spare > 0;
+  }
+
   /** How many requests have no final outcome yet, and how many answers the cluster has to keep. */
-  get requests(): Pick<SequenceTracker, 'open' | 'span' | 'pinned'> {
-    return this.#sequences;
+  get requests(): Pick<OpenRequests, 'sequences' | 'room'> {
+    return this.#requests;
   }
 
   /** Whether nothing is held in it and no request is open. */
   get isIdle(): boolean {
-    return !this.grants.areHeld && this.#sequences.open === 0 && this.#parked.size === 0 && this.#unsent === 0;
+    return !this.grants.areHeld && this.#requests.sequences.open === 0 && this.#parked.size === 0 && this.#unsent === 0;
   }
 
   /** The cluster has opened the session under this id. */
@@ -164,7 +160,7 @@ export class Session implements AcquiringSession {
   retire(isClosing = false): void {
     this.#isRetired = true;
     this.#isClosing ||= isClosing;
-    if (isClosing) for (const each of [...this.#handlers.values(), ...this.#parked]) each.closing?.();
+    if (isClosing) for (const each of [...this.#requests.handlers, ...this.#parked]) each.closing?.();
     this.#leaveIfRetired();
   }
 
@@ -187,31 +183,22 @@ export class Session implements AcquiringSession {
   send(body: RequestBody, handler: ReplyHandler = ignoreReply): Sequence {
     if (this.#termination !== undefined) {
       this.deps.sends.remove(handler);
-      if (this.#outlasts(handler)) this.#handlers.set(this.#sequences.next(), handler);
+      if (this.#outlasts(handler)) this.#requests.add(body, handler);
       else handler.over(this.#termination);
       return 0;
     }
-    const sequence = this.#sequences.next(body);
-    this.#handlers.set(sequence, handler);
-    this.deps.gateway.submit(requestOf(body, this.#id, { sequence, mark: this.#sequences.mark }));
-    return sequence;
+    if (this.#requests.room.admits(body)) return this.#requests.add(body, handler);
+    this.#refuseSoon(handler);
+    return 0;
   }
 
-  /** The answer to the cancel can tell the outcome before the request's own answer does. */
   cancel(target: Sequence): void {
-    const handler = whenAnswered((answer) => {
-      const waiting = this.#handlers.get(target);
-      const isGrant = answer?.kind === 'already-granted' && waiting?.needsTerms !== true;
-      if (waiting === undefined || !(isGrant || answer?.kind === 'cancelled')) return;
-      this.deps.gateway.forget(this.#id, target);
-      this.#deliver(target, isGrant ? { kind: 'granted', token: answer.token, grantedAt: 0 } : answer);
-    });
-    this.send({ kind: 'cancel', target }, handler);
+    if (target > 0 && this.#termination === undefined) this.#requests.cancel(target);
   }
 
   /** The open requests for holds that would outlive the session. */
   get stickyRequests(): readonly Acquisition[] {
-    return [...this.#handlers.values()].flatMap((each) => (each instanceof Acquisition && each.isSticky ? each : []));
+    return this.#requests.handlers.flatMap((each) => (each instanceof Acquisition && each.isSticky ? each : []));
   }
 
   park(request: ParkedRequest): void {
@@ -278,13 +265,26 @@ export class Session implements AcquiringSession {
     if (termination === undefined) return;
     this.#termination = termination;
     this.#isEnding = false;
-    const releases = [...this.#handlers.values()];
-    this.#handlers.clear();
+    const releases = this.#requests.takeHandlers(() => true);
     for (const each of releases) this.deps.changes.defer(() => each.over(termination));
   }
 
   #outlasts({ outlastsSession }: ReplyHandler): boolean {
     return outlastsSession === true && this.#isEnding;
+  }
+
+  /** The caller may retry at once. If the event loop did not run in between, no answer could make room. */
+  #refuseSoon(handler: ReplyHandler): void {
+    const { sends, clock, changes, limits } = this.deps;
+    sends.remove(handler);
+    this.#requests.confirmIfDue();
+    this.#unsent += 1;
+    const refuse = (): void => {
+      this.#unsent -= 1;
+      handler.answered(answers.noRoom(limits.answersMax));
+      this.#leaveIfRetired();
+    };
+    clock.soon(() => changes.batch(refuse));
   }
 
   #close(termination: SessionTermination): void {
@@ -298,39 +298,18 @@ export class Session implements AcquiringSession {
   }
 
   #answered(sequence: Sequence, answer: Answer): void {
-    if (answer.kind === 'queued') return this.#queued(sequence);
+    if (answer.kind === 'queued') return this.#requests.answered(sequence, answer);
     // Whether such a release came too late depends on when the session has ended.
-    const release = answer.kind === 'session-expired' ? this.#handlers.get(sequence) : undefined;
+    const release = answer.kind === 'session-expired' ? this.#requests.handlerOf(sequence) : undefined;
     if (release?.outlastsSession === true) release.over(this.#terminationBy('unknown', undefined));
     // The cluster cancels the upgrade of a hold whose time is over. After a suspend, only the clocks tell that.
     if (answer.kind === 'granted' || answer.kind === 'cancelled' || answer.kind === 'leased')
       this.check(uptimeEveryMsAtGrant);
     // This answer to a cancel can bring the grant to a caller that still waits.
     if (answer.kind === 'already-granted') this.check(uptimeEveryMsAtGrant);
-    this.#deliver(sequence, answer);
+    this.#requests.answered(sequence, answer);
     this.grants.sweep();
     this.#leaveIfRetired();
-  }
-
-  #queued(sequence: Sequence): void {
-    const handler = this.#handlers.get(sequence);
-    if (handler === undefined) return;
-    this.deps.sends.answered(handler);
-    this.#sequences.queue(sequence);
-    handler.queued?.();
-  }
-
-  #deliver(sequence: Sequence, answer: Answer): void {
-    const handler = this.#handlers.get(sequence);
-    if (handler === undefined) return;
-    // A denial comes from the node, ahead of the answers to earlier requests.
-    if (answer.kind === 'denied') this.deps.sends.remove(handler);
-    else this.deps.sends.answered(handler);
-    this.#handlers.delete(sequence);
-    this.#sequences.settle(sequence, answer.kind === 'not-held');
-    // This request has no effect but to carry the mark.
-    if (this.#sequences.isMarkDue) this.send({ kind: 'cancel', target: sequence });
-    handler.answered(answer);
   }
 
   #acknowledged(extend: () => void): void {
@@ -341,6 +320,7 @@ export class Session implements AcquiringSession {
     extend();
     this.#evidence.onAcknowledged();
     this.deps.sends.heartbeatAcknowledged();
+    this.#requests.heartbeatAcknowledged();
     if (!this.isSure) return;
     this.#armDeadline();
     this.#setJeopardy(false);
@@ -407,12 +387,9 @@ export class Session implements AcquiringSession {
     this.#beatTimer?.cancel();
     this.#deadlineTimer?.cancel();
     const grants = this.grants.all;
-    const ended = [...this.#handlers].filter(([, handler]) => !this.#outlasts(handler));
-    const waiting = [...ended.map(([, handler]) => handler), ...this.#parked];
-    for (const [sequence, handler] of ended) {
-      this.#handlers.delete(sequence);
-      this.deps.sends.remove(handler);
-    }
+    const ended = this.#requests.takeHandlers((handler) => !this.#outlasts(handler));
+    const waiting = [...ended, ...this.#parked];
+    for (const handler of ended) this.deps.sends.remove(handler);
     this.#parked.clear();
     this.deps.unreported.add(this, [...grants.map(({ name }) => name), ...waiting.flatMap(({ names = [] }) => names)]);
     for (const grant of grants) grant.end(termination, 'session');
@@ -467,24 +444,3 @@ export class Session implements AcquiringSession {
 }
 
 type Refuse = SessionTermination['refuse'];
-
-/**
- * Frequent requests are always built with the same properties in the same order, which keeps code that reads them fast
- * in V8.
- */
-function requestOf(
-  body: RequestBody,
-  session: SessionId,
-  { sequence, mark }: { readonly sequence: Sequence; readonly mark: Sequence },
-): SessionRequest {
-  switch (body.kind) {
-    case 'acquire':
-      return { kind: 'acquire', session, sequence, mark, name: body.name, mode: body.mode, waits: body.waits };
-    case 'release':
-      return { kind: 'release', session, sequence, mark, name: body.name, token: body.token };
-    case 'cancel':
-      return { kind: 'cancel', session, sequence, mark, target: body.target };
-    default:
-      return withHeader(body, { session, sequence, mark });
-  }
-}

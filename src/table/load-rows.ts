@@ -1,6 +1,7 @@
 import {
   answerField,
   areSameOptions,
+  confirmLevel,
   exclusiveField,
   FieldError,
   field,
@@ -343,7 +344,7 @@ export class TableRestorer {
     if (!fits || (waiter !== undefined && first.answer.kind !== 'queued')) {
       throw new FieldError('its answer and the queues do not fit');
     }
-    if (sequence <= session.mark && waiter === undefined && !isHeld(request)) {
+    if (sequence <= session.mark && waiter === undefined && !isHeld(request) && this.#state.level < confirmLevel) {
       throw new FieldError('its sequence is not above the mark of its session');
     }
     session.requests.set(sequence, request);

@@ -112,8 +112,8 @@ export class Session {
   /** The client knows the answers of all requests up to this sequence. Never falls. */
   mark: Sequence = 0;
   /**
-   * Results by sequence. Includes all requests above the mark. At or below it, only acquires that still wait, or that
-   * were granted after the mark had passed them.
+   * Results by sequence. Includes all requests above the mark. At or below it, only those that waited when the mark
+   * passed them. See `Confirm`.
    */
   readonly requests: ChurnMap<Sequence, RequestRecord> = new ChurnMap();
   /** By token, in the order of grants. */

@@ -11,9 +11,9 @@ import {
   type HoldStarted,
   kindOf,
   type MaxHoldExpired,
+  type PlainRequest,
   type Proclaim,
   type Release,
-  type SessionRequest,
   type TableEvent,
   type Upgrade,
 } from '../commands/index.ts';
@@ -68,7 +68,7 @@ export class Requests {
     this.#leases = new Leases(state, context);
   }
 
-  execute(session: Session, command: SessionRequest, emit: Emit): Answer {
+  execute(session: Session, command: PlainRequest | Guarded, emit: Emit): Answer {
     switch (command.kind) {
       case 'acquire':
         return this.#acquire(session, command, emit);

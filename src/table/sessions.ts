@@ -1,6 +1,9 @@
 import {
   type Answer,
-  lossesKeptMax,
+  addsSomething,
+  answers,
+  type Confirm,
+  confirmLevel,
   type OpenSession,
   type OperatorAction,
   type RecordHost,
@@ -8,8 +11,6 @@ import {
   type SessionId,
   type SessionRequest,
   type Started,
-  type UnguardedCommand,
-  withoutGuard,
 } from '../commands/index.ts';
 import { invariant } from './invariant.ts';
 import { classifyStart, isAtHome, supersede } from './node-runs.ts';
@@ -111,20 +112,29 @@ export class Sessions {
 
   /**
    * Deletes answers that the client has received. A waiting acquire is kept, because the client must still be able to
-   * cancel or repeat it.
+   * cancel or repeat it. So are the requests in `awaited`, whose final answers it lacks.
    */
-  raiseMark(session: Session, mark: Sequence): void {
+  raiseMark(session: Session, mark: Sequence, awaited?: ReadonlySet<Sequence>): void {
     const { requests, mark: before } = session;
     if (mark <= before) return;
     session.mark = mark;
     // If the client skips many sequences, it is faster to go through the stored requests than through the gap.
     if (mark - before <= requests.size) {
-      for (let sequence = before + 1; sequence <= mark; sequence += 1) this.#forgetKnown(requests.get(sequence));
+      for (let sequence = before + 1; sequence <= mark; sequence += 1)
+        this.#forgetKnown(requests.get(sequence), awaited);
       return;
     }
     for (const request of requests.values()) {
-      if (request.sequence > before && request.sequence <= mark) this.#forgetKnown(request);
+      if (request.sequence > before && request.sequence <= mark) this.#forgetKnown(request, awaited);
     }
+  }
+
+  /** No leader logs this request below its level, where the table could not keep the answers that it names. */
+  confirm(session: Session, { upTo, waiting, received }: Confirm): Answer {
+    if (this.#state.level < confirmLevel) return answers.mismatch;
+    this.raiseMark(session, upTo, new Set(waiting));
+    for (const sequence of received) if (sequence <= session.mark) this.#forgetKnown(session.requests.get(sequence));
+    return answers.confirmed;
   }
 
   remember(
@@ -137,18 +147,18 @@ export class Sessions {
     this.#state.changes.requests.put(request);
   }
 
-  /** Sets the answer of an acquire that waited. At or below the mark, only a grant is stored. */
+  /** Sets the answer of an acquire that waited. */
   settle(session: Session, sequence: Sequence, answer: Answer): void {
     const request = session.requests.get(sequence);
     invariant(request?.answer.kind === 'queued', 'a waiter has a queued request');
     request.answer = answer;
-    if (sequence <= session.mark && answer.kind !== 'granted') this.#forget(request);
+    if (answer.kind !== 'granted' && this.#isKeptOnlyWhileHeld(session, sequence)) this.#forget(request);
     else this.#state.changes.requests.put(request);
   }
 
-  /** The hold of this acquire has ended. At or below the mark, its answer is not needed any more. */
+  /** The hold of this acquire has ended. */
   forgetBelowMark(session: Session, sequence: Sequence): void {
-    const request = sequence <= session.mark ? session.requests.get(sequence) : undefined;
+    const request = this.#isKeptOnlyWhileHeld(session, sequence) ? session.requests.get(sequence) : undefined;
     if (request !== undefined) this.#forget(request);
   }
 
@@ -163,7 +173,7 @@ export class Sessions {
     losses.set(token, loss);
     this.#state.changes.losses.put(loss);
     // The lowest token and not the first in the map, because the order of the map differs after a restart.
-    if (losses.size > lossesKeptMax) this.forgetLoss(session, Math.min(...losses.keys()));
+    if (losses.size > this.#state.limits.lossesPerSessionMax) this.forgetLoss(session, Math.min(...losses.keys()));
   }
 
   /** The session releases a hold that it does not have. If it was revoked, the answer tells the session. */
@@ -180,9 +190,7 @@ export class Sessions {
    */
   hasRoom(session: Session, request: SessionRequest): boolean {
     const { answersPerSessionMax } = this.#state.limits;
-    return (
-      session.requests.size < (makesMore(withoutGuard(request).kind) ? answersPerSessionMax : 2 * answersPerSessionMax)
-    );
+    return session.requests.size < (addsSomething(request) ? answersPerSessionMax : 2 * answersPerSessionMax);
   }
 
   #openAgain(known: Session, { ttlMs, home, label }: OpenSession): Opening {
@@ -193,8 +201,17 @@ export class Sessions {
     return { session: known };
   }
 
-  #forgetKnown(request: RequestRecord | undefined): void {
-    if (request !== undefined && request.answer.kind !== 'queued') this.#forget(request);
+  /**
+   * Below `confirmLevel`, that is the rule for a final answer at or below the mark. A client could miss such an answer, so its
+   * mark never passes a wait there. From that level on, the answer stays until the client confirms it.
+   */
+  #isKeptOnlyWhileHeld(session: Session, sequence: Sequence): boolean {
+    return sequence <= session.mark && this.#state.level < confirmLevel;
+  }
+
+  #forgetKnown(request: RequestRecord | undefined, awaited?: ReadonlySet<Sequence>): void {
+    if (request === undefined || request.answer.kind === 'queued' || awaited?.has(request.sequence) === true) return;
+    this.#forget(request);
   }
 
   #forget(request: RequestRecord): void {
@@ -202,20 +219,3 @@ export class Sessions {
     this.#state.changes.requests.remove(request);
   }
 }
-
-const makesMore = (kind: UnguardedCommand['kind']): boolean => {
-  switch (kind) {
-    case 'acquire':
-    case 'acquire-all':
-    case 'upgrade':
-    case 'steal':
-    case 'take-over':
-    case 'take-lease':
-    case 'limit':
-    case 'write':
-    case 'proclaim':
-      return true;
-    default:
-      return false;
-  }
-};

@@ -8,7 +8,6 @@ import {
   type LockView,
   levelHold,
   listMax,
-  lossesKeptMax,
   type Presence,
   type QueuedRequest,
   type QuotaUsage,
@@ -236,7 +235,7 @@ export class TableReader {
 
   /** Whether the table may have dropped a revocation that the session has missed, so that `takenFrom` is incomplete. */
   mayLackRevocations(id: SessionId): boolean {
-    return unconfirmedRevocations(this.#state.sessions.get(id)) >= lossesKeptMax;
+    return unconfirmedRevocations(this.#state.sessions.get(id)) >= this.#state.limits.lossesPerSessionMax;
   }
 
   /** Revoked holds that the session has not released yet, by ascending token. Empty for an unknown session. */
@@ -373,7 +372,7 @@ export class TableReader {
 }
 
 /**
- * The revocations that a session may not have heard of, at most. A count of `lossesKeptMax` shows that one may have been
+ * The revocations that a session may not have heard of, at most. A count of `lossesPerSessionMax` shows that one may have been
  * dropped, so the count must not fall without the holder's knowledge. That of the stored revocations alone would:
  *
  *   1. A disconnected holder has as many revocations as are kept. It gets one more, so the table drops one.

@@ -340,6 +340,7 @@ export class Table {
   /** Handles every request of a session. Each sequence is executed at most once. */
   #answerTo(session: Session, command: SessionRequest, emit: Emit): Answer {
     this.#sessions.raiseMark(session, command.mark);
+    if (command.kind === 'confirm') return this.#sessions.confirm(session, command);
     const known = this.#knownAnswer(session, command);
     if (known !== undefined) return known;
     const answer = this.#requests.execute(session, command, emit);
@@ -353,9 +354,7 @@ export class Table {
     const earlier = session.requests.get(command.sequence);
     if (earlier !== undefined) return earlier.isRepeatedBy(command) ? earlier.answer : answers.mismatch;
     if (command.sequence <= session.mark) return answers.stale;
-    if (!this.#sessions.hasRoom(session, command)) {
-      return answers.exceeded('answers per session', answersPerSessionMax);
-    }
+    if (!this.#sessions.hasRoom(session, command)) return answers.noRoom(answersPerSessionMax);
     return undefined;
   }
 }

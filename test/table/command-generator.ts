@@ -90,7 +90,7 @@ export class CommandGenerator {
         return delayOver(meant?.name ?? nameOf(who), (meant?.token ?? 1 + (what % 9)) + (when % 5 === 1 ? 1 : 0));
       }
       case 'raise-level':
-        return { kind, level: 1 + (what % 6) };
+        return { kind, level: Math.min(7, 1 + (what % 9)) };
       case 'member-settings':
         return { kind, ...memberSettingsAt(picks) };
       case 'founders':
@@ -149,6 +149,8 @@ export class CommandGenerator {
       case 'cancel':
         if (sequence === 1) return acquire(turn, nameOf(what), waits);
         return cancel(turn, this.#target(session, sequence, what));
+      case 'confirm':
+        return this.#confirm(turn, [what, how]);
       case 'begun':
         return begun(turn, this.#bounded(session, what) ?? hold);
       case 'extend':
@@ -174,6 +176,17 @@ export class CommandGenerator {
       default:
         return this.#order(kind, turn, [what, how]);
     }
+  }
+
+  /** Names some of the stored requests as waiting, and some as received, whether or not that is true. */
+  #confirm(
+    [session, sequence, mark]: readonly [number, number, number],
+    [what, how]: readonly [number, number],
+  ): SessionRequest {
+    const stored = this.#model.answers.filter((old) => old.session === session).map((old) => old.sequence);
+    const some = (bits: number) => stored.filter((_, at) => (bits >> (at % 6)) % 2 === 1);
+    const upTo = how % 3 === 0 ? what % sequence : sequence - 1;
+    return { kind: 'confirm', session, sequence, mark, upTo, waiting: some(what), received: some(how) };
   }
 
   /** In most cases for a running limit. Some were decided before its latest extension. */

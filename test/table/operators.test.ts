@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lossesKeptMax } from '../../src/commands/index.ts';
+import { defaultTableLimits } from '../../src/commands/index.ts';
 import { endSession, forceRelease, requestRevoke, steal } from './operator-commands.ts';
 import {
   acquire,
@@ -116,13 +116,13 @@ describe('a forced release', () => {
 
   it('is recorded up to a limit per session, beyond which the oldest record is dropped', () => {
     const harness = withThreeSessions();
-    for (let at = 1; at <= lossesKeptMax + 1; at += 1) {
+    for (let at = 1; at <= defaultTableLimits.lossesPerSessionMax + 1; at += 1) {
       harness.ask(acquire([1, at, at - 1], 'x'));
       harness.ask(forceRelease([2, at, at - 1], 'x'));
     }
 
     const taken = harness.table.views.takenFrom(1);
-    expect(taken).toHaveLength(lossesKeptMax);
+    expect(taken).toHaveLength(defaultTableLimits.lossesPerSessionMax);
     expect(taken[0]?.token).toBe(2);
   });
 });

@@ -39,6 +39,7 @@ const everything = {
   downgrade: 4,
   limit: 2,
   cancel: 8,
+  confirm: 3,
   release: 10,
   abandon: 3,
   proclaim: 4,

@@ -75,6 +75,7 @@ export class EventRecorder {
         return this.#mayCancelUpgrade(command.name);
       case 'release':
       case 'abandon':
+      case 'confirm':
       case 'downgrade':
       case 'proclaim':
       case 'write':

@@ -57,6 +57,9 @@ const adminNameCount = 2;
 
 const namesPerValue = valueBytesMax / nameBytesMax;
 
+/** A number takes at most nine bytes. */
+const numbersPerName = nameBytesMax / 9;
+
 /** Sends commands and heartbeats to the leader in batches. Forwarded commands are never forwarded again. */
 export class Forwarder {
   readonly #transport: Pick<PeerTransport, 'send'>;
@@ -259,6 +262,8 @@ function ownNames(asked: UnguardedCommand): number {
   switch (asked.kind) {
     case 'acquire-all':
       return asked.parts.length + (asked.options === undefined ? 0 : optionNames);
+    case 'confirm':
+      return 1 + Math.ceil((asked.waiting.length + asked.received.length) / numbersPerName);
     case 'proclaim':
       return 1 + optionNames;
     case 'write':

@@ -190,6 +190,7 @@ const harmless: ReadonlySet<UnguardedCommand['kind']> = new Set([
   'upgrade',
   'downgrade',
   'cancel',
+  'confirm',
   'release',
   'proclaim',
   'write',

@@ -10,6 +10,7 @@ import type { ForcedBy } from '../../errors.ts';
 import type { Timer } from '../../platform/index.ts';
 import { type ReplyHandler, type TerminationCause, whenAnswered } from '../requests/reply-handler.ts';
 import type { RequestSession } from '../requests/request-session.ts';
+import { answersToEndHold } from '../requests/session-limits.ts';
 import { overdueAfter, unknownHold } from '../requests/termination-cause.ts';
 import { maxHoldMargin } from '../session-liveness.ts';
 import type { Conversions, ConvertedGrant } from './conversion.ts';
@@ -40,6 +41,8 @@ export interface GrantRegistry {
   moved(grant: Grant, from: number): Grant | undefined;
   /** The cluster has no reentry of this grant that this process knows of. */
   emptied(grant: Grant): void;
+  /** Keeps room for the requests that end a grant. See `AnswerRoom`. */
+  reserve(answers: number): void;
 }
 
 /**
@@ -55,6 +58,8 @@ export class Grant implements ConvertedGrant {
   /** As the holder may use it. */
   mode: Mode = 'X';
   conversions: Conversions | undefined;
+  /** Whether the request that began the hold is answered. Otherwise that may be one which still seems to wait. */
+  isFirstRequestKnown = false;
   /** The reentrant acquires that were called while it was held, and have no outcome yet. */
   entering: Set<{ missedHold(): void }> | undefined;
   readonly #registry: GrantRegistry;
@@ -141,7 +146,7 @@ export class Grant implements ConvertedGrant {
     this.mode = mode;
     this.#owner = owner;
     this.#isExclusive = mode === 'X';
-    this.#reentries += 1;
+    this.#countReentries(1);
   }
 
   /** Lets a view use a reentry. It is lost at once if the grant is. */
@@ -352,8 +357,11 @@ export class Grant implements ConvertedGrant {
    */
   #awaitLeader(reentries: number, intervalMs: number): void {
     const { changes } = this.session.deps;
+    const askLater = (): void => void changes.after(intervalMs, () => this.#awaitLeader(reentries, intervalMs));
+    // The leader ends the hold in any case, so the question must not take the room of releases.
+    if (this.#isCounted && this.session.isOpen && !this.session.hasSpareRoom) return askLater();
     this.#reportStart((isCounting) => {
-      if (isCounting) changes.after(intervalMs, () => this.#awaitLeader(reentries, intervalMs));
+      if (isCounting) askLater();
       else changes.after(this.#isCounted ? 0 : this.#delayMs, () => this.#putBackAll(reentries));
     });
   }
@@ -368,10 +376,18 @@ export class Grant implements ConvertedGrant {
     else this.session.deps.unreported.remove(this);
   }
 
+  #countReentries(change: number): void {
+    const before = answersToEnd(this.#reentries);
+    this.#reentries += change;
+    this.#registry.reserve(answersToEnd(this.#reentries) - before);
+  }
+
   #leave(reentries: number): void {
-    this.#reentries -= reentries;
+    this.#countReentries(-reentries);
     if (this.#reentries > 0) return;
     if (this.#isUnreported) this.#setUnreported(false);
     this.#registry.emptied(this);
   }
 }
+
+const answersToEnd = (reentries: number): number => (reentries > 0 ? answersToEndHold + reentries - 1 : 0);

@@ -1,9 +1,10 @@
-import { ChurnMap, type HoldName, type HoldTerms, type RevokedHold, type Sequence } from '../../commands/index.ts';
+import { ChurnMap, type HoldName, type HoldTerms, type RevokedHold } from '../../commands/index.ts';
 import { type AcquireRequest, partsOf } from '../requests/acquire-request.ts';
+import type { OpenRequests } from '../requests/open-requests.ts';
 import type { RequestSession } from '../requests/request-session.ts';
-import type { SequenceTracker } from '../requests/sequence-tracker.ts';
 import { revocationCause } from '../requests/termination-cause.ts';
 import { Grant, type GrantRegistry, type GrantView } from './grant.ts';
+import type { RememberedGrants } from './remembered-grants.ts';
 
 /** A request that was sent, and has no final answer yet. */
 export interface OpenRequest {
@@ -20,21 +21,25 @@ export type GrantTerms = Omit<HoldTerms, 'options'> & { readonly options: HoldTe
  */
 export class Grants implements GrantRegistry {
   readonly #session: RequestSession;
-  readonly #sequences: Pick<SequenceTracker, 'mark' | 'last'>;
+  readonly #requests: Pick<OpenRequests, 'sequences' | 'room'>;
   readonly #byToken = new ChurnMap<number, Grant>();
   /** The grants that are held and that their owner can enter again, by name. */
   readonly #enterable = new Map<string, Grant>();
-  /** Grants without reentries, each with the last request that can have entered it. In the order of those requests. */
-  readonly #remembered = new Map<Grant, Sequence>();
+  readonly #remembered: RememberedGrants;
   /** The open requests that can give a hold a limit or a delay, by `keyOf`. */
   readonly #open = new Map<string, Set<OpenRequest>>();
   /** How many views each owner holds. */
   readonly #heldByOwner = new ChurnMap<string, number>();
   #held = 0;
 
-  constructor(session: RequestSession, sequences: Pick<SequenceTracker, 'mark' | 'last'>) {
+  constructor(
+    session: RequestSession,
+    requests: Pick<OpenRequests, 'sequences' | 'room'>,
+    remembered: RememberedGrants,
+  ) {
     this.#session = session;
-    this.#sequences = sequences;
+    this.#requests = requests;
+    this.#remembered = remembered;
   }
 
   /** Whether any view is held. */
@@ -82,6 +87,7 @@ export class Grants implements GrantRegistry {
     const known = this.#byToken.get(hold.token);
     const grant = known ?? this.#create(hold);
     grant.enter(mode, owner);
+    if (!mayReenter) grant.isFirstRequestKnown = true;
     if (known !== undefined) this.#remembered.delete(grant);
     if (known === undefined || !mayReenter) grant.mayHave(options);
     if (known !== undefined || !mayReenter) return grant;
@@ -95,8 +101,9 @@ export class Grants implements GrantRegistry {
   revoke(revoked: RevokedHold): void {
     const { name, token } = revoked;
     const grant = this.#byToken.get(token) ?? this.#create(revoked);
-    // The release tells the cluster that this process knows, so that it can forget the revocation.
-    this.#session.ask({ kind: 'release', name, token });
+    // The release tells the cluster that this process knows, so that it can forget the revocation. A node repeats the revocation
+    // until then, but one release is enough.
+    if (grant.revocation === undefined) this.#session.ask({ kind: 'release', name, token });
     grant.end(revocationCause(revoked), 'cluster');
   }
 
@@ -109,12 +116,15 @@ export class Grants implements GrantRegistry {
 
   /** Forgets the grants whose tokens can no longer arrive. */
   sweep(): void {
-    if (this.#remembered.size === 0) return;
-    for (const [grant, last] of this.#remembered) {
-      if (last > this.#sequences.mark) return;
-      this.#remembered.delete(grant);
-      this.#byToken.delete(grant.token);
-    }
+    this.#remembered.sweep(this.#requests.sequences.mark);
+  }
+
+  forget({ token }: Grant): void {
+    this.#byToken.delete(token);
+  }
+
+  reserve(answers: number): void {
+    this.#requests.room.reserve(answers);
   }
 
   count(grant: Grant, { owner }: GrantView, change: 1 | -1): void {
@@ -138,8 +148,8 @@ export class Grants implements GrantRegistry {
   }
 
   emptied(grant: Grant): void {
-    if (grant.owner === undefined && grant.cause === undefined) this.#byToken.delete(grant.token);
-    else if (!this.#remembered.has(grant)) this.#remembered.set(grant, this.#sequences.last);
+    if (grant.owner === undefined && grant.cause === undefined) this.forget(grant);
+    else this.#remembered.add(grant, this.#requests.sequences.last);
   }
 
   #create(hold: HoldName): Grant {

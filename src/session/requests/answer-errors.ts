@@ -1,5 +1,6 @@
 import {
   type Answer,
+  answers,
   type CycleStep,
   type HoldName,
   kindOf,
@@ -38,8 +39,10 @@ export const shownHold = ({ name, token }: HoldName): string => `lock ${JSON.str
 export const errorForAnswer = (wanted: RequestDescription, answer: Answer): LockError => {
   const shown = wanted.shown ?? `lock ${JSON.stringify(wanted.name)}`;
   switch (answer.kind) {
-    case 'limit-exceeded':
-      return new LimitExceededError(`${shown}: at most ${answer.max} ${answer.limit} are allowed`);
+    case 'limit-exceeded': {
+      const text = `${shown}: at most ${answer.max} ${answer.limit} are allowed`;
+      return new LimitExceededError(answers.isNoRoom(answer) ? `${text}. ${againstNoRoom}` : text);
+    }
     case 'session-expired':
       // This can answer the repetition of a request that was executed before the session ended.
       return new SessionExpiredError(`${shown}: the session had ended`, { outcome: 'unknown' });
@@ -63,6 +66,10 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
       return new BackendError(`${shown}: the cluster answered ${answer.kind}`, { outcome: 'unknown' });
   }
 };
+
+const againstNoRoom =
+  'The cluster keeps the answers to all calls after an unanswered one, and below feature level 7 also after one that waits for ' +
+  'a lock. Releases still work. Run "holdfast level --raise", give long waits a client of their own, or make fewer calls at once';
 
 const fencedErrorOf = (shown: string, { name, token }: HoldName = unknownHold, highest: number): LockError => {
   const guard = `${JSON.stringify(name)} with token ${token}`;

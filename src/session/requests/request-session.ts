@@ -8,12 +8,14 @@ import type { SendQueue } from '../sending/send-queue.ts';
 import type { StateChanges } from '../state-changes.ts';
 import type { UnreportedLosses } from '../unreported-losses.ts';
 import type { ParkedRequest, ReplyHandler, TerminationCause } from './reply-handler.ts';
+import type { SessionLimits } from './session-limits.ts';
 
 /** What all sessions of a process share. */
 export interface SessionDeps {
   readonly gateway: Gateway;
   readonly clock: Clock;
   readonly ttlMs: number;
+  readonly limits: SessionLimits;
   readonly metrics: LockMetrics;
   readonly countdowns: Countdowns;
   readonly changes: StateChanges;
@@ -42,6 +44,8 @@ export interface RequestSession {
   readonly isSure: boolean;
   /** Whether a heartbeat is overdue, or the clocks have jumped. */
   readonly isInJeopardy: boolean;
+  /** Whether a request would leave the room that the session keeps for giving things up. See `AnswerRoom`. */
+  readonly hasSpareRoom: boolean;
   /** When `check` was last called, on the monotonic clock. */
   readonly checkedAt: number;
   /** Milliseconds until its holds count as lost; negative after that. */
@@ -54,7 +58,8 @@ export interface RequestSession {
   /** Why no heartbeat is acknowledged, as far as that is known by now. */
   explainSilence(): TerminationCause;
   /**
-   * Sends a request whose turn it is, and returns its sequence number. After the end of the session, the request fails at once.
+   * Sends a request whose turn it is, and returns its sequence number. It returns 0 for a request that is not sent: after
+   * the end of the session, which fails it at once, or without room for its answer, which refuses it soon.
    */
   send(body: RequestBody, handler?: ReplyHandler): Sequence;
   /**

@@ -1,26 +1,41 @@
-import { ChurnMap, type RequestBody, type Sequence } from '../../commands/index.ts';
+import {
+  ChurnMap,
+  type ConfirmBody,
+  confirmedPerCommandMax,
+  type RequestBody,
+  type Sequence,
+} from '../../commands/index.ts';
 
 /** A stored answer takes about as much memory as this many characters of a value. */
 const charactersPerAnswer = 256;
 
 /**
- * Numbers the requests of a session, and tracks up to which number all of them have a final outcome: the `mark`. The
- * cluster keeps its answers to all later requests, because this process may send those again.
+ * Numbers the requests of a session, and knows which answers the cluster keeps for it.
+ *
+ * The cluster keeps an answer for as long as this process may repeat its request. Each request carries the *mark*, up to which
+ * the process has all answers, and the cluster deletes those. So if request 1 waits for a lock while 2 to 200 are answered, the
+ * mark stays at 0, and the wait *pins* 199 answers.
+ *
+ * From feature level 7 on, a `Confirm` lets the mark pass such waits. The cluster then keeps their answers one by one, until a
+ * later `Confirm` says that they have arrived.
  */
 export class SequenceTracker {
   #last: Sequence = 0;
   #mark: Sequence = 0;
-  /** Requests with a final outcome above the mark, because an older one is still open. */
-  readonly #settledAbove = new Set<Sequence>();
+  /** The requests without a final outcome. */
+  readonly #open = new ChurnMap<Sequence, RequestBody>();
   /** The total length of the values in all requests so far. */
   #characters = 0;
-  /** The requests that wait in the queue of a lock, each with `#characters` when it began to. */
+  /** The waits that no `Confirm` has named, each with `#characters` when it began. */
   readonly #queued = new ChurnMap<Sequence, number>();
-  /** How many requests were answered `not-held` since a request confirmed all such answers, and the newest of those. */
+  /** The waits that a `Confirm` has named. */
+  readonly #passed = new Set<Sequence>();
+  /** Those that have their final outcome by now, until a `Confirm` that says so is answered. */
+  readonly #received: Sequence[] = [];
   #refusals = 0;
   #lastRefused: Sequence = 0;
 
-  /** All requests up to this number have a final outcome. Never falls. */
+  /** All requests up to this number have a final outcome, except for passed waits. Never falls. */
   get mark(): Sequence {
     return this.#mark;
   }
@@ -30,57 +45,102 @@ export class SequenceTracker {
     return this.#last;
   }
 
-  /** Whether the cluster keeps many refusals only because no request has carried the mark since. */
-  get isMarkDue(): boolean {
-    return this.#refusals >= 100 && this.#lastRefused <= this.#mark;
-  }
-
   /** How many requests have no final outcome yet. */
   get open(): number {
-    return this.#last - this.#mark - this.#settledAbove.size;
+    return this.#open.size;
   }
 
-  /**
-   * How many answers the cluster has to keep: those to all requests from the oldest open one on. A refusal counts 16
-   * times, because a session with 1,000 of them cannot reconnect (decision 31).
-   */
-  get span(): number {
-    return this.#last - this.#mark + 15 * this.#refusals;
+  /** The most answers that the cluster keeps once it has all requests and the mark. */
+  get stored(): number {
+    return this.storedUpTo(this.#last);
   }
 
-  /**
-   * How many answers of finished calls the cluster keeps because the oldest open request waits in a queue. Values count by their
-   * size. Two answers for each waiter do not count: callers that take turns at one lock leave that many, and only briefly.
-   */
+  /** How many requests were answered `not-held` since a request confirmed all such answers. */
+  get refusals(): number {
+    return this.#refusals;
+  }
+
+  /** Whether the next request will confirm all those. */
+  get areRefusalsBelowMark(): boolean {
+    return this.#lastRefused <= this.#mark;
+  }
+
+  /** How many answers of finished calls the cluster keeps because the mark stands before a wait. Values count by their size. */
   get pinned(): number {
     const charactersBefore = this.#queued.get(this.#mark + 1);
     if (charactersBefore === undefined) return 0;
-    const values = (this.#characters - charactersBefore) / charactersPerAnswer;
-    return this.#settledAbove.size + values - 2 * this.#queued.size;
+    const settled = this.#last - this.#mark - (this.#open.size - this.#passed.size);
+    return settled + (this.#characters - charactersBefore) / charactersPerAnswer;
+  }
+
+  /** How many requests above the mark wait in the queue of a lock. */
+  get queued(): number {
+    return this.#queued.size;
+  }
+
+  /** How many answers of passed waits the cluster keeps although they have arrived. */
+  get received(): number {
+    return this.#received.length;
+  }
+
+  /** Like `stored`, without the requests after this one. */
+  storedUpTo(sequence: Sequence): number {
+    return sequence - this.#mark + this.#passed.size + this.#received.length;
+  }
+
+  /** Undefined unless the request is open. */
+  bodyOf(sequence: Sequence): RequestBody | undefined {
+    return this.#open.get(sequence);
+  }
+
+  next(body: RequestBody): Sequence {
+    this.#characters += valueLengthOf(body);
+    if (this.areRefusalsBelowMark) this.#refusals = 0;
+    this.#last += 1;
+    this.#open.set(this.#last, body);
+    return this.#last;
   }
 
   /** An open request waits in the queue of a lock. */
   queue(sequence: Sequence): void {
-    if (!this.#queued.has(sequence)) this.#queued.set(sequence, this.#characters);
-  }
-
-  next(body?: RequestBody): Sequence {
-    if (body !== undefined) this.#characters += valueLengthOf(body);
-    if (this.#lastRefused <= this.#mark) this.#refusals = 0;
-    this.#last += 1;
-    return this.#last;
+    if (!this.#queued.has(sequence) && !this.#passed.has(sequence)) this.#queued.set(sequence, this.#characters);
   }
 
   /** The request has its final outcome. Repeated calls have no effect. */
   settle(sequence: Sequence, isRefused = false): void {
-    if (sequence <= this.#mark || sequence > this.#last) return;
+    if (!this.#open.delete(sequence)) return;
     this.#queued.delete(sequence);
-    if (sequence === this.#mark + 1) this.#mark = sequence;
-    else this.#settledAbove.add(sequence);
-    while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;
+    if (this.#passed.delete(sequence)) this.#received.push(sequence);
+    this.#raiseMark(this.#mark);
     if (!isRefused) return;
     this.#lastRefused = Math.max(this.#lastRefused, sequence);
     this.#refusals += 1;
+  }
+
+  /**
+   * The request that passes all waits before the first request without any answer. Send it, and ask for no other until it is
+   * `confirmed`.
+   */
+  beginConfirm(): ConfirmBody {
+    const waiting: Sequence[] = [];
+    let upTo = this.#mark;
+    for (; upTo < this.#last && waiting.length < confirmedPerCommandMax; upTo += 1) {
+      if (this.#queued.delete(upTo + 1)) waiting.push(upTo + 1);
+      else if (this.#open.has(upTo + 1)) break;
+    }
+    for (const sequence of waiting) this.#passed.add(sequence);
+    return { kind: 'confirm', upTo, waiting, received: this.#received.slice(0, confirmedPerCommandMax) };
+  }
+
+  /** The cluster has executed the request. Only now may other requests carry a mark beyond its waits. */
+  confirmed({ upTo, received }: ConfirmBody): void {
+    this.#received.splice(0, received.length);
+    this.#raiseMark(Math.max(this.#mark, upTo));
+  }
+
+  #raiseMark(from: Sequence): void {
+    this.#mark = from;
+    while (this.#mark < this.#last && !this.#open.has(this.#mark + 1)) this.#mark += 1;
   }
 }
 

@@ -1,6 +1,6 @@
-import type { PlainBody, RequestBody, WriteBody } from '../../commands/index.ts';
+import type { RequestBody, WriteBody } from '../../commands/index.ts';
 
-const kindOf = (body: RequestBody): (PlainBody | WriteBody)['kind'] =>
+const kindOf = (body: RequestBody): (RequestBody | WriteBody)['kind'] =>
   body.kind === 'guarded' ? body.request.kind : body.kind;
 
 /**

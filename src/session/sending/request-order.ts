@@ -144,6 +144,7 @@ function keysOfBody(body: RequestBody | WriteBody): string[] {
     case 'limit':
       return [anyHoldKey(body.name), body.name];
     case 'cancel':
+    case 'confirm':
     case 'end-session':
       return [];
     default:

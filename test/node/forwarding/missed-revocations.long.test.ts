@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lossesKeptMax } from '../../../src/commands/index.ts';
+import { defaultTableLimits } from '../../../src/commands/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { acquireParams } from '../../acquire-params.ts';
@@ -21,7 +21,7 @@ function forceRelease(
 }
 
 const forced = (name: string) => ({ kind: 'force-release', name, token: undefined, actor: 'ops', reason: '' }) as const;
-const tooMany = Array.from({ length: lossesKeptMax + 5 }, (_, n) => plain(`x${n}`));
+const tooMany = Array.from({ length: defaultTableLimits.lossesPerSessionMax + 5 }, (_, n) => plain(`x${n}`));
 const heldOf = (holds: readonly Hold[]): number => holds.filter((hold) => hold.isHeld).length;
 
 describe('a holder that releases one entry of a reentrant lock before it knows of the revocation', () => {

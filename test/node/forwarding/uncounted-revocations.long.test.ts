@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { lossesKeptMax } from '../../../src/commands/index.ts';
+import { defaultTableLimits } from '../../../src/commands/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { openOn, readyCluster, three } from '../client.ts';
 import { ask, holdsOf, plain, poolAt, ttlMs } from '../pools.ts';
 
-const tooMany = Array.from({ length: lossesKeptMax + 5 }, (_, n) => plain(`x${n}`));
+const tooMany = Array.from({ length: defaultTableLimits.lossesPerSessionMax + 5 }, (_, n) => plain(`x${n}`));
 const namesHeld = (holds: readonly Hold[]): string[] => holds.filter((hold) => hold.isHeld).map(({ name }) => name);
 
 /** A client that hears nothing loses more locks than the table keeps revocations. The first follower may get no entries. */
@@ -77,7 +77,7 @@ it('keeps the locks of a process that has heard of all its transfers, although i
   ask(producer, [plain('election')]);
   const secret = 'f'.repeat(32);
   for (let round = 0; round < 10; round += 1) {
-    const names = Array.from({ length: lossesKeptMax / 10 }, (_, at) => `job/${round}/${at}`);
+    const names = Array.from({ length: defaultTableLimits.lossesPerSessionMax / 10 }, (_, at) => `job/${round}/${at}`);
     const parts = (name: string) => [{ name, mode: 'X', permits: 1, limit: 0 }] as const;
     const jobs = names.map((name) => ({ ...plain(name), parts: parts(name), options: { secret } }));
     const given = holdsOf(cluster, producer, jobs);

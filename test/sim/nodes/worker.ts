@@ -5,6 +5,7 @@ import type { Gateway } from '../../../src/gateway/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import type { AcquireOutcome, PendingCall } from '../../../src/session/index.ts';
 import type { AskPosition } from '../../../src/session/requests/reply-handler.ts';
+import { defaultSessionLimits } from '../../../src/session/requests/session-limits.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
@@ -82,7 +83,7 @@ export class Worker implements HolderProcess {
       ttlMs: ttl,
       label: connection.name,
       isHome: connection.isHome,
-      pinnedMax: hasSmallBounds ? 1 : undefined,
+      limits: hasSmallBounds ? { ...defaultSessionLimits, pinnedMax: 1 } : undefined,
     });
     if (hasSmallBounds) countFurtherSessions(connection.gateway, this.#pool, (event) => simulation.count(event));
     const access = { connection, pool: this.#pool, ask: (what: string) => this.#ask(what) };

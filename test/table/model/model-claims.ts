@@ -65,6 +65,7 @@ export class ModelClaims {
   events: TableEvent[] = [];
   /** In the order of the requests. */
   claims: ModelClaim[] = [];
+  level = 1;
   /** Limits that were changed. */
   kept = new Map<string, number>();
   readonly delays = new ModelDelays();
@@ -295,7 +296,7 @@ export class ModelClaims {
   }
 
   forgetBelowMark(session: ModelSession, sequence: number): void {
-    if (sequence > session.mark) return;
+    if (sequence > session.mark || this.level >= 7) return;
     this.answers = this.answers.filter((old) => old.session !== session.id || old.sequence !== sequence);
   }
 

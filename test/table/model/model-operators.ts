@@ -1,7 +1,6 @@
 import {
   type Answer,
   type ForceRelease,
-  lossesKeptMax,
   type OperatorAction,
   type OperatorRequest,
   type RequestRevoke,
@@ -175,7 +174,7 @@ export class ModelOperators extends ModelClaims {
     if (loss.session === 0) return;
     this.losses.push(loss);
     const [first, ...others] = this.lossesOf(loss.session);
-    if (others.length >= lossesKeptMax) this.losses = this.losses.filter((one) => one !== first);
+    if (others.length >= this.#limits.lossesPerSessionMax) this.losses = this.losses.filter((one) => one !== first);
   }
 }
 

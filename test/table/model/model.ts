@@ -5,6 +5,7 @@ import type {
   Cancel,
   ChangeLimit,
   Command,
+  Confirm,
   Downgrade,
   Guarded,
   OpenSession,
@@ -36,7 +37,6 @@ export class Model extends ModelOperators {
   readonly results: ModelResults;
   readonly logged = new ModelTime();
   readonly seal = new ModelSeal();
-  level = 1;
   readonly #limits: TableLimits;
   #opened = 0;
   /** The longest TTL that the founders allow. */
@@ -174,14 +174,8 @@ export class Model extends ModelOperators {
       return;
     }
     session.version += 1;
-    this.answers = this.answers.filter(
-      (old) =>
-        old.session !== id ||
-        old.sequence > command.mark ||
-        old.answer.kind === 'queued' ||
-        (old.sequence <= session.mark && old.answer.kind === 'granted'),
-    );
-    session.mark = Math.max(session.mark, command.mark);
+    this.#raiseMark(session, command.mark);
+    if (command.kind === 'confirm') return void say(this.#confirm(session, command));
     const mine = this.answers.filter((old) => old.session === id);
     const first = mine.find((old) => old.sequence === sequence);
     const { kind } = command.kind === 'guarded' ? command.request : command;
@@ -208,7 +202,29 @@ export class Model extends ModelOperators {
     }
   }
 
-  #execute(session: ModelSession, command: SessionRequest): Answer {
+  #raiseMark(session: ModelSession, mark: number, waiting: readonly number[] = []): void {
+    this.answers = this.answers.filter(
+      ({ session: id, sequence, answer }) =>
+        id !== session.id ||
+        sequence > mark ||
+        sequence <= session.mark ||
+        answer.kind === 'queued' ||
+        waiting.includes(sequence),
+    );
+    session.mark = Math.max(session.mark, mark);
+  }
+
+  #confirm(session: ModelSession, { upTo, waiting, received }: Confirm): Answer {
+    if (this.level < 7) return { kind: 'mismatch' };
+    this.#raiseMark(session, upTo, waiting);
+    this.answers = this.answers.filter(
+      ({ session: id, sequence, answer }) =>
+        id !== session.id || sequence > session.mark || answer.kind === 'queued' || !received.includes(sequence),
+    );
+    return { kind: 'confirmed' };
+  }
+
+  #execute(session: ModelSession, command: Exclude<SessionRequest, Confirm>): Answer {
     switch (command.kind) {
       case 'acquire':
         return this.#acquire({
