@@ -190,7 +190,7 @@ it('the simulated operator does not take the voters of a former leader for the r
     conditions: { seed: 1, faults: ['voters'], electionTimeout: 1_000 },
     leader: leaderOf(2, ['a', 'b']),
     requests: { change: (_leader: unknown, { voters }: { readonly voters: string[] }) => wanted.push(...voters) },
-    checker: { count: () => undefined },
+    checker: { committedTerm: 2, count: () => undefined },
   };
   const nemesis = { isOver: false };
   const changes = new VoterChanges(simulation as never, nemesis as never, {} as never);

@@ -36,7 +36,7 @@ export class Replacement {
   /** Begins a replacement now, unless another change is in progress. */
   begin(): void {
     if (this.isUnderway || this.mustWait()) return;
-    const configuration = this.#simulation.leader?.status?.configuration;
+    const configuration = upToDateLeader(this.#simulation)?.status?.configuration;
     if (configuration === undefined || this.#nemesis.isOver || !isSettled(configuration)) return;
     const victim = this.#stream.pick(configuration.voters).id;
     const [slot, incarnation] = victim.split('.');
@@ -77,6 +77,14 @@ export class Replacement {
 }
 
 const isVoter = ({ voters }: Configuration, id: MemberId): boolean => voters.some((voter: Member) => voter.id === id);
+
+/**
+ * The leader, unless a later one has committed entries. A paused or isolated leader can outlast its successor, and
+ * still count members that have left or lost their disk. A fault chosen from its voters could take the majority away.
+ */
+export function upToDateLeader({ leader, checker }: CoreSimulation): Process | undefined {
+  return (leader?.status?.term ?? 0) >= checker.committedTerm ? leader : undefined;
+}
 
 /** Whether no membership change is in progress. */
 export const isSettled = ({ outgoing, learners }: Configuration): boolean =>

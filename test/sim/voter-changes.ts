@@ -2,8 +2,7 @@ import { type Configuration, isJoint, type MemberChange, type MemberId } from '.
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import type { CoreSimulation } from './core-simulation.ts';
 import type { Nemesis } from './nemesis.ts';
-import type { Process } from './process.ts';
-import type { Replacement } from './replacement.ts';
+import { type Replacement, upToDateLeader } from './replacement.ts';
 
 /** Takes the vote from members, which keep running, and gives it back later. Only one change at a time. */
 export class VoterChanges {
@@ -14,7 +13,6 @@ export class VoterChanges {
   /** Former voters, in the order in which they left. */
   readonly #former: MemberId[] = [];
   #wanted: readonly MemberId[] | undefined;
-  #newestTerm = 0;
 
   constructor(simulation: CoreSimulation, nemesis: Nemesis, replacement: Replacement) {
     this.#simulation = simulation;
@@ -38,7 +36,7 @@ export class VoterChanges {
   }
 
   #begin(): void {
-    const configuration = this.#leader()?.status?.configuration;
+    const configuration = upToDateLeader(this.#simulation)?.status?.configuration;
     if (configuration === undefined || this.#nemesis.isOver || !isPlain(configuration)) return;
     const voters = configuration.voters.map(({ id }) => id);
     const [returning] = this.#former;
@@ -58,7 +56,7 @@ export class VoterChanges {
     const wanted = this.#wanted;
     if (wanted === undefined) return;
     const { time, conditions, requests, checker } = this.#simulation;
-    const leader = this.#leader();
+    const leader = upToDateLeader(this.#simulation);
     const status = leader?.status;
     if (leader !== undefined && status !== undefined && isPlain(status.configuration)) {
       const voters = status.configuration.voters.map(({ id }) => id);
@@ -71,15 +69,6 @@ export class VoterChanges {
       if (!isDone) requests.change(leader, this.#nextChange(status.configuration, wanted));
     }
     time.at(conditions.electionTimeout, () => this.#ask());
-  }
-
-  /** Never one of an earlier term than the last: its configuration may lack changes that were made since. */
-  #leader(): Process | undefined {
-    const { leader } = this.#simulation;
-    const term = leader?.status?.term ?? 0;
-    if (term < this.#newestTerm) return undefined;
-    this.#newestTerm = term;
-    return leader;
   }
 
   #nextChange({ voters, learners }: Configuration, wanted: readonly MemberId[]): MemberChange {
