@@ -26,6 +26,7 @@ const recorded = (): readonly (readonly string[])[] => [
   backupOf('0.4.0'),
   backupOf('0.5.0'),
   backupOf('0.6.0'),
+  backupOf('0.7.0'),
 ];
 
 export const backups: Target = {
