@@ -5,8 +5,7 @@ import { expect, it } from 'vitest';
 import { knownLevels } from '../../../src/commands/index.ts';
 import { type Document, document } from '../../docs/markdown.ts';
 import { commandsOf } from '../../docs/procedures.ts';
-import { levelOf, type Release, releases } from '../../formats/golden.ts';
-import { withRepetitions } from '../../repetitions.ts';
+import { levelOf, releases } from '../../formats/golden.ts';
 import { freePorts } from '../../support/ports.ts';
 import { needsLinux } from '../../systems.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
@@ -50,12 +49,7 @@ it('a new installation starts by the manual, and a rollout begins with the repli
   expect(shop.failures).toEqual([]);
 });
 
-/** Release 0.4.0 is the only one that needs extra steps. */
-const upgradedReleases: readonly Release[] = withRepetitions
-  ? releases.slice(releases.indexOf('0.4.0'))
-  : ['0.4.0', ...releases.slice(-2)];
-
-it.for(upgradedReleases)(
+it.for(releases.slice(releases.indexOf('0.4.0')))(
   'a quiet installation of %s is upgraded, rolled back, upgraded and raised by the manual, and keeps a lock and its backup job',
   { timeout: 600_000 },
   async (release, context) => {
