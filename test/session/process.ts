@@ -2,7 +2,7 @@ import type { LockLostError } from '../../src/errors.ts';
 import type { Failure } from '../../src/gateway/index.ts';
 import type { Clock } from '../../src/platform/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
-import type { AcquireOutcome, PendingCall } from '../../src/session/index.ts';
+import type { AcquireOutcome, PendingCall, SessionLimits } from '../../src/session/index.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import { simulatedTimings } from '../../src/testing/simulated-cluster.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
@@ -19,7 +19,13 @@ export class Process {
   readonly pool: SessionPool;
   readonly events: string[] = [];
 
-  constructor(cluster: InstantCluster, clock: Clock, ttl = ttlMs, outage?: () => Failure | undefined) {
+  constructor(
+    cluster: InstantCluster,
+    clock: Clock,
+    ttl = ttlMs,
+    outage?: () => Failure | undefined,
+    limits?: SessionLimits,
+  ) {
     this.gateway = new FaultyGateway(cluster.node, clock);
     const random = countingRandom();
     const nonce = String(processes);
@@ -33,6 +39,7 @@ export class Process {
       label: 'p',
       isHome: false,
       outage,
+      limits,
     });
   }
 

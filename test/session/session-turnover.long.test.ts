@@ -1,13 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { defaultTableLimits, lossesKeptMax } from '../../src/commands/index.ts';
+import { defaultTableLimits } from '../../src/commands/index.ts';
 import { SequenceTracker } from '../../src/session/requests/sequence-tracker.ts';
+import { defaultSessionLimits } from '../../src/session/requests/session-limits.ts';
 import { SessionTurnover } from '../../src/session/session-turnover.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { runs } from '../linearizability/runs.ts';
 import { InstantCluster } from './instant-cluster.ts';
 import { Process, simulatedProcesses } from './process.ts';
+
+const longWait = { kind: 'acquire', name: 'long', mode: 'X', waits: true } as const;
 
 const busyNames = Array.from({ length: 50 }, (_, at) => `busy/${at}`);
 
@@ -21,7 +24,7 @@ function work(clock: VirtualClock, process: Process, count: number): void {
   }
 }
 
-describe('a session with a request that stays open', () => {
+describe('below feature level 7, a session with a request that stays open', () => {
   it('keeps its mark below an acquire that waits, whatever is settled after it', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const holder = process().acquire('long');
@@ -152,7 +155,7 @@ function besideHolder(sessionsMax = 1_000) {
   return { clock, cluster, holder, answers, opened, a: new Process(cluster, clock) };
 }
 
-describe('a long wait', () => {
+describe('below feature level 7, a long wait', () => {
   it('keeps few answers of later calls in the table', () => {
     const { clock, a, answers, opened } = besideHolder();
     a.acquire('long');
@@ -168,7 +171,7 @@ describe('a long wait', () => {
     const sequences = new SequenceTracker();
     const publish = { kind: 'publish', name: 'x', token: 1, value: 'v'.repeat(25_600), keepMs: 0 } as const;
     sequences.settle(sequences.next(publish));
-    sequences.queue(sequences.next());
+    sequences.queue(sequences.next(longWait));
     const before = sequences.pinned;
 
     sequences.settle(sequences.next(publish));
@@ -307,11 +310,19 @@ it('a busy process with many short waits opens few sessions', () => {
 });
 
 it('a session has no room before its refused releases could pass for missed revocations', () => {
-  const [requests, turnover] = [new SequenceTracker(), new SessionTurnover(new VirtualClock())];
-  requests.queue(requests.next());
+  const load = { sequences: new SequenceTracker(), room: { spare: Number.POSITIVE_INFINITY } };
+  const { sequences } = load;
+  const turnover = new SessionTurnover({
+    clock: new VirtualClock(),
+    gateway: { level: 6 },
+    limits: defaultSessionLimits,
+  });
+  sequences.queue(sequences.next(longWait));
   let refusals = 0;
 
-  for (; turnover.hasRoom(requests); refusals += 1) requests.settle(requests.next(), true);
+  for (; turnover.hasRoom(load); refusals += 1) {
+    sequences.settle(sequences.next({ kind: 'release', name: 'x', token: 1 }), true);
+  }
 
-  expect(refusals).toBeLessThan(lossesKeptMax);
+  expect(refusals).toBeLessThan(defaultTableLimits.lossesPerSessionMax);
 });

@@ -189,5 +189,20 @@ export const leaseSteps = stepsOf({
   steal: 1,
 });
 
+/** Steps with waits that the mark passes, and that end in all possible ways. Begin them at level 7. */
+export const waitSteps = stepsOf({
+  open: 4,
+  acquire: 20,
+  'acquire-all': 12,
+  upgrade: 3,
+  limit: 2,
+  cancel: 8,
+  confirm: 24,
+  release: 14,
+  'force-release': 6,
+  'take-over': 2,
+  again: 10,
+});
+
 /** Steps that lead to deadlocks. */
 export const deadlockSteps = stepsOf(deadlocks);

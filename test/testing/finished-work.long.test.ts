@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
+import type { LockHandle } from '../../src/index.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 import { codeOf, start } from './start.ts';
 
@@ -81,6 +82,26 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
     expect(await cluster.settle(errorOf(used))).toEqual(expected);
     expect(kept.signal.reason).toMatchObject({ reason: 'deadline' });
   });
+
+  it.each([
+    ['use', () => undefined],
+    ['its function', (handle) => errorOf(handle.release())],
+  ] satisfies [string, (handle: LockHandle) => unknown][])(
+    'rejects if its only lock is sticky, and the release by %s is not confirmed',
+    async (_, last) => {
+      const { cluster, host, locks, other } = await setUp();
+      const used = locks.createLock('job').use({ sticky: true }, async (handle) => {
+        cluster.isolate(host);
+        await last(handle);
+      });
+
+      const outcome = await cluster.settle(errorOf(used));
+      await cluster.advance(10_000);
+
+      expect(outcome).toMatchObject({ ...unconfirmed, message: expect.stringContaining('attach it and release it') });
+      expect((await cluster.settle(other.inspect('job'))).holders).toMatchObject([{ sticky: true, session: 0 }]);
+    },
+  );
 
   it('reports no loss if it learns that its session has expired after the release', async () => {
     const { cluster, host, locks } = await setUp();

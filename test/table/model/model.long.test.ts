@@ -15,6 +15,7 @@ import {
   randomSteps,
   type Step,
   transferSteps,
+  waitSteps,
 } from '../random-steps.ts';
 import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
 import { Model } from './model.ts';
@@ -27,6 +28,7 @@ const tight = {
   holdsPerSessionMax: 2,
   waitersPerSessionMax: 1,
   answersPerSessionMax: 4,
+  lossesPerSessionMax: 2,
   sessionsMax: 4,
   earlySessionsMax: 3,
   locksMax: 2,
@@ -549,5 +551,45 @@ describe('time limits', () => {
     expect([...reached]).toEqual(
       expect.arrayContaining(['overdue', 'delay-over', 'result-over', 'begun by close', 'begun by raise-level']),
     );
+  });
+});
+
+describe('waits that the mark passes', () => {
+  const toLevel7: Step = { kind: 'raise-level', picks: [0, 0, 6, 0], stamp: 1 };
+  const atLevel7 = waitSteps.map((steps) => [toLevel7, ...steps]);
+
+  it('keep the answers that the model keeps, through restarts and snapshots', () => {
+    fc.assert(
+      fc.property(atLevel7, fc.boolean(), (steps, isTight) => {
+        const { harness, model } = runSteps(steps, isTight ? tight : {}, (actual, expected) =>
+          expect(actual).toEqual(expected),
+        );
+        harness.restart();
+
+        expect(rowsOf(harness.table).filter(({ key }) => key.startsWith('x'))).toHaveLength(model.answers.length);
+        for (const { session, sequence, answer } of model.answers) {
+          expect(harness.table.views.answerOf(session, sequence)).toEqual(answer);
+        }
+      }),
+      { numRuns: runs(200) },
+    );
+  });
+
+  it('end with grants and refusals in random commands, and are then confirmed', () => {
+    const reached = new Set<string>();
+    for (const steps of fc.sample(atLevel7, { numRuns: 300, seed: 1 })) {
+      const model = new Model(defaultTableLimits);
+      const generator = new CommandGenerator(model);
+      const passed = () =>
+        model.answers.filter(({ session, sequence }) => sequence <= (model.session(session)?.mark ?? 0));
+      for (const step of steps.filter((each) => typeof each !== 'string')) {
+        const [command, before] = [generator.write(step), passed()];
+        model.apply(step.stamp, command);
+        for (const { answer } of passed()) reached.add(answer.kind);
+        if (before.some((old) => !model.answers.includes(old))) reached.add(`deleted by ${command.kind}`);
+      }
+    }
+
+    expect([...reached]).toEqual(expect.arrayContaining(['queued', 'granted', 'cancelled', 'deleted by confirm']));
   });
 });

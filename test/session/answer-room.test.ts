@@ -1,0 +1,158 @@
+import { describe, expect, it, vi } from 'vitest';
+import type { SessionRequest } from '../../src/commands/index.ts';
+import type { ReleaseOutcome } from '../../src/session/index.ts';
+import { exclusive, standby } from './standby.ts';
+
+const reentry = {
+  name: 'mine',
+  parts: exclusive('mine'),
+  owner: 'ann',
+  reenters: true,
+  waits: true,
+  limitMs: undefined,
+};
+
+/** Keeps the next request of this kind from the cluster, until the returned function is called. */
+function delayNext({ a }: ReturnType<typeof standby>, kind: SessionRequest['kind']) {
+  const submit = a.gateway.submit.bind(a.gateway);
+  let delayed: SessionRequest | undefined;
+  a.gateway.submit = (request) => {
+    if (delayed === undefined && request.kind === kind) delayed = request;
+    else submit(request);
+  };
+  return () => delayed && submit(delayed);
+}
+
+describe('below feature level 7, a session whose wait pins all its room', () => {
+  it('refuses extensions with the cause and the remedy, and only when they would use the room of releases', () => {
+    const { ask, extend } = standby(6);
+    ask('long');
+
+    const errors = extend(80);
+
+    // Of 80 answers, the wait has one and reserves six, and the hold reserves five.
+    expect(80 - errors.length).toBe(68);
+    expect(errors[0]).toMatchObject({ code: 'LIMIT_EXCEEDED', outcome: 'not-applied' });
+    expect(errors[0]?.message).toMatch(/waits for a lock.*holdfast level --raise/);
+  });
+
+  it('still releases, downgrades and cancels, and loses no other hold', () => {
+    const { a, cluster, job, ask, extend, pass, holders } = standby(6);
+    const writer = ask('file', { parts: [{ name: 'file', mode: 'W', permits: 1, limit: 0 }] });
+    const [kept, cancelled] = [ask('kept'), ask('long')];
+    ask('long');
+    extend(80);
+    const outcomes: string[] = [];
+
+    for (const to of ['U', 'R'] as const)
+      writer.hold.convert({ to, limitMs: 1_000 }, ({ kind }) => outcomes.push(kind));
+    for (const { hold } of [job, writer]) hold.release(({ kind }) => outcomes.push(kind));
+    pass();
+    cancelled.acquisition.giveUp({ kind: 'abort', reason: 'enough' });
+    pass();
+
+    expect(outcomes.sort()).toEqual(['granted', 'granted', 'released', 'released']);
+    expect([holders('job'), holders('file'), cancelled.summary]).toEqual([[], [], 'given-up:abort:not-applied']);
+    expect([cluster.table.views.inspect('long')?.waiting, kept.hold.isHeld, a.events]).toEqual([1, true, []]);
+  });
+
+  it('takes new work in another session before its requests have reserved all room', () => {
+    const { ask, pass, holders, sessions } = standby(6, { pinnedMax: 40 });
+    ask('long');
+
+    const held = Array.from({ length: 30 }, (_, at) => ask(`${at}`));
+    const opened = sessions();
+    for (const { hold } of held) hold.release(() => undefined);
+    pass();
+
+    expect(opened).toBeGreaterThan(1);
+    expect(held.flatMap((_, at) => holders(`${at}`))).toEqual([]);
+  });
+
+  it('lets the event loop turn between a refusal and the retry of its caller', () => {
+    const { job, ask, extend, pass } = standby(6);
+    ask('long');
+    extend(80);
+    const refused = vi.fn();
+
+    job.hold.extend(600_000, refused);
+    expect(refused).not.toHaveBeenCalled();
+    pass(0);
+
+    expect(refused).toHaveBeenCalledOnce();
+  });
+});
+
+describe.each([6, 7])('at feature level %i', (level) => {
+  it('a release that the table refuses for its limit is repeated under its number, until there is room', () => {
+    const { a, ask, extend, pass, releaseLong, holders } = standby(level, { pinnedMax: 40 }, 5);
+    const [outer, inner] = [ask('mine', reentry), ask('mine', reentry)];
+    ask('long');
+    extend(9);
+    const outcomes: ReleaseOutcome[] = [];
+
+    inner.hold.release((outcome) => outcomes.push(outcome));
+    pass(2_500);
+    const before = holders('mine');
+    releaseLong();
+    pass(2_500);
+
+    const releases = a.gateway.submitted.filter(({ kind }) => kind === 'release');
+    expect([before, holders('mine')]).toMatchObject([[{ entries: 2 }], [{ entries: 1 }]]);
+    expect([outcomes, outer.hold.isHeld]).toEqual([[{ kind: 'released' }], true]);
+    expect(releases.length).toBeGreaterThan(1);
+    expect(new Set(releases.map(({ sequence }) => sequence)).size).toBe(1);
+  });
+
+  it('a cancel that the table refuses for its limit is repeated too', () => {
+    const { cluster, ask, extend, pass, releaseLong } = standby(level, { pinnedMax: 40 }, 5);
+    ask('long');
+    const second = ask('long');
+    extend(8);
+
+    second.acquisition.giveUp({ kind: 'abort', reason: 'enough' });
+    pass();
+    const before = cluster.table.views.inspect('long')?.waiting;
+    releaseLong();
+    pass(2_500);
+
+    expect([before, cluster.table.views.inspect('long')?.waiting]).toEqual([2, 0]);
+  });
+
+  describe('an acquire that later requests overtake until the table has no room', () => {
+    const overtaken = () => {
+      const world = standby(level);
+      const deliver = delayNext(world, 'acquire-all');
+      const late = world.ask('late');
+      world.extend(45);
+      return { ...world, deliver, late };
+    };
+
+    it('is refused, and no copy of it is granted later (G4)', () => {
+      const { deliver, late, pass, holders, cluster } = overtaken();
+
+      deliver();
+      pass();
+      const session = holders('job')[0]?.session ?? 0;
+      const stored = cluster.table.views.answerOf(session, 3);
+      deliver();
+      pass();
+
+      expect([late.summary, stored, holders('late')]).toEqual(['failed:LIMIT_EXCEEDED', { kind: 'cancelled' }, []]);
+    });
+  });
+});
+
+it('more releases than the table has room for wait in the process, so that a delayed one is not refused for ever', () => {
+  const world = standby(7, { answersMax: 5, pinnedMax: 2 });
+  const { ask, pass, holders } = world;
+  const entries = Array.from({ length: 30 }, () => ask('mine', reentry));
+  const deliver = delayNext(world, 'release');
+
+  for (const { hold } of entries) hold.release(() => undefined);
+  pass();
+  deliver();
+  pass(100);
+
+  expect(holders('mine')).toEqual([]);
+});

@@ -1,0 +1,155 @@
+import { describe, expect, it } from 'vitest';
+import { exclusive, standby } from './standby.ts';
+
+const by = { actor: 'ann', reason: '' };
+const sticky = { options: { sticky: true, secret: 'a'.repeat(32) } } as const;
+
+describe('at feature level 7, a wait', () => {
+  it('pins only a few answers, and its process keeps one session', () => {
+    const { ask, extend, answers, sessions } = standby(7);
+    ask('long');
+
+    const errors = extend(100);
+    const other = ask('other');
+
+    expect([errors, other.summary, sessions()]).toEqual([[], 'granted', 1]);
+    expect(answers()).toBeLessThan(8);
+  });
+
+  it('costs no further request if it is short, and only one if it is long', () => {
+    const { a, ask, extend } = standby(7);
+    const confirms = () => a.gateway.submitted.filter(({ kind }) => kind === 'confirm').length;
+    ask('long');
+
+    const counts = [3, 50].map((calls) => extend(calls) && confirms());
+
+    expect(counts).toEqual([0, 1]);
+  });
+
+  it('leaves no answer behind, however many end after the mark has passed them', () => {
+    const { ask, extend, answers } = standby(7);
+    ask('long');
+
+    for (let round = 0; round < 30; round += 1) {
+      const waiting = ask('long');
+      extend(5);
+      waiting.acquisition.giveUp({ kind: 'abort', reason: 'enough' });
+    }
+
+    expect(answers()).toBeLessThan(12);
+  });
+
+  describe.each(['before', 'after'])('that ends unnoticed just %s the mark passes it', (when) => {
+    const missed = (more: object, end: (world: ReturnType<typeof standby>) => void, name = 'long') => {
+      const world = standby(7);
+      if (name !== 'long') world.ask(name, more);
+      const waiting = world.ask(name, more);
+      const sequence = world.lastAcquire();
+      world.a.gateway.losesAnswersTo = sequence;
+      if (when === 'before') end(world);
+      world.extend(10);
+      expect(world.mark()).toBeGreaterThan(sequence);
+      if (when === 'after') end(world);
+      expect(waiting.summary).toBe('open');
+      return { ...world, waiting, sequence };
+    };
+
+    it.each([{}, sticky])('gives its caller the hold: %o', (more) => {
+      const { waiting, sequence, repeat, holders } = missed(more, (world) => world.releaseLong());
+
+      repeat(sequence);
+
+      expect(holders('long')).toMatchObject([{ token: waiting.hold.token }]);
+      expect(waiting.hold.isHeld).toBe(true);
+    });
+
+    it.each([{}, sticky])('leaves nothing held if it is cancelled: %o', (more) => {
+      const { waiting, pass, holders } = missed(more, (world) => world.releaseLong());
+
+      waiting.acquisition.giveUp({ kind: 'abort', reason: 'enough' });
+      pass();
+
+      expect([waiting.summary, holders('long')]).toEqual(['given-up:abort:applied', []]);
+    });
+
+    it('tells its caller of a refusal', () => {
+      const permits = { parts: [{ name: 'pool', mode: 'S', permits: 2, limit: 2 }] };
+      const lower = { kind: 'limit', name: 'pool', limit: 1 } as const;
+      const { waiting, sequence, repeat } = missed(permits, (world) => world.operate(lower), 'pool');
+
+      repeat(sequence);
+
+      expect(waiting.summary).toBe('failed:SEMAPHORE_LIMIT');
+    });
+
+    it('does not give its caller a hold whose revocation came many calls before the grant', () => {
+      const { waiting, sequence, repeat, extend } = missed({}, (world) => {
+        world.releaseLong();
+        world.operate({ kind: 'force-release', name: 'long', token: undefined, ...by });
+      });
+      extend(10);
+
+      repeat(sequence);
+
+      expect(waiting.hold.loss).toMatchObject({ reason: 'forced' });
+    });
+  });
+
+  it('is not passed by another request while the confirm is on its way', () => {
+    const { a, ask, extend, releaseLong, lastAcquire, repeat } = standby(7);
+    const waiting = ask('long');
+    const sequence = lastAcquire();
+    a.gateway.losesAnswersTo = sequence;
+    releaseLong();
+    const submit = a.gateway.submit.bind(a.gateway);
+    a.gateway.submit = (request) => void (request.kind === 'confirm' || submit(request));
+
+    extend(10);
+    repeat(sequence);
+
+    expect(waiting.summary).toBe('granted');
+  });
+
+  it('keeps no ended hold of its process in memory, not even one of its own lock', () => {
+    const { ask, extend, operate, job } = standby(7);
+    ask('long');
+    extend(10);
+
+    for (let round = 0; round < 10; round += 1) {
+      ask('mine', { parts: exclusive('mine'), owner: 'ann', reenters: true }).hold.release(() => undefined);
+      ask('long', { parts: undefined, steals: by });
+      operate({ kind: 'steal', name: 'long', mode: 'X', ...by });
+    }
+    extend(2);
+
+    expect(Object(job.hold).grant.session.grants.all).toHaveLength(1);
+  });
+});
+
+describe('below feature level 7, a wait', () => {
+  it('is never passed, and raises no level', () => {
+    const { cluster, ask, extend, mark, lastAcquire } = standby(6);
+    ask('long');
+
+    extend(30);
+
+    expect([mark(), cluster.table.level]).toEqual([lastAcquire() - 1, 6]);
+  });
+
+  it('is passed when the level has risen, also if its grant was lost before', () => {
+    const { a, ask, extend, releaseLong, lastAcquire, raise, pass, repeat, answers } = standby(6);
+    const waiting = ask('long');
+    const sequence = lastAcquire();
+    a.gateway.losesAnswersTo = sequence;
+    releaseLong();
+    expect(extend(80)).not.toEqual([]);
+
+    raise(7);
+    pass(2_000);
+    const errors = extend(3);
+    repeat(sequence);
+
+    expect([errors, waiting.summary]).toEqual([[], 'granted']);
+    expect(answers()).toBeLessThan(8);
+  });
+});
