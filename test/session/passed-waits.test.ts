@@ -110,6 +110,19 @@ describe('at feature level 7, a wait', () => {
     expect(waiting.summary).toBe('granted');
   });
 
+  it('is passed only up to a request that has no answer yet', () => {
+    const { a, ask, extend, repeat } = standby(7);
+    ask('long');
+    const sequence = (a.gateway.submitted.at(-1)?.sequence ?? 0) + 1;
+    a.gateway.losesAnswersTo = sequence;
+    const unanswered = ask('free');
+
+    extend(10);
+    repeat(sequence);
+
+    expect(unanswered.summary).toBe('granted');
+  });
+
   it('keeps no ended hold of its process in memory, not even one of its own lock', () => {
     const { ask, extend, operate, job } = standby(7);
     ask('long');

@@ -28,8 +28,8 @@ export const callMutants: readonly Mutant[] = [
     id: 'loss-forgotten-after-a-release',
     guard: 'use rejects with a loss that a release within its function has met',
     in: 'runWhileHeld',
-    find: '  if (loss !== undefined) throw afterEffect(loss);\n  return result;',
-    plant: '  return result;',
+    find: '  if (loss !== undefined) throw afterEffect(loss);\n',
+    plant: '',
     killer: losses,
   },
   {

@@ -61,8 +61,8 @@ export const cliMutants: readonly Mutant[] = [
     id: 'use-hides-loss',
     guard: 'a callback that finished without its lock is not reported as a success',
     in: 'runWhileHeld',
-    find: 'if (!(error instanceof TimeoutError) || mayStayHeld(error)) throw afterEffect(error);',
-    plant: 'if (!(error instanceof TimeoutError)) return result;',
+    find: 'if (!isHarmless(error)) throw afterEffect(error);',
+    plant: 'if (!isHarmless(error)) return result;',
     killer: scopes,
   },
   {

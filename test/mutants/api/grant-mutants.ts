@@ -49,8 +49,8 @@ export const grantMutants: readonly Mutant[] = [
   {
     id: 'grant-refusals-pile-up',
     guard: 'a process changes its session before the cluster takes its refused releases for missed revocations',
-    in: 'SequenceTracker',
-    find: ' + 15 * this.#refusals',
+    in: 'SessionTurnover',
+    find: ' && sequences.refusals < refusalsMax',
     plant: '',
     killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },

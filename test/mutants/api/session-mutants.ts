@@ -91,7 +91,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'cancelled-grant-kept',
     guard: 'a grant that is reported by the answer to a cancel is released',
-    in: 'Session',
+    in: 'OpenRequests',
     find: "answer?.kind === 'already-granted' && waiting?.needsTerms !== true",
     plant: "answer?.kind === 'already-granted' && waiting?.needsTerms === true",
     killer: { tests: ['test/session/cancel-answer.test.ts'] },

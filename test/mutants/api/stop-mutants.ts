@@ -74,7 +74,7 @@ export const stopMutants: readonly Mutant[] = [
     id: 'use-hides-sticky-hold',
     guard: 'use rejects if its sticky hold may stay for ever',
     in: 'runWhileHeld',
-    find: ' || mayStayHeld(error)',
+    find: 'if (error !== undefined) throw error;',
     plant: '',
     killer: finished,
   },

@@ -264,8 +264,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'mark-passes-open-request',
     guard: 'the mark stays below the oldest request whose final outcome is not known',
     in: 'SequenceTracker',
-    find: '    while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;\n',
-    plant: '    this.#mark = Math.max(this.#mark, sequence);\n',
+    find: '    this.#raiseMark(this.#mark);\n',
+    plant: '    this.#raiseMark(Math.max(this.#mark, sequence));\n',
     killer: { tests: ['test/node/clients.long.test.ts'] },
   },
   {
