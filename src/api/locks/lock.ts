@@ -79,7 +79,7 @@ export class DistributedLock {
   /**
    * Acquires the lock, runs `fn`, and always releases the lock. Resolves to the result of `fn`. A loss of the lock
    * does not interrupt `fn`, so pass the handle's `signal` to its work. A release that is not confirmed within a
-   * session TTL is logged and continues in the background.
+   * session TTL is logged and continues in the background, unless the hold is sticky.
    *
    * @example
    * ```ts
@@ -91,6 +91,7 @@ export class DistributedLock {
    * @throws Synchronously: a TypeError or RangeError for invalid arguments.
    * @throws Rejects like {@link DistributedLock.acquire}, or with the error that `fn` throws.
    * @throws Rejects with {@link LockLostError} if `fn` succeeds but the lock was lost meanwhile.
+   * @throws Rejects with {@link TimeoutError} if the release of a sticky hold is not confirmed, because it may stay.
    */
   use<T>(fn: Scope<LockHandle, T>): Promise<T>;
   /** The same, with options for the acquire. */

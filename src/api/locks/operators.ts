@@ -89,7 +89,8 @@ export interface LockOperations {
   /**
    * Ends a session with everything that it holds and waits for. `session` is its number in `sessions()`. If the
    * session's process is connected, it learns who ended the session and why. The process is not locked out: its next
-   * acquire opens a new session. Resolves to false if there is no such session.
+   * acquire opens a new session. It can also have further sessions, which keep their locks; see docs/sessions.md.
+   * Resolves to false if there is no such session.
    *
    * @example
    * ```ts

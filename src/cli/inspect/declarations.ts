@@ -86,7 +86,7 @@ export function addSessions(root: Command, end: End): void {
     .option('--local', 'read the table of the connected node, without asking a quorum')
     .option(
       '--close <session>',
-      'close this session at once and release its locks; its process can open another session',
+      'close this session at once and release its locks; its process can have further sessions, or open one',
       count('--close', Number.MAX_SAFE_INTEGER),
     )
     .addHelpText(

@@ -1,5 +1,6 @@
 import { hostname, userInfo } from 'node:os';
 import type { OperatorOptions } from '../../api/locks/index.ts';
+import { confirmLevel, firstLevel } from '../../commands/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
@@ -46,8 +47,16 @@ export async function closeSession(session: number, flags: OperatorFlags): Promi
   if (flags.json === true) printJson({ session, closed: isClosed });
   else if (isClosed) print(`session ${session} is closed`);
   else printError(`there is no session ${session}`);
-  return isClosed ? 0 : exitCodes.nothingDone;
+  if (!isClosed) return exitCodes.nothingDone;
+  // The session is closed in any case, so a failed query must not fail the command.
+  const status = await client.status().catch(() => undefined);
+  if ((status?.level ?? firstLevel) < confirmLevel) printError(furtherSessions);
+  return 0;
 }
+
+const furtherSessions =
+  `below feature level ${confirmLevel}, a process that waits for a lock can have further sessions, which keep their locks. ` +
+  '"holdfast sessions" shows them with the same label';
 
 const operatorOf = ({ actor = defaultActor(), reason = '' }: OperatorFlags): OperatorOptions => ({ actor, reason });
 
