@@ -1,6 +1,5 @@
 import { hostname, userInfo } from 'node:os';
 import type { OperatorOptions } from '../../api/locks/index.ts';
-import { confirmLevel, firstLevel } from '../../commands/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
@@ -47,16 +46,13 @@ export async function closeSession(session: number, flags: OperatorFlags): Promi
   if (flags.json === true) printJson({ session, closed: isClosed });
   else if (isClosed) print(`session ${session} is closed`);
   else printError(`there is no session ${session}`);
-  if (!isClosed) return exitCodes.nothingDone;
-  // The session is closed in any case, so a failed query must not fail the command.
-  const status = await client.status().catch(() => undefined);
-  if ((status?.level ?? firstLevel) < confirmLevel) printError(furtherSessions);
-  return 0;
+  if (isClosed) printError(furtherSessions);
+  return isClosed ? 0 : exitCodes.nothingDone;
 }
 
 const furtherSessions =
-  `below feature level ${confirmLevel}, a process that waits for a lock can have further sessions, which keep their locks. ` +
-  '"holdfast sessions" shows them with the same label';
+  'its process can have further sessions, which keep their locks, above all if it has waited for a lock below feature level 7. ' +
+  'In "holdfast locks --json", the holders of its later sessions name the first one as "firstSession"';
 
 const operatorOf = ({ actor = defaultActor(), reason = '' }: OperatorFlags): OperatorOptions => ({ actor, reason });
 

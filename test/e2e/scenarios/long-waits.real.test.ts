@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import type { HoldfastClient } from '../../../src/index.ts';
-import { run } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
@@ -21,7 +20,7 @@ async function standBy(worker: HoldfastClient, rival: HoldfastClient) {
 }
 
 it.for(['0.5.0', '0.7.0'] as const)(
-  'a standby works at a node of %s, and keeps its place through an upgrade, a rollback and the rise to level 7',
+  'a standby works at a node of %s, and keeps waiting through an upgrade, a rollback and the rise to level 7',
   async (release, context) => {
     const released = await builtRelease(commitOf[release]);
     if ('missing' in released) return context.skip(released.missing);
@@ -66,19 +65,4 @@ it('at level 7, a standby has one session, and its wait survives a restart of th
   await held.release();
 
   expect([(await waiting).isHeld, (await sessions()).length]).toEqual([true, 1]);
-});
-
-it('below level 7, holdfast sessions --close says that a process can have further sessions', async (context) => {
-  const released = await builtRelease(commitOf['0.7.0']);
-  if ('missing' in released) return context.skip(released.missing);
-  await using cluster = await ProcessCluster.start(['a'], { release: released.root });
-  const worker = await cluster.connect();
-  (await worker.acquireLock('job')).on('lost', () => undefined);
-  const session = String((await worker.inspect('job')).holders[0]?.session);
-
-  const { code, stderr } = await run(['sessions', '--close', session], {
-    HOLDFAST_ENDPOINTS: cluster.endpoints.join(','),
-  });
-
-  expect([code, stderr]).toEqual([0, expect.stringContaining('can have further sessions')]);
 });

@@ -81,7 +81,8 @@ describe('holdfast sessions --close', () => {
     const first = await run(['sessions', '--close', session, '--actor', 'ann'], environment());
     const again = await run(['sessions', '--close', session], environment());
 
-    expect([first.code, first.stderr, again.code]).toEqual([0, '', 1]);
+    expect([first.code, again.code]).toEqual([0, 1]);
+    expect(first.stderr).toContain('can have further sessions');
     expect(await lossOf(held.signal)).toMatchObject({ reason: 'forced', by: { actor: 'ann', reason: '' } });
     expect(again.stderr).toContain(`no session ${session}`);
   });
