@@ -167,7 +167,15 @@ export {
 } from './partition-locks.ts';
 export { partCells, partField, type RestorePart, type Seal, type Unseal } from './recovery.ts';
 export type { ConfirmBody, PlainBody } from './request-body.ts';
-export { addsSomething, bodyCells, isSameBody, parseBody, type RequestBody, type WriteBody } from './request-body.ts';
+export {
+  addsSomething,
+  bodyCells,
+  isSameBody,
+  noEffect,
+  parseBody,
+  type RequestBody,
+  type WriteBody,
+} from './request-body.ts';
 export { isLapsing, lapsingNonce, nextNonce, sharedPartOf } from './session-nonce.ts';
 export { tokenFloor, tokensPerSecond } from './token-floor.ts';
 export type {

@@ -3,6 +3,7 @@ import type {
   Confirm,
   Guarded,
   HoldName,
+  HoldStarted,
   Part,
   PlainRequest,
   SessionCommand,
@@ -62,6 +63,9 @@ export const requestLayout = {
 } as const;
 
 const layout = requestLayout;
+
+/** A request that only uses up its sequence. No hold has this token, so the answer is `not-held`. */
+export const noEffect: BodyOf<HoldStarted> = { kind: 'begun', name: 'denied', token: Number.MAX_SAFE_INTEGER };
 
 /** Encodes the body as a flat tuple that begins with its format number. Equal bodies have equal cells. */
 export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {

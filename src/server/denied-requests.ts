@@ -1,13 +1,10 @@
-import type { Answer, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
+import { type Answer, noEffect, type Sequence, type SessionId, type SessionRequest } from '../commands/index.ts';
 
 interface DeniedRequest {
   readonly request: SessionRequest;
   /** Why it is denied. */
   readonly text: string;
 }
-
-/** No hold has this token, so a request about it changes nothing. */
-const noToken = Number.MAX_SAFE_INTEGER;
 
 /**
  * Requests that are denied, but may have reached the log before, through another node or under other rules. To deny such a
@@ -21,7 +18,7 @@ export class DeniedRequests {
   add(request: SessionRequest, text: string): SessionRequest {
     const { session, sequence, mark } = request;
     this.#denied.set(keyOf(session, sequence), { request, text });
-    return { kind: 'begun', session, sequence, mark, name: 'denied', token: noToken };
+    return { session, sequence, mark, ...noEffect };
   }
 
   /**

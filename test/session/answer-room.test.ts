@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { SessionRequest } from '../../src/commands/index.ts';
 import type { ReleaseOutcome } from '../../src/session/index.ts';
+import { PendingAcquire } from './process.ts';
 import { exclusive, standby } from './standby.ts';
 
 const reentry = {
@@ -69,6 +70,20 @@ describe('below feature level 7, a session whose wait pins all its room', () => 
     expect(held.flatMap((_, at) => holders(`${at}`))).toEqual([]);
   });
 
+  it('lets each of its holds wait for an upgrade', () => {
+    const { a, rival, ask, pass, cluster } = standby(6, { answersMax: 400, pinnedMax: 400 });
+    const held = Array.from({ length: 100 }, (_, at) => {
+      const part = { name: `${at}`, permits: 1, limit: 0 };
+      new PendingAcquire(rival, { name: part.name, parts: [{ ...part, mode: 'R' }], waits: true, limitMs: undefined });
+      return ask(part.name, { parts: [{ ...part, mode: 'U' }] });
+    });
+
+    for (const { hold } of held) hold.convert({ to: 'W', waits: true, limitMs: undefined }, () => undefined);
+    pass(100);
+
+    expect([a.pool.unsentRequests, cluster.table.views.counts().waiters]).toEqual([0, 100]);
+  });
+
   it('lets the event loop turn between a refusal and the retry of its caller', () => {
     const { job, ask, extend, pass } = standby(6);
     ask('long');
@@ -120,16 +135,16 @@ describe.each([6, 7])('at feature level %i', (level) => {
   });
 
   describe('an acquire that later requests overtake until the table has no room', () => {
-    const overtaken = () => {
+    const overtaken = (calls: number) => {
       const world = standby(level);
       const deliver = delayNext(world, 'acquire-all');
       const late = world.ask('late');
-      world.extend(45);
+      world.extend(calls);
       return { ...world, deliver, late };
     };
 
-    it('is refused, and no copy of it is granted later (G4)', () => {
-      const { deliver, late, pass, holders, cluster } = overtaken();
+    it.each([45, 85])('is refused after %i calls, and no copy of it is granted later (G4)', (calls) => {
+      const { deliver, late, pass, holders, cluster } = overtaken(calls);
 
       deliver();
       pass();
@@ -138,7 +153,26 @@ describe.each([6, 7])('at feature level %i', (level) => {
       deliver();
       pass();
 
-      expect([late.summary, stored, holders('late')]).toEqual(['failed:LIMIT_EXCEEDED', { kind: 'cancelled' }, []]);
+      expect([late.summary, stored, holders('late')]).toEqual(['failed:LIMIT_EXCEEDED', { kind: 'not-held' }, []]);
+    });
+
+    it('gets its grant if a copy finds room before its number is used up', () => {
+      const world = standby(level);
+      const deliverEarlier = delayNext(world, 'extend');
+      world.job.hold.extend(600_000, () => undefined);
+      world.extend(20);
+      const deliver = delayNext(world, 'acquire-all');
+      const late = world.ask('late');
+      world.extend(25);
+      const deliverNoEffect = delayNext(world, 'begun');
+
+      for (const step of [deliver, deliverEarlier, () => world.extend(1), deliver, deliverNoEffect]) {
+        step();
+        world.pass();
+      }
+
+      expect(world.a.gateway.submitted.filter(({ kind }) => kind === 'begun')).not.toEqual([]);
+      expect([late.summary, world.holders('late').length]).toEqual(['granted', 1]);
     });
   });
 });
@@ -155,4 +189,33 @@ it('more releases than the table has room for wait in the process, so that a del
   pass(100);
 
   expect(holders('mine')).toEqual([]);
+});
+
+it('an acquire that is refused while releases wait for room does not wait behind them', () => {
+  const world = standby(7, { answersMax: 5, pinnedMax: 2 });
+  const { ask, pass, holders } = world;
+  const entries = Array.from({ length: 30 }, () => ask('mine', reentry));
+  const deliver = delayNext(world, 'acquire-all');
+  const late = ask('mine', reentry);
+
+  for (const { hold } of entries) hold.release(() => undefined);
+  pass();
+  deliver();
+  pass(100);
+
+  expect([late.summary, holders('mine')]).toEqual(['failed:LIMIT_EXCEEDED', []]);
+});
+
+it('below feature level 4, asking whether the leader has ended a lost hold leaves room for releases', () => {
+  const { job, ask, pass, holders } = standby(3, { answersMax: 10, pinnedMax: 10 });
+  ask('lost', { options: { holdMsMax: 600_000, delayMs: 1_000 } });
+  const kept = ask('kept');
+  job.hold.release(() => undefined);
+  ask('long');
+
+  pass(595_000);
+  kept.hold.release(() => undefined);
+  pass();
+
+  expect([holders('lost').length, holders('kept')]).toEqual([1, []]);
 });

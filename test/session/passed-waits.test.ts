@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { answers } from '../../src/commands/index.ts';
 import { exclusive, standby } from './standby.ts';
 
 const by = { actor: 'ann', reason: '' };
@@ -106,6 +107,21 @@ describe('at feature level 7, a wait', () => {
 
     extend(10);
     repeat(sequence);
+
+    expect(waiting.summary).toBe('granted');
+  });
+
+  it('gets its grant although the refusal of an earlier copy arrives after the mark has passed it', () => {
+    const { a, ask, extend, releaseLong, lastAcquire, pass, job } = standby(7);
+    const waiting = ask('long');
+    const sequence = lastAcquire();
+    extend(10);
+    a.gateway.losesAnswersTo = sequence;
+    releaseLong();
+    a.gateway.losesAnswersTo = undefined;
+
+    Object(job.hold).grant.session.listener.answered(sequence, answers.noRoom(40));
+    pass();
 
     expect(waiting.summary).toBe('granted');
   });

@@ -39,10 +39,10 @@ export const shownHold = ({ name, token }: HoldName): string => `lock ${JSON.str
 export const errorForAnswer = (wanted: RequestDescription, answer: Answer): LockError => {
   const shown = wanted.shown ?? `lock ${JSON.stringify(wanted.name)}`;
   switch (answer.kind) {
-    case 'limit-exceeded': {
-      const text = `${shown}: at most ${answer.max} ${answer.limit} are allowed`;
-      return new LimitExceededError(answers.isNoRoom(answer) ? `${text}. ${againstNoRoom}` : text);
-    }
+    case 'limit-exceeded':
+      return new LimitExceededError(
+        `${shown}: ${answers.isNoRoom(answer) ? noRoomText : `at most ${answer.max} ${answer.limit} are allowed`}`,
+      );
     case 'session-expired':
       // This can answer the repetition of a request that was executed before the session ended.
       return new SessionExpiredError(`${shown}: the session had ended`, { outcome: 'unknown' });
@@ -67,9 +67,10 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
   }
 };
 
-const againstNoRoom =
-  'The cluster keeps the answers to all calls after an unanswered one, and below feature level 7 also after one that waits for ' +
-  'a lock. Releases still work. Run "holdfast level --raise", give long waits a client of their own, or make fewer calls at once';
+const noRoomText =
+  'the limit of answers per session is reached. Releases still work. The cluster keeps the answers to all calls after an ' +
+  'unanswered one, so make fewer calls at once. Below feature level 7, it also keeps all after a call that waits for a lock: ' +
+  'run "holdfast level --raise", or give long waits a client of their own';
 
 const fencedErrorOf = (shown: string, { name, token }: HoldName = unknownHold, highest: number): LockError => {
   const guard = `${JSON.stringify(name)} with token ${token}`;

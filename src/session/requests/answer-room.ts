@@ -64,12 +64,13 @@ export function answersToUndo(body: RequestBody): number {
     case 'acquire-all':
       return 1 + answersToEndHold * request.parts.length;
     case 'acquire':
-    case 'upgrade':
     case 'steal':
     case 'take-over':
       return 1 + answersToEndHold;
+    case 'upgrade':
+      return 1;
     default:
-      return addsSomething(body) ? 1 : 0;
+      return 0;
   }
 }
 

@@ -4,6 +4,7 @@ import {
   answers,
   ChurnMap,
   confirmLevel,
+  noEffect,
   type RequestBody,
   type Sequence,
   type SessionId,
@@ -19,6 +20,13 @@ import { SequenceTracker } from './sequence-tracker.ts';
 export interface PassedWaitListener {
   passed(sequence: Sequence, body: RequestBody): void;
   settled(sequence: Sequence, body: RequestBody): void;
+}
+
+/** A request that the table has refused for lack of room, until no copy of it can be executed any more. */
+interface Voided {
+  readonly refusal: Answer;
+  /** What was last sent under its number, unless that is the request itself. */
+  readonly sent: RequestBody | undefined;
 }
 
 export const ignoreReply: ReplyHandler = whenAnswered(() => undefined);
@@ -37,6 +45,7 @@ export class OpenRequests {
   readonly #postponed = new Set<Sequence>();
   /** Requests that the table has refused for lack of room, and that are repeated after the next heartbeat. */
   readonly #refused = new Set<Sequence>();
+  readonly #voided = new Map<Sequence, Voided>();
   #isConfirming = false;
 
   constructor(session: Pick<RequestSession, 'deps' | 'id' | 'isOpen'>, waits: PassedWaitListener) {
@@ -83,8 +92,10 @@ export class OpenRequests {
   }
 
   answered(sequence: Sequence, answer: Answer): void {
+    const voided = this.#voided.size === 0 ? undefined : this.#voided.get(sequence);
     if (answer.kind === 'queued') this.#queued(sequence);
     else if (answers.isNoRoom(answer)) this.#foundNoRoom(sequence, answer);
+    else if (voided !== undefined) this.#answeredVoided(sequence, answer, voided);
     else this.#deliver(sequence, answer);
   }
 
@@ -123,20 +134,27 @@ export class OpenRequests {
     handler.queued?.();
   }
 
-  /**
-   * The table does not store this refusal, so a delayed copy of the request may still be executed. Most requests are therefore
-   * repeated, under the same number. One that adds something could be refused for ever, so its number is used up by a cancel. If
-   * a copy was faster than that, a repetition gets its answer.
-   */
+  /** The table does not store this refusal, so a delayed copy of the request may still be executed. It is not final. */
   #foundNoRoom(sequence: Sequence, refusal: Answer): void {
     const body = this.sequences.bodyOf(sequence);
     if (body === undefined) return;
-    if (!addsSomething(body)) return void this.#refused.add(sequence);
-    const handler = whenAnswered((answer) => {
-      if (answer?.kind === 'cancelled') this.#deliver(sequence, refusal);
-      else this.#submit(sequence);
-    });
-    this.add({ kind: 'cancel', target: sequence }, handler);
+    if (addsSomething(body) && this.#voided.get(sequence)?.sent !== noEffect) this.#void(sequence, refusal, noEffect);
+    else this.#refused.add(sequence);
+  }
+
+  /**
+   * A request that adds something could be refused for ever, because later answers fill its half of the room. So a request without
+   * an effect, which may use the other half, takes its number. If a copy was faster, a repetition gets the answer of that copy.
+   */
+  #void(sequence: Sequence, refusal: Answer, sent: RequestBody | undefined): void {
+    this.#voided.set(sequence, { refusal, sent });
+    this.#submit(sequence);
+  }
+
+  /** Answers name only the number, so one can be that to a copy of either request. */
+  #answeredVoided(sequence: Sequence, answer: Answer, { refusal, sent }: Voided): void {
+    if (answer.kind === 'mismatch') this.#void(sequence, refusal, sent === noEffect ? undefined : noEffect);
+    else this.#deliver(sequence, answer.kind === 'not-held' ? refusal : answer);
   }
 
   #deliver(sequence: Sequence, answer: Answer): void {
@@ -149,6 +167,7 @@ export class OpenRequests {
     if (answer.kind === 'denied') sends.remove(handler);
     else sends.answered(handler);
     this.#handlers.delete(sequence);
+    if (this.#voided.size > 0) this.#voided.delete(sequence);
     sequences.settle(sequence, answer.kind === 'not-held');
     this.room.reserve(-answersToUndo(body));
     this.#useRoom();
@@ -172,9 +191,12 @@ export class OpenRequests {
   }
 
   /** Sends an open request with the present mark. */
-  #submit(sequence: Sequence, body: RequestBody | undefined = this.sequences.bodyOf(sequence)): void {
+  #submit(sequence: Sequence, given?: RequestBody): void {
     const { deps, id, isOpen } = this.#session;
-    if (isOpen && body !== undefined) deps.gateway.submit(requestOf(body, id, { sequence, mark: this.sequences.mark }));
+    const body = given ?? this.#voided.get(sequence)?.sent ?? this.sequences.bodyOf(sequence);
+    // The mark may have passed a wait that is repeated.
+    const mark = Math.min(this.sequences.mark, sequence - 1);
+    if (isOpen && body !== undefined) deps.gateway.submit(requestOf(body, id, { sequence, mark }));
   }
 }
 
