@@ -1,4 +1,13 @@
-import type { Command, HoldName, OpenSession, SessionId, SessionRequest, WriteRegister } from './command.ts';
+import { changeCells, changeField } from './admin-changes.ts';
+import type {
+  AdminCommand,
+  Command,
+  HoldName,
+  OpenSession,
+  SessionId,
+  SessionRequest,
+  WriteRegister,
+} from './command.ts';
 import * as field from './fields.ts';
 import { FieldError } from './fields.ts';
 import { foundersCells, foundersField } from './founders.ts';
@@ -47,6 +56,8 @@ const layout = {
   returned: 83,
   hosted: 84,
   overdueExtended: 85,
+  beginChange: 91,
+  completeChange: 92,
 } as const;
 
 /** Encodes a command as a flat tuple. `parseCommand` restores an equal command. */
@@ -86,6 +97,10 @@ export function commandTuple(command: Command): CommandTuple {
       const { hasAutoVoters, replacesDead, deadAfterMs, observers } = command;
       return [layout.memberSettings, hasAutoVoters, replacesDead, deadAfterMs, ...observers];
     }
+    case 'begin-change':
+      return [layout.beginChange, ...changeCells(command)];
+    case 'complete-change':
+      return [layout.completeChange, command.id];
     case 'seal':
       return [layout.seal, command.above];
     case 'unseal':
@@ -166,6 +181,18 @@ function parse(value: unknown): Command {
       return { kind: 'result-over', ...parseHold(tuple, 'a result over') };
     case layout.timePassed:
       return parseTimePassed(tuple);
+    default:
+      return parseAdministration(tuple) ?? parseRequest(tuple);
+  }
+}
+
+/** Undefined unless it is a command that changes the cluster itself. */
+function parseAdministration(tuple: readonly unknown[]): AdminCommand | undefined {
+  switch (tuple[0]) {
+    case layout.beginChange:
+      return { kind: 'begin-change', ...changeField(tuple.slice(1)) };
+    case layout.completeChange:
+      return { kind: 'complete-change', id: field.nonce(field.tupleOf(tuple, 'a completed change', 2)[1], 'its id') };
     case layout.raiseLevel: {
       const [, level] = field.tupleOf(tuple, 'a raise of the level', 2);
       return { kind: 'raise-level', level: field.positive(level, 'its level') };
@@ -187,7 +214,7 @@ function parse(value: unknown): Command {
     case layout.founders:
       return { kind: 'founders', ...foundersField(tuple.slice(1), 'it') };
     default:
-      return parseRequest(tuple);
+      return undefined;
   }
 }
 
@@ -318,7 +345,7 @@ function parseTimePassed(tuple: readonly unknown[]): Command {
   return { kind: 'time-passed', fromMs, ms };
 }
 
-function parseUnseal(tuple: readonly unknown[]): Command {
+function parseUnseal(tuple: readonly unknown[]): AdminCommand {
   const [, restore] = field.tupleOf(tuple, 'an unseal', 2);
   return { kind: 'unseal', restore: restore === null ? undefined : field.nonce(restore, 'its restore') };
 }

@@ -1,3 +1,4 @@
+import type { BeginChange, CompleteChange } from './admin-changes.ts';
 import type { RecordFounders } from './founders.ts';
 import type { HoldOptions } from './hold-options.ts';
 import type { Mode } from './lock-mode.ts';
@@ -447,9 +448,15 @@ export type Command =
   | LockDelayExpired
   | ResultExpired
   | TimePassed
+  | AdminCommand;
+
+/** A command that changes the cluster itself. */
+export type AdminCommand =
   | RaiseLevel
   | RaiseTokens
   | SetMemberSettings
+  | BeginChange
+  | CompleteChange
   | RecordFounders
   | Seal
   | Unseal

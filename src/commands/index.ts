@@ -3,6 +3,7 @@
  * imports from other folders.
  */
 
+export { type AdminChange, type BeginChange, type CompleteChange, changeCells, changeField } from './admin-changes.ts';
 export { answerCells, answerField, termsCells, termsField } from './answer-cells.ts';
 export {
   type AnswerFields,
@@ -18,6 +19,7 @@ export type {
   Abandon,
   Acquire,
   AcquireAll,
+  AdminCommand,
   Attribution,
   Cancel,
   ChangeLimit,
@@ -94,6 +96,7 @@ export {
   abandonLevel,
   abandons,
   absenceLevel,
+  adminChangesLevel,
   confirmLevel,
   firstLevel,
   formatsByLevel,

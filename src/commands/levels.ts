@@ -144,9 +144,9 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     answers: answersOf(6),
     queries: [],
   },
-  // Rows of requests at or below the mark of their session can have any answer.
+  // Rows of requests at or below the mark of their session can have any answer. The changes of administrators have a row `y`.
   7: {
-    commands: [90],
+    commands: [90, 91, 92],
     rows: '',
     raftMessages: [],
     clientMessages: [],
@@ -190,6 +190,9 @@ export const leasesLevel = 6;
 
 /** From this level on, the mark of a session can pass a request that waits. See `Confirm`. No call raises the level for it. */
 export const confirmLevel = 7;
+
+/** From this level on, the table remembers the changes of administrators, so that each acts at most once. */
+export const adminChangesLevel = 7;
 
 /** The level that a node must know before a command of a session is sent to it. It is cheaper than `levelOfTuple`. */
 export function levelToSend(command: Command): number {

@@ -15,10 +15,22 @@ export function evenVotersWarning(voters: number): string | undefined {
 }
 
 /**
- * An administrator's request to the leader. All can be repeated without harm: what is done already stays as it is, and
- * counts as success.
+ * An administrator's request to the leader. What is done already stays as it is, and counts as success. So those that only raise
+ * something can be repeated without harm. The others could undo a later change, and have a `CallIdentity`.
  */
 export type AdminRequest = ReplaceRequest | GeneralAdminRequest;
+
+/** Is the same in all requests of one call. Releases up to 0.7.0 neither send nor read it. */
+export interface CallIdentity {
+  /** 128 random bits in hex. */
+  readonly id: string;
+  /** A log index that was applied before the call's first request. It shows whether the cluster may have forgotten the call. */
+  readonly since: number;
+}
+
+interface Identified {
+  readonly call?: CallIdentity | undefined;
+}
 
 /** The requests that travel in the message `admin`, which came with feature level 2. */
 export type GeneralAdminRequest =
@@ -43,7 +55,7 @@ export interface ReplaceRequest {
  * Tells the leader of `term` to hand leadership to the voter `to`, or to any other. Succeeds when that term has no leader
  * any more. Who leads then is decided by an election.
  */
-export interface TransferRequest {
+export interface TransferRequest extends Identified {
   readonly kind: 'transfer';
   readonly term: number;
   readonly to: string | undefined;
@@ -128,6 +140,17 @@ export const memberRoles = ['voter', 'standby', 'observer'] as const;
 
 /** Changes which nodes are members. */
 export type MemberRequest =
+  | ChangeRequest
+  /** A node that stops for good gives up its membership, if the cluster stays as safe without it. */
+  | { readonly kind: 'leave'; readonly nodeId: string };
+
+/** An administrator's change of the members, or of their policy. */
+export type ChangeRequest = Identified & Change;
+
+export const isChangeRequest = (request: AdminRequest): request is ChangeRequest =>
+  request.kind === 'add' || request.kind === 'remove' || request.kind === 'resize' || request.kind === 'policy';
+
+type Change =
   /** Admits blank nodes that have asked to join, or gives members another role. */
   | { readonly kind: 'add'; readonly nodeIds: readonly string[]; readonly role: MemberRole }
   /** `force`: also if they are running. */
@@ -140,14 +163,17 @@ export type MemberRequest =
       readonly hasAutoVoters: boolean | undefined;
       readonly replacesDead: boolean | undefined;
       readonly deadAfterMs: number | undefined;
-    }
-  /** A node that stops for good gives up its membership, if the cluster stays as safe without it. */
-  | { readonly kind: 'leave'; readonly nodeId: string };
+    };
 
-type Cell = string | number | boolean | null | readonly string[];
+type Cell = string | number | boolean | null | readonly (string | number)[];
 
-/** The last values of the messages that carry the request. */
-export const adminCells = (request: GeneralAdminRequest): readonly Cell[] => {
+/** The last values of the messages that carry the request. The identity of a call comes last, where earlier releases ignore it. */
+export function adminCells(request: GeneralAdminRequest): readonly Cell[] {
+  const call = 'call' in request ? request.call : undefined;
+  return call === undefined ? ownCells(request) : [...ownCells(request), [call.id, call.since]];
+}
+
+const ownCells = (request: GeneralAdminRequest): readonly Cell[] => {
   switch (request.kind) {
     case 'level':
       return [request.kind];
@@ -188,6 +214,18 @@ export function peerRequestOf(cells: readonly unknown[]): GeneralAdminRequest | 
 
 /** The inverse of `adminCells`; undefined for anything else. */
 export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
+  const request = ownRequestOf(cells);
+  const call = callIn(cells.at(-1));
+  if (request === undefined || call === undefined) return request;
+  return request.kind === 'transfer' || isChangeRequest(request) ? { ...request, call } : request;
+}
+
+function callIn(cell: unknown): CallIdentity | undefined {
+  const [id, since]: readonly unknown[] = Array.isArray(cell) ? cell : [];
+  return isRandomId(id) && (since === 0 || isWhole(since, Number.MAX_SAFE_INTEGER)) ? { id, since } : undefined;
+}
+
+function ownRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
   const [kind, first, second, third, fourth] = cells;
   switch (kind) {
     case 'level':
@@ -198,7 +236,7 @@ export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest |
       return isWhole(first, raisedTokenMax) ? { kind, above: first } : undefined;
     case 'unseal':
       if (first === null) return { kind };
-      return typeof first === 'string' && /^[0-9a-f]{32}$/.test(first) ? { kind, restore: first } : undefined;
+      return isRandomId(first) ? { kind, restore: first } : undefined;
     case 'restore':
       return partIn(cells.slice(1));
     case 'add':
@@ -263,6 +301,8 @@ function partIn(cells: readonly unknown[]): RestorePart | undefined {
 
 const isWhole = (value: unknown, max: number): value is number =>
   typeof value === 'number' && Number.isSafeInteger(value) && value > 0 && value <= max;
+
+const isRandomId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
 
 const isFlagOrNull = (value: unknown): value is boolean | null => value === null || typeof value === 'boolean';
 

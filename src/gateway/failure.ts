@@ -22,6 +22,8 @@ export type FailureKind =
   | 'leaderless'
   /** The node that has got a request for the leader does not lead any more. */
   | 'leader-changed'
+  /** A change of the cluster has failed, but may have made some of its steps. It is sent as a field of its own, from level 7 on. */
+  | 'partly-done'
   /** This node takes no new locks, because its disk is almost full. */
   | 'disk-low'
   /** Requests wait, because the disk of the leader is almost full. */

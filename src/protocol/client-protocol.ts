@@ -162,8 +162,10 @@ export const serverTuple = (message: ServerMessage): Value => {
   switch (message.kind) {
     case 'opened':
       return [message.kind, message.id, message.session];
-    case 'failed':
-      return [message.kind, message.id, message.failure.code, message.failure.text];
+    case 'failed': {
+      const { code, text, kind } = message.failure;
+      return [message.kind, message.id, code, text, ...(kind === 'partly-done' ? [kind] : [])];
+    }
     case 'blocked':
       return serverTuple({ kind: 'failed', id: blockedId, failure: message.failure });
     case 'attached':

@@ -149,6 +149,8 @@ const readRequest = (value: Value): SessionRequest => {
     case 'raise-level':
     case 'raise-tokens':
     case 'member-settings':
+    case 'begin-change':
+    case 'complete-change':
     case 'seal':
     case 'unseal':
     case 'restore':
@@ -273,6 +275,8 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReade
     case 'failed': {
       const id = fields.count('id');
       const failure = decodeFailure(fields.oneOf('code', failureCodes), fields.text('text'));
+      if (fields.hasMore)
+        return { kind, id, failure: { ...failure, kind: fields.oneOf('detail', ['partly-done'] as const) } };
       return id === blockedId ? { kind: 'blocked', failure } : { kind, id, failure };
     }
     case 'attached':

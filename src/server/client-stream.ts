@@ -1,6 +1,7 @@
 import {
   type Answer,
   abandonLevel,
+  adminChangesLevel,
   commandTuple,
   firstLevel,
   manySessionsLevel,
@@ -397,6 +398,9 @@ export class ClientStream {
     this.#deps.node.administer(request, (outcome) => {
       this.#adminRequests -= 1;
       if (outcome.ok) this.#send({ kind: 'replaced', id });
+      // A client of an earlier release would end the stream at the kind of a failure.
+      else if (this.#deps.levelMax < adminChangesLevel)
+        this.#fail(id, { code: outcome.failure.code, text: outcome.failure.text });
       else this.#fail(id, outcome.failure);
     });
   }

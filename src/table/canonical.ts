@@ -77,6 +77,7 @@ export function* canonicalRows(state: TableState): Generator<RowTuple, void> {
   yield* written(claimForms.waiter, waiters);
   for (const { requests } of sessions) yield* written(requestForm, [...requests.values()].sort(bySequence));
   if (state.memberSettings !== undefined) yield memberSettingsRow(state.memberSettings);
+  yield* state.adminChanges.rows;
   yield* written(
     resultForm,
     [...state.results.byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),

@@ -19,6 +19,7 @@ import {
   type WriteBody,
 } from '../commands/index.ts';
 import { readyWaiter } from './absence.ts';
+import { adminChangesKey } from './admin-changes.ts';
 import {
   Lock,
   LockDelay,
@@ -138,7 +139,8 @@ export class TableRestorer {
         this.#request(key, value);
         break;
       case rowLetters.memberSettings:
-        this.#state.memberSettings = memberSettingsField(value, 'it');
+        if (key === adminChangesKey) this.#state.adminChanges.restore(value);
+        else this.#state.memberSettings = memberSettingsField(value, 'it');
         break;
       case rowLetters.founders:
         this.#state.founders = foundersField(value, 'it');

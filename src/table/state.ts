@@ -8,6 +8,7 @@ import {
   type SessionId,
   type TableLimits,
 } from '../commands/index.ts';
+import { AdminChanges } from './admin-changes.ts';
 import type { NodeRun } from './node-runs.ts';
 import { OwnerIndex } from './owner-index.ts';
 import {
@@ -59,6 +60,7 @@ export interface TableState {
   level: number;
   /** Undefined until they are first set. */
   memberSettings: MemberSettings | undefined;
+  readonly adminChanges: AdminChanges;
   /** Undefined if the cluster was founded with the option `members`. */
   founders: RecordedFounders | undefined;
   readonly locks: ChurnMap<string, Lock>;
@@ -143,6 +145,7 @@ export const newState = (limits: TableLimits): TableState => ({
   counters: { index: 0, time: 0, tokens: 0, arrivals: 0, sessions: 0 },
   level: firstLevel,
   memberSettings: undefined,
+  adminChanges: new AdminChanges(),
   founders: undefined,
   locks: new ChurnMap(),
   sessions: new Map(),

@@ -1,4 +1,5 @@
 import {
+  type AdminCommand,
   type Answer,
   answers,
   automaticMemberSettings,
@@ -15,6 +16,7 @@ import {
   type Started,
   type TableLimits,
 } from '../commands/index.ts';
+import type { AdminChanges } from './admin-changes.ts';
 import { canonicalRows, countersRow, foundersRow, levelRow, memberSettingsRow } from './canonical.ts';
 import { allSteps, type Steps } from './collections/steps.ts';
 import { scanFacts, type TableFacts } from './facts.ts';
@@ -119,6 +121,10 @@ export class Table {
     return memberSettings ?? (founders === undefined ? defaultMemberSettings : automaticMemberSettings);
   }
 
+  get adminChanges(): Pick<AdminChanges, 'get' | 'unfinished' | 'forgottenUpTo'> {
+    return this.#state.adminChanges;
+  }
+
   /** Who can found a cluster of this fleet. Undefined if the cluster was founded with the option `members`. */
   get founders(): RecordedFounders | undefined {
     return this.#state.founders;
@@ -177,7 +183,7 @@ export class Table {
     const { tally, hasNewCounters, hasNewLevel, hasNewMemberSettings, hasNewFounders } = this.#state.changes;
     const { isChanged } = this.#state.seal;
     const settings = Number(hasNewLevel) + Number(hasNewMemberSettings) + Number(hasNewFounders) + Number(isChanged);
-    return tally.rows + settings + Number(hasNewCounters);
+    return tally.rows + settings + Number(hasNewCounters) + Number(this.#state.adminChanges.isChanged);
   }
 
   /**
@@ -188,7 +194,7 @@ export class Table {
    * `changedRows` is 0, the rows of all calls together, and only together, give the table of that moment.
    */
   takeChanges(countMax: number = Number.POSITIVE_INFINITY): RowTuple[] {
-    const { changes, level, memberSettings, founders, seal } = this.#state;
+    const { changes, level, memberSettings, founders, seal, adminChanges } = this.#state;
     const rows: RowTuple[] = [];
     if (changes.hasNewLevel) rows.push(levelRow(level));
     changes.hasNewLevel = false;
@@ -206,6 +212,8 @@ export class Table {
     changes.hasNewFounders = false;
     if (seal.isChanged) rows.push(sealRow(seal));
     seal.isChanged = false;
+    if (adminChanges.isChanged) rows.push(...adminChanges.rows);
+    adminChanges.isChanged = false;
     return rows;
   }
 
@@ -254,29 +262,34 @@ export class Table {
       case 'time-passed':
         this.#state.timeLimits.log(command);
         break;
+      default:
+        if ('sequence' in command) this.#request(command, emit);
+        else this.#administer(command);
+    }
+  }
+
+  #administer(command: AdminCommand): void {
+    switch (command.kind) {
+      case 'begin-change':
+      case 'complete-change':
+        return this.#state.adminChanges.apply(command, this.#state.counters.index);
       case 'raise-level':
-        this.#raiseLevel(command);
-        break;
+        return this.#raiseLevel(command);
       case 'raise-tokens':
         this.#state.counters.tokens = Math.max(this.#state.counters.tokens, command.above);
-        break;
+        return;
       case 'member-settings':
-        this.#setMemberSettings(command);
-        break;
+        return this.#setMemberSettings(command);
       case 'founders':
-        this.#recordFounders(command);
-        break;
+        return this.#recordFounders(command);
       case 'seal':
-        this.#restoration.seal(command.above);
-        break;
+        return this.#restoration.seal(command.above);
       case 'unseal':
-        this.#restoration.unseal(command.restore);
-        break;
+        return this.#restoration.unseal(command.restore);
       case 'restore':
-        this.#restoration.restore(command);
-        break;
+        return this.#restoration.restore(command);
       default:
-        this.#request(command, emit);
+        command satisfies never;
     }
   }
 

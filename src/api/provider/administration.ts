@@ -1,8 +1,10 @@
 import { isNodeId, type RestorePart, raisedTokenMax } from '../../commands/index.ts';
-import { ConnectionError, OverloadedError, outOfRange, wrongType } from '../../errors.ts';
+import { ConnectionError, OverloadedError, outOfRange, WrongClusterError, wrongType } from '../../errors.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
+  type CallIdentity,
+  type ChangeRequest,
   deadAfterMsMax,
   deadAfterMsMin,
   errorFor,
@@ -80,11 +82,25 @@ export function membersIn({ leader, members }: NodeStatus): readonly ClusterMemb
 const leaderlessMsMax = 10_000;
 const againMs = 100;
 
+/** How long a change that was interrupted waits for those of others, in milliseconds. The leader allows one that long. */
+const turnMsMax = 600_000;
+
 /** An error after which a request is repeated. */
 type PassingError = typeof ConnectionError | typeof OverloadedError;
 
-/** Failures before which the leader has changed nothing. */
+/** Failures before which the leader has changed nothing, unless it says so. */
 const harmless: ReadonlySet<FailureCode> = new Set(['UPGRADE_PENDING', 'NOT_READY', 'OVERLOADED', 'INVALID_ARGUMENT']);
+
+export interface AdministrationDeps {
+  readonly gateway: Gateway;
+  readonly clock: Clock;
+  /** Aborts when the call has settled, for example because it was cancelled. Nothing is sent after that. */
+  readonly ended: AbortSignal;
+  /** Resolves when the connection or the leader changes. */
+  readonly nextRoute: () => Promise<void>;
+  /** Makes the identity of the call. It asks the serving node for its log index. */
+  readonly identify: () => Promise<CallIdentity>;
+}
 
 /** Sends the requests of one call that changes the cluster itself. */
 export class Administration {
@@ -92,17 +108,17 @@ export class Administration {
   readonly #clock: Clock;
   readonly #ended: AbortSignal;
   readonly #nextRoute: () => Promise<void>;
+  readonly #identify: () => Promise<CallIdentity>;
+  /** The cluster that the call has its identity from, if that is a client's call. */
+  #clusterId: string | undefined;
   #mayHaveEffect = false;
 
-  /**
-   * `ended` aborts when the call has settled, for example because it was cancelled. Nothing is sent after that.
-   * `nextRoute` resolves when the connection or the leader changes.
-   */
-  constructor(gateway: Gateway, clock: Clock, ended: AbortSignal, nextRoute: () => Promise<void>) {
-    this.#nextRoute = nextRoute;
+  constructor({ gateway, clock, ended, nextRoute, identify }: AdministrationDeps) {
     this.#gateway = gateway;
     this.#clock = clock;
     this.#ended = ended;
+    this.#nextRoute = nextRoute;
+    this.#identify = identify;
   }
 
   /** Whether a request of this call was applied, or may be. A later refusal does not undo that. */
@@ -168,19 +184,19 @@ export class Administration {
     const isStandby = checkFlag(options.standby, 'addMember({ standby })');
     if (isObserver && isStandby) throw wrongType('addMember: a member is either an observer or a standby');
     const role = isObserver ? 'observer' : isStandby ? 'standby' : 'voter';
-    await this.#repeat({ kind: 'add', nodeIds: checkNodeIds(nodeIds, 'addMember'), role });
+    await this.#change({ kind: 'add', nodeIds: checkNodeIds(nodeIds, 'addMember'), role });
   }
 
   async removeMembers(nodeIds: string | readonly string[], options: RemoveMemberOptions): Promise<void> {
     checkKeys(options, ['force', 'signal'], 'removeMember');
     const force = checkFlag(options.force, 'removeMember({ force })');
-    await this.#repeat({ kind: 'remove', nodeIds: checkNodeIds(nodeIds, 'removeMember'), force });
+    await this.#change({ kind: 'remove', nodeIds: checkNodeIds(nodeIds, 'removeMember'), force });
   }
 
   async resizeMembers(voters: number): Promise<void> {
     const count = checkWhole(voters, 'resizeMembers(voters): voters', 1);
     if (count > membersMax) throw outOfRange(`resizeMembers(voters): at most ${membersMax}, not ${count}`);
-    await this.#repeat({ kind: 'resize', voters: count });
+    await this.#change({ kind: 'resize', voters: count });
   }
 
   async setPolicy(policy: MemberPolicy): Promise<void> {
@@ -198,7 +214,7 @@ export class Administration {
     if (deadAfterMs !== undefined && deadAfterMs > deadAfterMsMax) {
       throw outOfRange(`setMemberPolicy({ deadAfter }): at most ${deadAfterMsMax}, not ${deadAfterMs}`);
     }
-    await this.#repeat({ kind: 'policy', hasAutoVoters: voters && voters === 'auto', replacesDead, deadAfterMs });
+    await this.#change({ kind: 'policy', hasAutoVoters: voters && voters === 'auto', replacesDead, deadAfterMs });
   }
 
   /**
@@ -210,13 +226,15 @@ export class Administration {
       throw wrongType('transferLeader(nodeId): expected a node id of 1 to 64 characters of A-Z a-z 0-9 . _ -');
     }
     const until = this.#clock.now() + leaderlessMsMax;
+    const call = await this.#identity();
     let former: string | undefined;
     for (;;) {
       const { leader, term } = await status();
+      this.#assertSameCluster();
       former ??= leader;
       if (leader !== undefined && (to === undefined ? leader !== former : leader === to)) return leader;
       if (this.#clock.now() >= until) throw notTransferred(leader);
-      if (leader !== undefined) await this.#askOnce({ kind: 'transfer', term, to });
+      if (leader !== undefined) await this.#askOnce({ kind: 'transfer', term, to, call });
       await this.pause(againMs);
     }
   }
@@ -230,7 +248,35 @@ export class Administration {
     }
   }
 
-  /** Repeats the request while the leader or the connection changes. It has the same effect, however often it arrives. */
+  /** Another administrator's change may have begun during an interruption. That must not end this one, so it waits for its turn. */
+  async #change(request: ChangeRequest): Promise<void> {
+    const call = await this.#identity();
+    const until = this.#clock.now() + turnMsMax;
+    for (;;) {
+      try {
+        return await this.#repeat({ ...request, call });
+      } catch (error) {
+        if (!(error instanceof OverloadedError) || !this.#mayHaveEffect || this.#clock.now() >= until) throw error;
+      }
+      await this.pause(againMs);
+    }
+  }
+
+  async #identity(): Promise<CallIdentity> {
+    const call = await this.#identify();
+    this.#clusterId = this.#gateway.clusterId;
+    return call;
+  }
+
+  /** Another cluster knows nothing of the call, and has other members. */
+  #assertSameCluster(): void {
+    if (this.#clusterId === undefined || this.#clusterId === this.#gateway.clusterId) return;
+    const text =
+      'a new cluster has taken the place of the one that was to be changed: see "holdfast members", and try again';
+    throw new WrongClusterError(text, { outcome: 'not-applied' });
+  }
+
+  /** Repeats the request while the leader or the connection changes. It must do no harm if it arrives several times. */
   async #repeat(request: AdminRequest, passing: readonly PassingError[] = [ConnectionError]): Promise<void> {
     let failingSince = this.#clock.now();
     for (;;) {
@@ -249,11 +295,11 @@ export class Administration {
 
   async #ask(run: (done: (outcome: AdminOutcome) => void) => void): Promise<void> {
     this.assertWanted();
+    this.#assertSameCluster();
     const outcome = await new Promise<AdminOutcome>((resolve) => run(resolve));
-    this.#mayHaveEffect ||= outcome.ok || !harmless.has(outcome.failure.code);
-    if (outcome.ok) return;
-    const { failure } = outcome;
-    throw errorFor(failure, { outcome: harmless.has(failure.code) ? 'not-applied' : 'unknown' });
+    const isHarmless = !outcome.ok && harmless.has(outcome.failure.code) && outcome.failure.kind !== 'partly-done';
+    this.#mayHaveEffect ||= !isHarmless;
+    if (!outcome.ok) throw errorFor(outcome.failure, { outcome: isHarmless ? 'not-applied' : 'unknown' });
   }
 }
 

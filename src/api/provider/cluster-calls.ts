@@ -1,5 +1,6 @@
 import { type LockOutcome, ShuttingDownError } from '../../errors.ts';
 import {
+  type CallIdentity,
   errorFor,
   type Failure,
   failureWithOutage,
@@ -85,7 +86,8 @@ export class ClusterCalls {
       new Promise((resolve, reject) => {
         this.#administering.add(reject);
         whenAborted(call.signal, () => this.#administering.delete(reject));
-        const requests = new Administration(gateway, clock, call.signal, () => this.#nextRoute());
+        const [nextRoute, identify] = [() => this.#nextRoute(), () => this.#identify(call.signal)];
+        const requests = new Administration({ gateway, clock, ended: call.signal, nextRoute, identify });
         const catchingUp = this.#deps.catchingUp?.();
         const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#deps.pool.outage);
         (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, (error: unknown) =>
@@ -113,6 +115,11 @@ export class ClusterCalls {
   /** Rejects the changes that are still pending after the node or connection has closed. */
   abandon(): void {
     for (const reject of [...this.#administering]) reject(closed('unknown'));
+  }
+
+  async #identify(signal: AbortSignal): Promise<CallIdentity> {
+    const { appliedIndex } = await this.ask({ kind: 'status' }, signal);
+    return { id: this.#deps.pool.newSecret(), since: appliedIndex };
   }
 
   #nextRoute(): Promise<void> {

@@ -64,8 +64,7 @@ export class EventRecorder {
       case 'end-session':
         return this.#mayEnd(command.target);
       case 'started':
-        for (const id of views.sessionIds()) if (views.session(id)?.home?.node === command.node) this.#mayEnd(id);
-        return;
+        return this.#mayEndAllOf(command.node);
       case 'limit':
         for (const { session, waits } of views.waitersAt(command.name)) this.#mayCancel(session, waits);
         return;
@@ -97,6 +96,8 @@ export class EventRecorder {
       case 'raise-level':
       case 'raise-tokens':
       case 'member-settings':
+      case 'begin-change':
+      case 'complete-change':
       case 'seal':
       case 'unseal':
       case 'restore':
@@ -171,6 +172,11 @@ export class EventRecorder {
     const known = this.#waits.get(session);
     if (known === undefined) this.#waits.set(session, [...waits]);
     else known.push(...waits);
+  }
+
+  #mayEndAllOf(node: string): void {
+    const { views } = this.#table;
+    for (const id of views.sessionIds()) if (views.session(id)?.home?.node === node) this.#mayEnd(id);
   }
 
   #mayEnd(session: SessionId): void {

@@ -48,7 +48,7 @@ export class AdminRoutes implements RequestSource {
   administer(given: AdminRequest, done: Done): void {
     // Only a member can say that it is cut off.
     const request: AdminRequest =
-      given.kind === 'transfer' ? { kind: 'transfer', term: given.term, to: given.to } : given;
+      given.kind === 'transfer' ? { kind: 'transfer', term: given.term, to: given.to, call: given.call } : given;
     const { core, forwarder } = this.#deps;
     const { role, leader } = core;
     if (role === 'leader') return this.#deps.leader.administer(request, done);

@@ -228,8 +228,8 @@ export class Forwarder {
 
   /** The answer to every admin request is called `replaced`, after the only one that release 0.1.0 had. */
   #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
-    const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
-    this.#send(to, true, ['replaced', id, outcome.ok, text, code]);
+    const { text, code, kind } = outcome.ok ? { text: '', code: null, kind: undefined } : outcome.failure;
+    this.#send(to, true, ['replaced', id, outcome.ok, text, code, ...(kind === 'partly-done' ? [kind] : [])]);
   }
 
   #acceptedFrom(peer: MemberId, id: number): void {

@@ -3,6 +3,7 @@ import {
   type AdminOutcome,
   type AdminRequest,
   decodeFailure,
+  type Failure,
   failureCodes,
   peerRequestOf,
 } from '../../gateway/index.ts';
@@ -116,12 +117,13 @@ const parseAdmin = ([, id, cells]: readonly unknown[]): ForwardedMessage =>
 const adminMessage = (id: unknown, request: AdminRequest | undefined): ForwardedMessage =>
   isPositive(id) && request !== undefined ? { kind: 'admin', id, request } : malformed('its request is unknown');
 
-function parseAdminAnswer([, id, isDone, text, code]: readonly unknown[]): ForwardedMessage {
+function parseAdminAnswer([, id, isDone, text, code, kind]: readonly unknown[]): ForwardedMessage {
   if (!isPositive(id) || typeof isDone !== 'boolean' || typeof text !== 'string')
     return malformed('it is not an answer');
   // A leader of another version may use an unknown code. Its text is still shown.
   const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
-  const outcome: AdminOutcome = isDone ? { ok: true } : { ok: false, failure: decodeFailure(known, text) };
+  const failure: Failure = kind === 'partly-done' ? { code: known, text, kind } : decodeFailure(known, text);
+  const outcome: AdminOutcome = isDone ? { ok: true } : { ok: false, failure };
   return { kind: 'admin-answer', id, outcome };
 }
 

@@ -13,6 +13,7 @@ import type { Fitness } from '../fitness/fitness.ts';
 import { LevelledChanges, type LevelledRequest } from '../levels/levelled-changes.ts';
 import { type AddressPauses, AddressWriter } from '../membership/address-writer.ts';
 import { AutomaticMembers } from '../membership/automatic-members.ts';
+import { ChangeRecords } from '../membership/change-records.ts';
 import { LeaveRequests } from '../membership/leave-requests.ts';
 import { MemberChanges } from '../membership/member-changes.ts';
 import { MemberProposals, type MembershipDeps, type ProposeChange } from '../membership/member-proposals.ts';
@@ -69,15 +70,17 @@ export class LeaderDuties {
   constructor(deps: LeaderDutiesDeps) {
     const { bootstrap, table, health } = deps;
     health.elected();
+    const records = new ChangeRecords(deps);
+    const areVotersFixed = (): boolean => bootstrap.fixesVoters || this.#changes.isWritingSettings;
     const membership: MembershipDeps = {
       ...deps,
       settings: () => table().memberSettings,
       founders: () => table().founders,
-      proposals: new MemberProposals(deps, () => bootstrap.fixesVoters || this.#changes.isWritingSettings),
+      proposals: new MemberProposals(deps, records, areVotersFixed),
     };
     this.#deps = deps;
     this.term = deps.core.term;
-    this.transfers = new LeaderTransfers(deps);
+    this.transfers = new LeaderTransfers(deps, records);
     this.#deadlines = new SessionDeadlines({
       sweepIntervalMs: deps.options.timings.heartbeatIntervalMs,
       ...deps,
@@ -90,7 +93,7 @@ export class LeaderDuties {
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);
     this.#automatic = new AutomaticMembers(membership, deps.replacements, this.#levelled);
-    this.#changes = new MemberChanges(membership, this.#levelled);
+    this.#changes = new MemberChanges(membership, this.#levelled, records);
     this.#stopChecks = new StopChecks(deps);
     // Duties are called in this order, and closed in the reverse order.
     this.#duties = [
@@ -101,6 +104,7 @@ export class LeaderDuties {
       health,
       new SilenceLog(deps),
       this.absences,
+      records,
       this.#leaves,
       this.#keeper,
       this.#automatic,

@@ -5,6 +5,7 @@ import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
 import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
 import { describeUnfitness } from '../fitness/unfitness.ts';
 import type { Fault } from '../health/faults.ts';
+import type { ChangeRecords } from '../membership/change-records.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
 import { SuccessorPoll } from './successor-poll.ts';
 
@@ -45,11 +46,13 @@ const tryAgain = (text: string): AdminOutcome => ({ ok: false, failure: { code: 
  */
 export class LeaderTransfers implements Duty {
   readonly #deps: LeaderTransfersDeps;
+  readonly #records: Pick<ChangeRecords, 'refusalOf' | 'beginTransfer'>;
   #open: Attempt | undefined;
   #resignation: Timer | undefined;
 
-  constructor(deps: LeaderTransfersDeps) {
+  constructor(deps: LeaderTransfersDeps, records: Pick<ChangeRecords, 'refusalOf' | 'beginTransfer'>) {
     this.#deps = deps;
+    this.#records = records;
   }
 
   get isUnderWay(): boolean {
@@ -57,7 +60,7 @@ export class LeaderTransfers implements Duty {
   }
 
   /** Executes the request of an administrator, or of a member that is cut off. */
-  request({ term, to, cutOff }: TransferRequest, now: number, done: Done): void {
+  request({ term, to, cutOff, call }: TransferRequest, now: number, done: Done): void {
     const status = this.#deps.status();
     if (status.term > term || to === nodeIdOf(status.self)) return done({ ok: true });
     if (status.term < term) return done(tryAgain('this node is no longer the leader: try again'));
@@ -66,6 +69,9 @@ export class LeaderTransfers implements Duty {
     if (this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, now)) {
       return done(tryAgain('the leader or the members are changing: try again'));
     }
+    const failure = call && this.#records.refusalOf(call);
+    if (failure !== undefined) return done({ ok: false, failure });
+    if (call !== undefined) this.#records.beginTransfer(call);
     const { fitness } = this.#deps;
     this.start(among, cutOff === undefined ? fitness.planOnRequest : fitness.planFor(cutOff), (end) => {
       if (end.kind !== 'transferred') return done({ ok: false, failure: end.failure });
@@ -124,7 +130,7 @@ export class LeaderTransfers implements Duty {
     if (attempt === undefined || now < attempt.until) return;
     if (attempt.target !== undefined) {
       const text = `${nodeIdOf(attempt.target)} has not taken over in time: see "holdfast status", and try again`;
-      return this.#end({ kind: 'failed', failure: { code: 'NOT_READY', text } });
+      return this.#end({ kind: 'failed', failure: { code: 'NOT_READY', kind: 'partly-done', text } });
     }
     this.#decide(attempt);
   }

@@ -10,37 +10,37 @@ import {
 import type { MemberSettings } from '../../commands/index.ts';
 import {
   type AdminOutcome,
+  type CallIdentity,
+  type ChangeRequest,
   evenVotersWarning,
   type Failure,
-  type MemberRequest,
   type MemberRole,
   membersMax,
 } from '../../gateway/index.ts';
 import { type Duty, failureAtEnd, type LeadershipEnd } from '../duty.ts';
 import type { LevelledChanges } from '../levels/levelled-changes.ts';
+import { isReached, votesToGive } from './change-goals.ts';
+import { type ChangeRecords, textOf } from './change-records.ts';
 import { chooseVoters } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import { byPreference, isSettled, namesOf, setVoters, standbysIn, type View } from './member-view.ts';
-import { votersFor } from './voter-keeper.ts';
-
-/** Nodes that leave ask for it themselves: see `LeaveRequests`. */
-type ChangeRequest = Exclude<MemberRequest, { readonly kind: 'leave' }>;
 
 /** The members at a moment, as an open request sees them. */
-interface RequestView extends View, Pick<OpenRequest, 'present'> {
+interface RequestView extends View {
+  /** See `isReached`. */
+  readonly named: readonly MemberId[];
   readonly waitedMs: number;
 }
 
 interface OpenRequest {
   readonly request: ChangeRequest;
-  readonly key: string;
-  /**
-   * The members at the start of the request. A node that joins meanwhile, perhaps again under the same name, is not meant
-   * by a removal.
-   */
-  readonly present: ReadonlySet<MemberId>;
+  readonly call: CallIdentity;
+  /** The members that it named when it arrived. Those in the record of its call come first. */
+  readonly named: readonly MemberId[];
   readonly startedAt: number;
-  readonly done: ((outcome: AdminOutcome) => void)[];
+  readonly done: (outcome: AdminOutcome) => void;
+  /** Whether this leader has made a step for it. */
+  hasActed: boolean;
   isWriting: boolean;
   /** The last proposal was refused for a reason that passes. */
   isPaused: boolean;
@@ -67,16 +67,19 @@ const invalid = (text: string): Failure => ({ code: 'INVALID_ARGUMENT', text });
 
 /**
  * Changes the members at the request of administrators, at the leader. Each step follows from the configuration alone, so
- * a request that is repeated at another leader goes on where the first one ended.
+ * a request that is repeated at another leader goes on where the first one ended. `ChangeRecords` knows whether it still may.
  */
 export class MemberChanges implements Duty {
   readonly #deps: MembershipDeps;
   readonly #levelled: Pick<LevelledChanges, 'start'>;
-  #open: OpenRequest | undefined;
+  readonly #records: ChangeRecords;
+  /** They all ask for the same. The first is under way. */
+  #requests: readonly OpenRequest[] = [];
 
-  constructor(deps: MembershipDeps, levelled: Pick<LevelledChanges, 'start'>) {
+  constructor(deps: MembershipDeps, levelled: Pick<LevelledChanges, 'start'>, records: ChangeRecords) {
     this.#deps = deps;
     this.#levelled = levelled;
+    this.#records = records;
   }
 
   /** Logs a warning if the request leaves an even number of voters. */
@@ -113,42 +116,47 @@ export class MemberChanges implements Duty {
   /** The request may have removed the leader itself. */
   close(end: LeadershipEnd): void {
     if (this.#open === undefined) return;
-    const isDone = end === 'stepped-down' && this.#nextOf(this.#open, this.#deps.clock.now()) === 'done';
-    this.#end(isDone ? undefined : failureAtEnd[end]);
+    const { call } = this.#open;
+    const isRecorded = this.#records.recordOf(call) !== undefined && this.#records.refusalOf(call) === undefined;
+    const isDone = end === 'stepped-down' && isRecorded && this.#nextOf(this.#open, this.#deps.clock.now()) === 'done';
+    if (isDone) this.#endFirst(undefined);
+    this.#end(failureAtEnd[end]);
+  }
+
+  get #open(): OpenRequest | undefined {
+    return this.#requests[0];
   }
 
   #begin(request: ChangeRequest, now: number, done: (outcome: AdminOutcome) => void): void {
-    const key = JSON.stringify(request);
-    if (this.#open?.key === key) {
-      this.#open.done.push(done);
-      return;
-    }
-    if (this.#open?.request.kind === 'add' && request.kind === 'remove') {
-      const { nodeIds } = this.#open.request;
-      if (request.nodeIds.some((nodeId) => nodeIds.includes(nodeId))) {
-        this.#end({ code: 'NOT_READY', text: 'the node was removed before it had joined' });
-      }
-    }
-    if (this.#open !== undefined) {
+    const { call = this.#records.newIdentity() } = request;
+    if (this.#records.recordOf(call)?.state === 'complete') return done({ ok: true });
+    const failure = this.#records.refusalOf(call) ?? this.#makeWayFor(request);
+    if (failure !== undefined) return done({ ok: false, failure });
+    const nodeIds = 'nodeIds' in request ? request.nodeIds : [];
+    const members = membersOf(this.#deps.status().configuration);
+    const named = members.flatMap(({ id }) => (nodeIds.includes(nodeIdOf(id)) ? [id] : []));
+    const progress = { hasActed: false, isWriting: false, isPaused: false };
+    this.#requests = [...this.#requests, { request, call, named, startedAt: now, done, ...progress }];
+    if (this.#requests.length === 1) this.#continue(now);
+  }
+
+  /** A removal ends the addition of its node. Returns why the request cannot begin, if it cannot. */
+  #makeWayFor(request: ChangeRequest): Failure | undefined {
+    const open = this.#open?.request;
+    if (open === undefined || textOf(open) === textOf(request)) return undefined;
+    if (open.kind !== 'add' || request.kind !== 'remove' || !request.nodeIds.some((id) => open.nodeIds.includes(id))) {
       const text = 'another change of members is under way: see "holdfast members", and try again when it is complete';
-      done({ ok: false, failure: { code: 'OVERLOADED', text } });
-    } else {
-      const { configuration } = this.#deps.status();
-      const present = new Set(membersOf(configuration).map(({ id }) => id));
-      this.#open = {
-        request,
-        key,
-        present,
-        startedAt: now,
-        done: [done],
-        isWriting: false,
-        isPaused: false,
-      };
-      this.#continue(now);
+      return { code: 'OVERLOADED', text };
     }
+    // Until the leader has caught up, it cannot tell a removal from a late copy of one.
+    if (!this.#deps.status().leads)
+      return { code: 'CONNECTION', text: 'the leader has only just been elected: try again' };
+    this.#end({ code: 'NOT_READY', text: 'the node was removed before it had joined' });
+    return undefined;
   }
 
   #answered(open: OpenRequest, change: MemberChange, answer: ProposalAnswer, now: number): void {
+    open.hasActed ||= answer.kind === 'accepted';
     if (open !== this.#open || answer.kind === 'accepted') return;
     switch (answer.reason) {
       case 'change-in-progress':
@@ -173,39 +181,65 @@ export class MemberChanges implements Duty {
     const { proposals, health } = this.#deps;
     const open = this.#open;
     if (open === undefined || open.isWriting) return;
-    const next = this.#nextOf(open, now);
-    if (next === 'done') return this.#end(undefined);
+    const areRecordsSettled = this.#records.settle();
+    const [record, refusal] = [this.#records.recordOf(open.call), this.#records.refusalOf(open.call)];
+    const next = refusal ?? this.#nextOf(open, now);
+    // A complete change makes no further step. Its first request may still wait to hear from a new member.
+    const isOver = record?.state === 'complete' ? next !== 'wait' || !open.hasActed : next === 'done';
+    if (refusal !== undefined || (record !== undefined && isOver)) {
+      this.#endFirst(refusal);
+      return this.#continue(now);
+    }
     if (now - open.startedAt >= requestMsMax[open.request.kind]) {
       return this.#end({
         code: 'NOT_READY',
         text: 'the change is taking too long: see "holdfast members", and try again',
       });
     }
-    if (next === 'wait' || !proposals.isIdle || !health.knowsWhoIsSilent(now)) return;
-    if ('code' in next) return this.#end(next);
+    if (next === 'wait' || !proposals.isIdle || !areRecordsSettled) return;
+    if (next !== 'done' && !health.knowsWhoIsSilent(now)) return;
+    if (next !== 'done' && 'code' in next) return this.#end(next);
+    if (next === 'done' || record === undefined) return this.#record(open, now);
     if ('settings' in next) return this.#write(open, next.settings);
     const proposed = proposals.propose(next, (answer) => this.#answered(open, next, answer, now));
     if (typeof proposed === 'object') this.#end(proposed);
+  }
+
+  /** Also a change without any step needs its record, or a late copy of its request could find something to do. */
+  #record({ call, request, named }: OpenRequest, now: number): void {
+    this.#records.begin(call, request, named);
+    if (this.#records.recordOf(call) !== undefined) this.#continue(now);
   }
 
   #write(open: OpenRequest, settings: MemberSettings): void {
     open.isWriting = true;
     this.#levelled.start({ kind: 'settings', settings }, (outcome) => {
       open.isWriting = false;
+      open.hasActed ||= outcome.ok;
       if (!outcome.ok && this.#open === open) this.#end(outcome.failure);
     });
   }
 
-  #end(failure: Failure | undefined): void {
-    const open = this.#open;
-    this.#open = undefined;
-    for (const done of open?.done ?? []) done(failure === undefined ? { ok: true } : { ok: false, failure });
+  /** Fails all requests. */
+  #end(failure: Failure): void {
+    const isPartlyDone = this.#open?.hasActed === true && failure.kind === undefined;
+    const requests = this.#requests;
+    this.#requests = [];
+    for (const { done } of requests)
+      done({ ok: false, failure: isPartlyDone ? { ...failure, kind: 'partly-done' } : failure });
   }
 
-  #nextOf({ request, present, startedAt }: OpenRequest, now: number): Next {
+  #endFirst(failure: Failure | undefined): void {
+    const [first, ...others] = this.#requests;
+    this.#requests = others;
+    first?.done(failure === undefined ? { ok: true } : { ok: false, failure });
+  }
+
+  #nextOf({ request, call, named: own, startedAt }: OpenRequest, now: number): Next {
     const status = this.#deps.status();
     if (!isSettled(status)) return 'wait';
-    const view: RequestView = { ...status, now, waitedMs: now - startedAt, present };
+    const named = this.#records.recordOf(call)?.members ?? own;
+    const view: RequestView = { ...status, now, waitedMs: now - startedAt, named };
     switch (request.kind) {
       case 'add':
         return this.#nextForAdd(request, view);
@@ -214,7 +248,7 @@ export class MemberChanges implements Duty {
       case 'resize':
         return this.#nextForResize(request.voters, view);
       case 'policy':
-        return this.#nextForPolicy(request);
+        return this.#nextForPolicy(request, view);
       default:
         return request satisfies never;
     }
@@ -235,12 +269,8 @@ export class MemberChanges implements Duty {
     const step = steps.find((each) => each !== undefined);
     if (step !== undefined) return step;
     const learners = configuration.learners.filter(({ id }) => nodeIds.includes(nodeIdOf(id)));
-    if (role === 'voter') {
-      // With automatic voters, the number of members decides how many vote.
-      const present = configuration.voters.length + learners.length;
-      const wanted = settings.hasAutoVoters ? votersFor(present) - configuration.voters.length : learners.length;
-      if (wanted > 0 && learners.length > 0) return setVoters([...configuration.voters, ...learners.slice(0, wanted)]);
-    }
+    const votes = role === 'voter' ? votesToGive(learners.length, { configuration, settings }) : 0;
+    if (votes > 0) return setVoters([...configuration.voters, ...learners.slice(0, votes)]);
     return learners.some(({ id }) => this.#deps.health.of(id).isSilent(view.now)) ? 'wait' : 'done';
   }
 
@@ -280,7 +310,7 @@ export class MemberChanges implements Duty {
   #nextForRemoval({ nodeIds, force }: ChangeRequest & { readonly kind: 'remove' }, view: RequestView): Next {
     const { configuration } = view;
     const members = membersOf(configuration);
-    const named = members.filter(({ id }) => nodeIds.includes(nodeIdOf(id)) && view.present.has(id));
+    const named = members.filter(({ id }) => view.named.includes(id));
     const isMember = (nodeId: string): boolean => members.some(({ id }) => nodeIdOf(id) === nodeId);
     const isKnown = (nodeId: string): boolean =>
       isMember(nodeId) ||
@@ -315,19 +345,16 @@ export class MemberChanges implements Duty {
     return invalid(`${text}: start nodes with --join, and run "holdfast members add"`);
   }
 
-  #nextForPolicy({ hasAutoVoters, replacesDead, deadAfterMs }: ChangeRequest & { readonly kind: 'policy' }): Next {
+  #nextForPolicy(request: ChangeRequest & { readonly kind: 'policy' }, { configuration }: View): Next {
     const settings = this.#deps.settings();
+    if (isReached(request, [], { configuration, settings })) return 'done';
     const next: MemberSettings = {
-      hasAutoVoters: hasAutoVoters ?? settings.hasAutoVoters,
-      replacesDead: replacesDead ?? settings.replacesDead,
-      deadAfterMs: deadAfterMs ?? settings.deadAfterMs,
+      hasAutoVoters: request.hasAutoVoters ?? settings.hasAutoVoters,
+      replacesDead: request.replacesDead ?? settings.replacesDead,
+      deadAfterMs: request.deadAfterMs ?? settings.deadAfterMs,
       observers: settings.observers,
     };
-    const isSame =
-      next.hasAutoVoters === settings.hasAutoVoters &&
-      next.replacesDead === settings.replacesDead &&
-      next.deadAfterMs === settings.deadAfterMs;
-    return isSame ? 'done' : { settings: next };
+    return { settings: next };
   }
 
   /** Running members that replicate and may vote, the most up-to-date first. */

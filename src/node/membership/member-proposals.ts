@@ -4,6 +4,7 @@ import type { Failure } from '../../gateway/index.ts';
 import type { DutyDeps } from '../duty.ts';
 import type { Fitness } from '../fitness/fitness.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
+import type { ChangeRecords } from './change-records.ts';
 import { areEnoughFounders, refusalOfOthers, tooFewFounders } from './founder-rule.ts';
 import { isSettled } from './member-view.ts';
 
@@ -39,12 +40,14 @@ export type Proposed = 'proposed' | 'busy' | Failure;
  */
 export class MemberProposals {
   readonly #deps: MemberProposalsDeps;
+  readonly #records: Pick<ChangeRecords, 'settle'>;
   readonly #areVotersFixed: () => boolean;
   #isAsked = false;
 
   /** `areVotersFixed`: whether an entry is awaited that changes who may vote: the founders, or the observers. */
-  constructor(deps: MemberProposalsDeps, areVotersFixed: () => boolean) {
+  constructor(deps: MemberProposalsDeps, records: Pick<ChangeRecords, 'settle'>, areVotersFixed: () => boolean) {
     this.#deps = deps;
+    this.#records = records;
     this.#areVotersFixed = areVotersFixed;
   }
 
@@ -57,6 +60,7 @@ export class MemberProposals {
   /** Proposes the change unless a rule forbids it. `done` is called with the answer of the core. */
   propose(change: MemberChange, done: (answer: ProposalAnswer) => void = () => undefined): Proposed {
     if (!this.isIdle || (change.kind === 'set-voters' && this.#areVotersFixed())) return 'busy';
+    if (!this.#records.settle()) return 'busy';
     const refusal = this.#refusalOf(change);
     if (refusal !== undefined) return refusal;
     this.#isAsked = true;

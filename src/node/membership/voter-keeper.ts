@@ -7,6 +7,7 @@ import {
   waitingLearner,
 } from '../../../raft/index.ts';
 import type { Duty } from '../duty.ts';
+import { votersFor } from './change-goals.ts';
 import { areEnoughFounders, chooseVoters, fleetVotersMin, isFounder, votersMax } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import { byPreference, namesOf, readyStandbysIn, setVoters, type View } from './member-view.ts';
@@ -210,9 +211,6 @@ export class VoterKeeper implements Duty {
     }
   }
 }
-
-/** The best number of voters for this many members that could vote. */
-export const votersFor = (members: number): number => (members < 3 ? 1 : members < 5 ? 3 : 5);
 
 /**
  * The voters that become standbys when this joint configuration ends: those whose votes pass to nodes with other names. So a
