@@ -25,6 +25,8 @@ interface NodeHome {
 
 /** The nodes and clients of a test cluster by name, with their providers. */
 export class TestHosts {
+  /** Those of the providers that start from now on. Tests of this repository lower them. */
+  sessionLimits: ProviderDeps['limits'];
   readonly #cluster: SimulatedCluster;
   readonly #settings: TestClusterSettings;
   readonly #nodes = new Map<string, NodeHome>();
@@ -62,7 +64,7 @@ export class TestHosts {
     };
     const host = this.#settings.wrappers?.node({ simulation, name: nodeId, open, listener: inbox }) ?? open(inbox);
     invariant(simulated !== undefined, 'a wrapper starts its node');
-    const provider = new HoldfastNode({ host, inbox, label: nodeId, settings: this.#providerSettings });
+    const provider = new HoldfastNode({ host, inbox, label: nodeId, ...this.#providerOptions });
     this.#nodes.set(nodeId, { provider, host: simulated });
     return provider;
   }
@@ -86,7 +88,7 @@ export class TestHosts {
     const open = ({ served }: HostListener): Host =>
       new ClientHost({ gateway: simulation.connectOn(clock, name, { served }), clock, random: simulation.random });
     const host = this.#settings.wrappers?.client({ simulation, name, open, listener: inbox }, clock) ?? open(inbox);
-    const provider = new HoldfastClient({ host, inbox, label: name, settings: this.#providerSettings });
+    const provider = new HoldfastClient({ host, inbox, label: name, ...this.#providerOptions });
     this.#clients.set(name, { provider, clock });
     return provider;
   }
@@ -105,9 +107,9 @@ export class TestHosts {
     throw outOfRange(`there is no ${JSON.stringify(name)}; there are ${this.names.join(', ')}`);
   }
 
-  get #providerSettings(): ProviderDeps['settings'] {
+  get #providerOptions(): Pick<ProviderDeps, 'settings' | 'limits'> {
     const { sessionTtl, logger } = this.#settings;
-    return { sessionTtl, logger, closeTimeout: closeTimeoutMs };
+    return { settings: { sessionTtl, logger, closeTimeout: closeTimeoutMs }, limits: this.sessionLimits };
   }
 
   #home(nodeId: string): NodeHome {

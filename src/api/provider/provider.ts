@@ -15,7 +15,7 @@ import {
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, warnOfCallback, warnOfSurplus } from '../../platform/index.ts';
-import { afterEffect, SessionPool } from '../../session/index.ts';
+import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
 import { checkKeys, checkName, type SignalOptions, signalIn, warnOfAllButSignal } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
@@ -107,14 +107,13 @@ import type { GraceOptions, LockProvider } from './lock-provider.ts';
 import { Shutdown } from './shutdown.ts';
 
 /** What every provider is made of. */
-export interface ProviderDeps {
+export interface ProviderDeps extends Pick<SessionPoolOptions, 'isShared' | 'limits'> {
   readonly host: Host;
   /** The listener of that host. */
   readonly inbox: HostInbox;
   readonly label: string;
   /** What others see beside the locks, if that is not `label`. */
   readonly sessionLabel?: string | undefined;
-  readonly isShared?: boolean | undefined;
   readonly settings: { readonly logger: Logger; readonly sessionTtl: number; readonly closeTimeout: number };
 }
 
@@ -154,12 +153,12 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
   constructor(deps: ProviderDeps, kind: ProviderKind) {
     super();
-    const { host, inbox, label: name, sessionLabel: label = name, isShared, settings } = deps;
+    const { host, inbox, label: name, sessionLabel: label = name, isShared, limits, settings } = deps;
     const { gateway, clock, random } = host;
     const { logger, sessionTtl: ttlMs, closeTimeout: closeTimeoutMs } = settings;
     const { isHome, catchingUp } = kind;
-    const [outage, stoppedBy] = [() => host.outage, () => host.stoppedBy];
-    const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, isShared, logger, outage, stoppedBy });
+    const health = { outage: () => host.outage, stoppedBy: () => host.stoppedBy };
+    const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, isShared, logger, limits, ...health });
     pool.metrics.provider = this;
     const { source, remove } = addSource({ ...kind.measured, name, sessions: pool });
     const shutDown = async (leftMs: number): Promise<void> => {
