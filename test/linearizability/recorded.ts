@@ -5,7 +5,7 @@ import type { CallToWrite, Mode as ModeToWrite, PartToWrite, ResultToWrite } fro
 export type RecordedRequest = Exclude<SessionRequest, { readonly kind: (typeof unrecorded)[number] }>;
 
 const unrecorded = [
-  ...(['proclaim', 'guarded', 'publish'] as const),
+  ...(['proclaim', 'guarded', 'publish', 'confirm'] as const),
   ...(['force-release', 'end-session', 'request-revoke', 'steal', 'take-over'] as const),
 ] as const;
 

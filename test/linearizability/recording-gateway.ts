@@ -115,6 +115,8 @@ export class RecordingGateway implements Gateway {
   }
 
   submit(asked: SessionRequest): void {
+    // It only lets the table delete answers, so no history has it.
+    if (asked.kind === 'confirm') return this.#below.submit(asked);
     const request = recordedOf(asked);
     const { session, sequence } = request;
     const key = keyOf(session, sequence);
