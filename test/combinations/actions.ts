@@ -1,3 +1,4 @@
+import { knownLevels } from '../../src/commands/index.ts';
 import { ReaderWriterHandle } from '../../src/index.ts';
 import { type Call, slackMs } from './call.ts';
 import { abortCall, makeCall } from './call-rules.ts';
@@ -6,6 +7,7 @@ import type { Hold } from './hold.ts';
 import { checkGrant } from './hold-rules.ts';
 import { keep, withdrawUpgrades } from './holder.ts';
 import { callLease, extend } from './leases.ts';
+import { isLongWait } from './long-wait.ts';
 import type { Process } from './process.ts';
 import { namesOf, request } from './requests.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
@@ -27,7 +29,7 @@ export function act(world: ScenarioWorld, step: Action): void {
     case 'abort': {
       const call = picked(
         ownOrAny(
-          world.calls.filter((each) => isAbortable(each) && each.process !== world.crasher),
+          world.calls.filter((each) => isAbortable(each) && !isLongWait(each) && each.process !== world.crasher),
           process,
         ),
         step.pick,
@@ -179,7 +181,7 @@ function closeSession(world: ScenarioWorld, process: Process, victim: Process): 
 function raiseLevel(world: ScenarioWorld, process: Process): void {
   // A client makes one request of an administrator at a time.
   if (
-    ![1, 5].includes(world.scenario.level) ||
+    [3, knownLevels.max].includes(world.scenario.level) ||
     world.calls.some(({ kind, isPending }) => kind === 'raise level' && isPending)
   )
     return;

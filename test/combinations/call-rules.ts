@@ -114,9 +114,16 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   const isSessionOver = mayCloseUnanswered(world, call) || world.mayLoseSession(call.process);
   const isUnconfirmed = isSessionOver && failure.message.includes('was not confirmed before its session ended');
   if (isUnconfirmed) journal.count('release that its session leaves unconfirmed');
+  const mayStay = isStickyUse(call) && world.wasDisturbed && failure.message.includes('was not confirmed within');
   const isMissed = hasMissedItsHold(world, call, failure);
   if (isMissed) journal.count('reentry that misses its hold');
-  if (!isMissed && !hasReason(world, call, code, isTimeUp || isUnconfirmed) && !world.calls.some(isShared)) {
+  const isLimited = code === 'LIMIT_EXCEEDED' && world.sessions.explainsRefusal(call, failure.message);
+  if (
+    !isMissed &&
+    !isLimited &&
+    !hasReason(world, call, code, isTimeUp || isUnconfirmed || mayStay) &&
+    !world.calls.some(isShared)
+  ) {
     journal.violate('wrong-error', `${call.name} (${call.kind}) has no reason to fail with ${code}`);
   }
   if (outcome === 'not-applied' && call.hasWorked && ['use', 'tick', 'flight'].includes(call.kind)) {
@@ -134,6 +141,8 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
     journal.violate('false-busy', `the TIMEOUT of ${call.name} has no cause, but nobody else has asked for the lock`);
   }
 }
+
+export const isStickyUse = ({ kind, terms }: Call): boolean => kind === 'use' && terms.transfer === 'sticky';
 
 /**
  * Whether the close of its process can leave this release without an answer. Without a fault, that takes a move:

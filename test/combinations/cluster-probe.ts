@@ -5,6 +5,7 @@ import type { Observer } from '../../src/node/observer.ts';
 import type { Table } from '../../src/table/index.ts';
 import type { NodeClock } from '../../src/testing/index.ts';
 import type { HostStart, HostWrappers } from '../../src/testing/test-cluster-options.ts';
+import type { SessionWatch } from './session-watch.ts';
 
 /**
  * Shows what users cannot see without a delay, or not at all: the newest lock table, and each query that a process makes. It
@@ -19,9 +20,11 @@ export class ClusterProbe implements HostWrappers {
   /** The hosts whose process has asked for the close of a session that it had not lost. */
   readonly closingSessionsAt: Set<string> = new Set();
   readonly #inner: HostWrappers;
+  readonly #sessions: SessionWatch | undefined;
   #newest: { readonly index: number; readonly table: Table } | undefined;
 
-  constructor(inner: HostWrappers) {
+  constructor(inner: HostWrappers, sessions?: SessionWatch) {
+    this.#sessions = sessions;
     this.#inner = inner;
   }
 
@@ -36,8 +39,10 @@ export class ClusterProbe implements HostWrappers {
     stepped: () => undefined,
     asked: () => undefined,
     installed: () => undefined,
-    applied: ({ index }, _events, table) => {
-      if (index > (this.#newest?.index ?? 0)) this.#newest = { index, table };
+    applied: (entry, events, table) => {
+      if (entry.index <= (this.#newest?.index ?? 0)) return;
+      this.#newest = { index: entry.index, table };
+      this.#sessions?.applied(entry, events, table);
     },
   };
 
@@ -84,7 +89,7 @@ export class ClusterProbe implements HostWrappers {
 
   /** A proxy, because the gateway of a node also gets the queries of its clients. */
   #watched(name: string, host: Host): Gateway {
-    const { gateway } = host;
+    const gateway = this.#sessions?.watched(name, host.gateway) ?? host.gateway;
     const open: Gateway['open'] = (request, listener, done) =>
       gateway.open(request, this.#recording(listener, host), done);
     const query: Gateway['query'] = (...args) => {

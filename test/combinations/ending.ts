@@ -6,6 +6,7 @@ import type { Hold } from './hold.ts';
 import { mayBeForced, poll } from './hold-rules.ts';
 import { listenForLoss } from './holder.ts';
 import { allLeftovers } from './leftovers.ts';
+import { checkPinnedAnswers, isLongWait, longWaitLock, renewLongWait } from './long-wait.ts';
 import type { Process } from './process.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
 import { needsOperator } from './tickets.ts';
@@ -23,6 +24,7 @@ export async function end(world: ScenarioWorld): Promise<void> {
   journal.note('the end: no more faults');
   world.killCrasher();
   await recover(world);
+  renewLongWait(world);
   await compareWithCluster(world);
   if (!(await world.until(() => world.partitions.isBalanced, endingMsMax)))
     journal.violate('unbalanced', 'the workers have not shared the partitions evenly');
@@ -31,6 +33,7 @@ export async function end(world: ScenarioWorld): Promise<void> {
   world.isEnding = true;
   for (const hold of [...holds]) hold.end();
   for (const call of calls) if (['lead', 'partitions', 'read events'].includes(call.kind)) abortCall(world, call);
+  if (world.scenario.tinyLimits !== undefined) await endLongWait(world);
   await drain(world);
   for (const text of world.leases.violations()) journal.violate('lease', text);
   for (const hold of holds) if (hold.handle !== undefined) listenForLoss(world, hold);
@@ -61,6 +64,13 @@ async function awaitCleanUp(world: ScenarioWorld): Promise<void> {
   if (stalled()) journal.violate('flight-stalls', `${stalled()?.name} waits, although its key is free`);
 }
 
+/** All other work must end beside the long wait, because the end of that wait makes room in its session. */
+async function endLongWait(world: ScenarioWorld): Promise<void> {
+  await drain(world, { sparesLongWait: true });
+  await checkPinnedAnswers(world);
+  world.journal.note('the end: the long wait ends');
+}
+
 /** Each hold that is in use must be one that the cluster has, or be lost soon. */
 async function compareWithCluster(world: ScenarioWorld): Promise<void> {
   const { journal, ttlMs } = world;
@@ -89,21 +99,27 @@ async function isUpgraded(world: ScenarioWorld, { lock, upgrades, process }: Hol
   return holders.some((holder) => holder.label === process.host && holder.token > token);
 }
 
-async function drain(world: ScenarioWorld): Promise<void> {
+async function drain(world: ScenarioWorld, { sparesLongWait = false } = {}): Promise<void> {
   const { journal } = world;
   const limit = world.now + endingMsMax;
-  const pending = (): readonly Call[] => world.calls.filter((call) => call.isPending && call.process.end !== 'killed');
+  const pending = (): readonly Call[] =>
+    world.calls.filter(
+      (call) => call.isPending && call.process.end !== 'killed' && !(sparesLongWait && isLongWait(call)),
+    );
   let left = '';
   for (let restMs = 20; world.now < limit; restMs = Math.min(2 * restMs, 500)) {
     await world.advance(restMs);
     checkTime(world);
     if (world.processes.some(({ end, isNode }) => isNode && end !== undefined)) await world.replaceEnded();
-    const locks = (await ask(world, ({ provider }) => provider.list()))?.locks;
+    const list = await ask(world, ({ provider }) => provider.list());
+    const locks = list?.locks.filter(({ name }) => !sparesLongWait || name !== longWaitLock);
     const reader = readerOf(world);
     if (locks === undefined || reader === undefined) continue;
     if (locks.length === 0 && pending().length === 0) return;
     left = locks.length === 0 ? '' : JSON.stringify(locks);
     for (const { name, holders } of locks) {
+      const blocker = name === longWaitLock ? holders.find(({ sticky }) => sticky) : undefined;
+      if (blocker !== undefined) forceRelease(world, reader, name, blocker.token);
       for (const holder of holders.filter((each) => needsOperator(world, name, each))) {
         journal.count(holder.session === 0 ? 'sticky hold without a session' : 'hold attached too late');
         forceRelease(world, reader, name, holder.token);

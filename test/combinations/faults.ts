@@ -74,6 +74,7 @@ function disturbHost(world: ScenarioWorld, step: Extract<Fault, { readonly host:
       return void world.hosts.clock(host).stepWall(step.ms);
     case 'disconnect':
       world.isPartitioned = true;
+      if (!process.isNode) world.sessions.disconnect(host);
       return void world.proxy.reset(host);
     case 'isolate':
       world.isPartitioned = true;
@@ -130,6 +131,7 @@ function heal(world: ScenarioWorld): void {
   world.isolated.clear();
   world.cluster.heal();
   world.proxy.heal();
+  world.sessions.reconnect();
 }
 
 function resume({ journal, processes }: ScenarioWorld, stops?: readonly Stop[]): void {

@@ -1,7 +1,7 @@
 import type { WebLock } from '../../src/facades/web-locks.ts';
 import { CompositeHandle, type LockHandle } from '../../src/index.ts';
 import { type Call, type Failure, slackMs } from './call.ts';
-import { makeCall } from './call-rules.ts';
+import { isStickyUse, makeCall } from './call-rules.ts';
 import { Hold } from './hold.ts';
 import { checkGrant, checkLoss, expectResult, poll } from './hold-rules.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
@@ -82,6 +82,7 @@ export class Work {
   ended(call: Call): void {
     // A flight does not report the result of its release, and one that has published was not lost before.
     if (call.kind !== 'flight') this.#check?.(call.failure);
+    if (isStickyUse(call)) checkStickyUse(this.#world, call);
     for (const hold of this.#world.holds.filter((each) => each.call === call)) {
       hold.isSettled = true;
       if (hold.isEnding) released(this.#world, hold);
@@ -115,6 +116,15 @@ export function withdrawUpgrades({ upgrades }: Hold): void {
     upgrade.isWithdrawn = true;
     upgrade.dueIn(slackMs, 'late-withdrawal');
   }
+}
+
+/** No end of a session frees a sticky hold, so only an error can tell the caller that it stays. */
+function checkStickyUse({ holds, probe, journal }: ScenarioWorld, call: Call): void {
+  const stays = ({ lock: name, token }: Hold): boolean => probe.views?.isCurrent({ name, token }) === true;
+  const left = holds.find((hold) => hold.call === call && stays(hold));
+  if (left === undefined) return;
+  if (call.failure === undefined) journal.violate('sticky-hold-stays', `${call.name} resolves, but ${left.name} stays`);
+  else if (call.failure.code === 'TIMEOUT') journal.count('use rejects because its sticky hold stays');
 }
 
 function receive(world: ScenarioWorld, call: Call, given: Given, onLost: LossReaction | undefined): readonly Hold[] {

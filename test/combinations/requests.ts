@@ -9,12 +9,12 @@ import { permitsMax } from './hold-rules.ts';
 import { keep, type LossReaction, Work } from './holder.ts';
 import type { Process } from './process.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
-import type { Request, Target, Way } from './steps.ts';
+import { isExclusiveLock, type Request, type Target, type Way } from './steps.ts';
 import { issueTicket, resolveTicket } from './tickets.ts';
 
 export function namesOf(target: Target): readonly [string, ...string[]] {
   if (target === 'x and rw') return ['x', 'rw'];
-  if (target === 'x' || target === 'y') return [target];
+  if (isExclusiveLock(target)) return [target];
   return target.includes('permit') ? ['s'] : ['rw'];
 }
 
@@ -63,7 +63,7 @@ function enteredBy({ holds }: ScenarioWorld, { process, names, terms }: Call): H
 function termsOf(step: Request, process: Process): Call['terms'] {
   const { kind: _kind, role: _role, onLost: _onLost, way, target, owner, ...extras } = step;
   const terms = { ...extras, ...(owner && { owner: owner === 'shared' ? owner : `${owner}@${process.name}` }) };
-  const isPlainLock = (target === 'x' || target === 'y') && ['acquire', 'try', 'use'].includes(way);
+  const isPlainLock = isExclusiveLock(target) && ['acquire', 'try', 'use'].includes(way);
   if (!['acquire', 'try', 'use', 'mutex'].includes(way)) delete terms.transfer;
   if (!isPlainLock || terms.transfer || !owner) delete terms.reentrant;
   if (!isPlainLock || terms.transfer || terms.reentrant) delete terms.localHandOff;
@@ -179,7 +179,7 @@ interface Lock {
 
 function lockOf({ call, target }: Asking): Lock {
   const provider: LockProvider = call.process.provider;
-  if (target === 'x' || target === 'y') return provider.createLock(target);
+  if (isExclusiveLock(target)) return provider.createLock(target);
   if (target === 'x and rw') {
     const both: readonly LockRequest[] = [{ lock: 'x' }, { lock: 'rw', mode: 'upgradeable' }];
     return {

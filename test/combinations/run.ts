@@ -10,8 +10,10 @@ import { end } from './ending.ts';
 import { endReader, readEvents } from './event-readers.ts';
 import { disturb } from './faults.ts';
 import { checkQuery } from './leftovers.ts';
+import { beginLongWait, renewLongWait } from './long-wait.ts';
 import { partsOf, scenarioOf, stepsWithout } from './scenario.ts';
 import { ScenarioWorld } from './scenario-world.ts';
+import { countPostponed } from './session-watch.ts';
 import type { Step } from './steps.ts';
 import { wait } from './waits.ts';
 
@@ -29,7 +31,13 @@ export async function simulateScenario(seed: number, options: SeedOptions = {}):
   const world = new ScenarioWorld({ ...conditions, steps: stepsWithout(steps, options.without ?? []) });
   const { journal } = world;
   const forget = watchProcess(journal, (error) => journal.violate('exception', String(Object(error).stack)));
-  return await runWorld(world, { layer: 'combinations', options, conditions }, () => play(world)).finally(forget);
+  const endCount = countPostponed(journal);
+  try {
+    return await runWorld(world, { layer: 'combinations', options, conditions }, () => play(world));
+  } finally {
+    endCount();
+    forget();
+  }
 }
 
 async function play(world: ScenarioWorld): Promise<void> {
@@ -38,6 +46,7 @@ async function play(world: ScenarioWorld): Promise<void> {
   world.probe.onQuery = (host, query) => checkQuery(world, host, query);
   journal.count(`level ${scenario.level}`);
   journal.count(`first process: ${scenario.places[0]}`);
+  await beginLongWait(world);
 
   let callsAtDelivery = 0;
   for (const step of scenario.steps) {
@@ -45,7 +54,9 @@ async function play(world: ScenarioWorld): Promise<void> {
     else if (step.kind === 'deliver' && world.calls.length >= callsAtDelivery + 3)
       journal.count('three calls in a round trip');
     const passing = take(world, step);
-    if (passing !== undefined) await passing;
+    if (passing === undefined) continue;
+    await passing;
+    renewLongWait(world);
   }
   await end(world);
 }

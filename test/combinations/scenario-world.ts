@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { defaultTableLimits } from '../../src/commands/index.ts';
 import type { HoldTicket } from '../../src/index.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
@@ -17,6 +18,7 @@ import { HeldMessages } from './held-messages.ts';
 import type { Grant, Hold } from './hold.ts';
 import { PartitionWorkers } from './partitions.ts';
 import { Process } from './process.ts';
+import { SessionWatch } from './session-watch.ts';
 import type { Host, Place, Scenario } from './steps.ts';
 
 /** The ticket of a transferable request, which is known before the request is sent. */
@@ -48,6 +50,7 @@ export class ScenarioWorld extends ProviderWorld {
   readonly flights: Flights = new Flights(this);
   readonly partitions: PartitionWorkers = new PartitionWorkers(this);
   readonly probe: ClusterProbe;
+  readonly sessions: SessionWatch;
   readonly backlogs: BacklogWatch;
   /** The current run of a crash loop. It has no role, so only the steps of that loop concern it. */
   crasher: Process | undefined;
@@ -66,16 +69,27 @@ export class ScenarioWorld extends ProviderWorld {
   #started = 0;
 
   constructor(scenario: Scenario) {
-    const { seed, sessionTtl: ttlMs, networkDelay, level, isCrowded, hasSmallBounds } = scenario;
+    const { seed, sessionTtl: ttlMs, networkDelay, level, isCrowded, hasSmallBounds, tinyLimits } = scenario;
     const threads = new Threads(scenario);
-    const probe = new ClusterProbe(threads);
+    const sessions = new SessionWatch(tinyLimits?.process, () => this.journal);
+    const probe = new ClusterProbe(threads, sessions);
+    const limits = { table: { ...defaultTableLimits, ...tinyLimits?.table } };
     // Without a network delay, a process that repeats a request without a rest would keep the run from ever ending.
-    super(['a', 'b', 'c'], { seed, ttlMs, wrappers: probe, hasLoggers: false, storm: { steps: 10_000, ms: 0 } });
+    super(['a', 'b', 'c'], {
+      seed,
+      ttlMs,
+      limits,
+      wrappers: probe,
+      hasLoggers: false,
+      storm: { steps: 10_000, ms: 0 },
+    });
     const { cluster, journal } = this;
     const count = (event: string): void => journal.count(event);
     this.scenario = scenario;
     this.#threads = threads;
     this.probe = probe;
+    this.sessions = sessions;
+    this.hosts.sessionLimits = tinyLimits?.process;
     this.backlogs = new BacklogWatch(
       (session) => probe.views?.sessions().find((view) => view.session === session)?.label,
     );

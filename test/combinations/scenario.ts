@@ -6,6 +6,7 @@ import { oneOf } from './arbitraries.ts';
 import { withDisconnects } from './disconnect-steps.ts';
 import { stepsOf } from './episodes.ts';
 import { withFailures } from './failure-steps.ts';
+import { withLimitEpisodes, withTinyLimits } from './limit-steps.ts';
 import type { Place, Request, Scenario, Step } from './steps.ts';
 import { mixedThemes } from './themes.ts';
 import { withThreads } from './thread-steps.ts';
@@ -15,7 +16,8 @@ export function scenarioOf(seed: number): Scenario {
   const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
   const load = { isCrowded: isCrowdedSeed(seed), hasSmallBounds: hasSmallBounds(seed) };
-  return withThreads(withFailures(withDisconnects(withClosingLeader({ ...scenario, seed, ...load }))));
+  const drawn = withTinyLimits({ ...scenario, seed, ...load });
+  return withLimitEpisodes(withThreads(withFailures(withDisconnects(withClosingLeader(drawn)))));
 }
 
 /** What a shorter run can do without: steps by their number, and options of requests, as in `7.owner`. */
@@ -50,7 +52,7 @@ function withClosingLeader(scenario: Scenario): Scenario {
 }
 
 /** The highest level of each release. */
-export const levels: readonly number[] = [...new Set([1, 3, 5, knownLevels.max])];
+export const levels: readonly number[] = [...new Set([1, 3, 5, 6, knownLevels.max])];
 
 const scenarios: fc.Arbitrary<Omit<Scenario, 'seed'>> = fc
   .tuple(mixedThemes, oneOf(2_000, 2_000, 2_000, 4_000))

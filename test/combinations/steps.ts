@@ -1,3 +1,6 @@
+import type { TableLimits } from '../../src/commands/index.ts';
+import type { SessionLimits } from '../../src/session/index.ts';
+
 /** A scenario has three processes with roles. The first takes most steps, so that its calls race with each other. */
 export type Role = 0 | 1 | 2;
 
@@ -19,7 +22,15 @@ export interface Scenario {
   readonly isCrowded?: boolean;
   /** Whether the nodes treat two calls of a process like a burst of thousands. */
   readonly hasSmallBounds?: boolean;
+  /** With them, the first process also waits for a lock during the whole run. */
+  readonly tinyLimits?: TinyLimits;
   readonly steps: readonly Step[];
+}
+
+/** Limits of sessions that a few calls reach. */
+export interface TinyLimits {
+  readonly table: Pick<TableLimits, Extract<keyof TableLimits, `${string}PerSessionMax`>>;
+  readonly process: SessionLimits;
 }
 
 /** How a lock is requested: by which call or facade. */
@@ -35,8 +46,16 @@ export type Way =
   | 'flight'
   | 'partitions';
 
-/** `x` and `y` are exclusive locks. The modes are those of the lock `rw`, and the permits those of the semaphore `s`. */
-export type Target = 'x' | 'y' | 'read' | 'upgradeable' | 'write' | 'one permit' | 'two permits' | 'x and rw';
+/** Themes use `x` and `y`. The others are for the episodes of `limit-steps.ts`, and for the long wait. */
+const exclusiveLocks = ['x', 'y', 'e1', 'e2', 'e3', 'e4', 'standby'] as const;
+
+export type ExclusiveLock = (typeof exclusiveLocks)[number];
+
+/** The modes are those of the lock `rw`, and the permits those of the semaphore `s`. */
+export type Target = ExclusiveLock | 'read' | 'upgradeable' | 'write' | 'one permit' | 'two permits' | 'x and rw';
+
+export const isExclusiveLock = (target: Target): target is ExclusiveLock =>
+  exclusiveLocks.some((name) => name === target);
 
 /** The optional parts of a request. Those that its way or target does not allow are left out when it is made. */
 export interface Extras {

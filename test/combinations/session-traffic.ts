@@ -1,0 +1,58 @@
+import type { Answer, Sequence, SessionRequest } from '../../src/commands/index.ts';
+import { answersToEndHold } from '../../src/session/requests/session-limits.ts';
+
+/** What a process has sent and received in one session, as seen at its gateway. */
+export class SessionTraffic {
+  readonly host: string;
+  /** The requests without a final answer. */
+  readonly open: Map<Sequence, SessionRequest> = new Map();
+  last: Sequence = 0;
+  isOver = false;
+  #mark: Sequence = 0;
+  /** The waits that a confirm has named, and whether that confirm is answered. */
+  readonly #named = new Map<Sequence, boolean>();
+  /** At least as many as the holds and entries that it has. */
+  #entries = 0;
+
+  constructor(host: string) {
+    this.host = host;
+  }
+
+  /** At least as many as the answers that the process must count as stored. */
+  get stored(): number {
+    return this.last - this.#mark + this.#named.size;
+  }
+
+  /** At least as many as the answers that it takes to give up all holds and requests, and one further request for two locks. */
+  get reserved(): number {
+    const asked = [...this.open.values()].reduce((sum, request) => sum + locksOf(request), 0);
+    return (answersToEndHold + 1) * (this.#entries + asked + 2);
+  }
+
+  /** An open request whose answer this mark would let the table delete. */
+  endangeredBy(mark: Sequence): Sequence | undefined {
+    return [...this.open.keys()].find((sequence) => sequence <= mark && this.#named.get(sequence) !== true);
+  }
+
+  submitted(request: SessionRequest): void {
+    this.open.set(request.sequence, request);
+    this.last = Math.max(this.last, request.sequence);
+    this.#mark = Math.max(this.#mark, request.mark);
+    if (request.kind === 'confirm') for (const sequence of request.waiting) this.#named.set(sequence, false);
+  }
+
+  /** Without `answer`, the process has learned the outcome from a cancel. */
+  settled(sequence: Sequence, answer?: Answer): void {
+    const request = this.open.get(sequence);
+    if (request === undefined) return;
+    this.open.delete(sequence);
+    if (answer === undefined || answer.kind === 'granted') this.#entries += locksOf(request);
+    else if (answer.kind === 'released') this.#entries -= 1;
+    if (request.kind === 'cancel' && answer?.kind === 'cancelled') this.open.delete(request.target);
+    if (request.kind !== 'confirm' || answer?.kind !== 'confirmed') return;
+    for (const each of request.waiting) this.#named.set(each, true);
+    for (const each of request.received) this.#named.delete(each);
+  }
+}
+
+const locksOf = (request: SessionRequest): number => (request.kind === 'acquire-all' ? request.parts.length : 1);

@@ -1,0 +1,277 @@
+import type { Entry } from '../../raft/index.ts';
+import {
+  type Answer,
+  answers,
+  type Command,
+  confirmLevel,
+  firstLevel,
+  type Sequence,
+  type SessionId,
+  type SessionRequest,
+  type TableEvent,
+} from '../../src/commands/index.ts';
+import type { Gateway } from '../../src/gateway/index.ts';
+import { decodeBatch } from '../../src/node/state/batch-codec.ts';
+import type { SessionLimits } from '../../src/session/index.ts';
+import { AnswerRoom } from '../../src/session/requests/answer-room.ts';
+import { defaultSessionLimits } from '../../src/session/requests/session-limits.ts';
+import type { Table } from '../../src/table/index.ts';
+import type { Journal } from '../sim/world/journal.ts';
+import type { Call } from './call.ts';
+import { SessionTraffic } from './session-traffic.ts';
+
+/** A request that the table has queued, until its process has the outcome. */
+interface Wait {
+  readonly session: SessionId;
+  readonly sequence: Sequence;
+  isPassed: boolean;
+  /** Once the table has one. `when` tells whether the mark had passed the wait by then. */
+  outcome?: { readonly kind: 'grant' | 'refusal'; readonly when: 'before' | 'after' };
+  isMissed?: boolean;
+}
+
+/** Compares what each process knows of its requests with what the newest table keeps, and counts the limits that they reach. */
+export class SessionWatch {
+  level: number = firstLevel;
+  readonly #limits: SessionLimits;
+  readonly #journalOf: () => Journal;
+  readonly #traffic = new Map<SessionId, SessionTraffic>();
+  /** That of the newest process of each host. */
+  readonly #gateways = new Map<string, Gateway>();
+  readonly #waits = new Map<string, Wait>();
+  readonly #disconnected = new Set<string>();
+  /** By host and name of a limit: the last `Journal.moment` at which the table refused a request for it. */
+  readonly #refusedAt = new Map<string, number>();
+  /** By host: the last moment at which one of its sessions may have been too full for a further call. */
+  readonly #fullAt = new Map<string, number>();
+  #views: Table['views'] | undefined;
+
+  constructor(limits: SessionLimits | undefined, journalOf: () => Journal) {
+    this.#limits = limits ?? defaultSessionLimits;
+    this.#journalOf = journalOf;
+  }
+
+  /** The most answers that the table keeps for one session behind a wait, or of waits that the mark has passed. */
+  get mostPinned(): number {
+    const counts = [...this.#traffic].flatMap(([session, { last }]) => {
+      const mark = this.#views?.session(session)?.mark;
+      if (mark === undefined) return [];
+      const kinds = Array.from({ length: last }, (_, at) => this.#views?.answerOf(session, at + 1)?.kind ?? 'stale');
+      const firstWait = kinds.indexOf('queued', mark);
+      const parts = [kinds.slice(0, mark), firstWait < 0 ? [] : kinds.slice(firstWait)];
+      return parts.map((part) => part.filter((kind) => kind !== 'stale' && kind !== 'queued').length);
+    });
+    return Math.max(0, ...counts);
+  }
+
+  /** Whether the process of this call has reached the limit that the message of its `LIMIT_EXCEEDED` names. */
+  explainsRefusal({ process: { host }, began }: Call, message: string): boolean {
+    const limit = /(holds|waiters|answers) per session/.exec(message)?.[0];
+    if (limit === undefined) return false;
+    if (this.hasRefused(host, limit, began)) return true;
+    this.#noteIfFull(host);
+    if (limit !== 'answers per session' || (this.#fullAt.get(host) ?? 0) < began) return false;
+    this.#journal.count('process refuses: answers per session');
+    return true;
+  }
+
+  /** Whether the table has refused a request of this host for this limit after that moment. */
+  hasRefused(host: string, limit: string, moment: number): boolean {
+    return (this.#refusedAt.get(`${host} ${limit}`) ?? 0) > moment;
+  }
+
+  /** The client on this host has lost its connections, and the answers that were on their way. */
+  disconnect(host: string): void {
+    this.#disconnected.add(host);
+    for (const wait of this.#waits.values()) this.#noteIfMissed(wait);
+  }
+
+  reconnect(): void {
+    this.#disconnected.clear();
+  }
+
+  /** Returns the gateway for the provider of this host. */
+  watched(host: string, gateway: Gateway): Gateway {
+    this.#gateways.set(host, gateway);
+    for (const traffic of this.#sessionsOf(host)) traffic.isOver = true;
+    const overrides: Pick<Gateway, 'open' | 'submit' | 'forget' | 'end'> = {
+      open: (request, listener, done) => {
+        this.#countFurtherSession(host);
+        let id: SessionId = 0;
+        const answered = (sequence: Sequence, answer: Answer): void => {
+          // The table does not store a refusal for lack of room, so a delayed copy of the request can still be granted.
+          if (answer.kind !== 'queued' && !answers.isNoRoom(answer)) this.#settled(id, sequence, answer);
+          listener.answered(sequence, answer);
+        };
+        const ended: typeof listener.ended = (...args) => {
+          this.#ended(id);
+          listener.ended(...args);
+        };
+        return gateway.open(request, { ...listener, answered, ended }, (outcome) => {
+          if (outcome.ok) id = outcome.session;
+          if (outcome.ok) this.#traffic.set(id, new SessionTraffic(host));
+          done(outcome);
+        });
+      },
+      submit: (request) => {
+        this.#submitted(request);
+        gateway.submit(request);
+      },
+      forget: (session, sequence) => {
+        this.#settled(session, sequence);
+        gateway.forget(session, sequence);
+      },
+      end: (session, isLost) => {
+        this.#ended(session);
+        gateway.end(session, isLost);
+      },
+    };
+    return new Proxy(gateway, {
+      get: (target, key) => {
+        const value: unknown = Reflect.get(Object.hasOwn(overrides, key) ? overrides : target, key);
+        return typeof value === 'function' ? value.bind(target) : value;
+      },
+    });
+  }
+
+  /** The first node has executed this entry. Its own process has the answers already. */
+  applied(entry: Entry, events: readonly TableEvent[], { views, level }: Table): void {
+    this.#views = views;
+    if (entry.kind !== 'commands') return;
+    const isRaised = this.level < confirmLevel && level >= confirmLevel;
+    if (isRaised && views.counts().waiters > 0) this.#journal.count('level rises during a wait');
+    this.level = level;
+    for (const event of events) {
+      if (event.kind !== 'answered') continue;
+      if (event.answer.kind === 'confirmed') this.#confirmed(event, decodeBatch(entry.payload).commands);
+      else this.#executed(event);
+    }
+    for (const [session, traffic] of this.#traffic) {
+      if (views.session(session) !== undefined) this.#check(session, traffic, views);
+    }
+  }
+
+  get #journal(): Journal {
+    return this.#journalOf();
+  }
+
+  #check(session: SessionId, { host, open }: SessionTraffic, views: Table['views']): void {
+    const mark = views.session(session)?.mark ?? 0;
+    if (views.mayLackRevocations(session)) this.#journal.count('session at the limit of revocations');
+    for (const sequence of open.keys()) {
+      if (sequence > mark || views.answerOf(session, sequence)?.kind !== 'stale') continue;
+      this.#journal.violate('forgotten-answer', `${host} lacks answer ${sequence}, which the table has deleted`);
+    }
+    if (this.level >= confirmLevel || ![...views.waitsOf(session)].some(({ sequence }) => sequence <= mark)) return;
+    this.#journal.violate('early-mark', `at level ${this.level}, the mark ${mark} has passed a wait of ${host}`);
+  }
+
+  #executed({ session, sequence, answer }: Extract<TableEvent, { kind: 'answered' }>): void {
+    const traffic = this.#traffic.get(session);
+    if (traffic === undefined) return;
+    const key = `${session} ${sequence}`;
+    const wait = this.#waits.get(key);
+    if (answer.kind === 'limit-exceeded') {
+      this.#journal.count(`table refuses: ${answer.limit}`);
+      this.#refusedAt.set(`${traffic.host} ${answer.limit}`, this.#journal.moment());
+    }
+    if (!traffic.open.has(sequence)) return;
+    if (answer.kind === 'queued') this.#waits.set(key, wait ?? { session, sequence, isPassed: false });
+    else if (wait !== undefined && answer.kind !== 'session-expired') {
+      wait.outcome ??= {
+        kind: answer.kind === 'granted' ? 'grant' : 'refusal',
+        when: wait.isPassed ? 'after' : 'before',
+      };
+      this.#noteIfMissed(wait);
+    }
+  }
+
+  #confirmed({ session, sequence }: Pick<SessionRequest, 'session' | 'sequence'>, commands: readonly Command[]): void {
+    const named = commands.flatMap((each) =>
+      each.kind === 'confirm' && each.session === session && each.sequence === sequence ? each.waiting : [],
+    );
+    for (const wait of named.map((each) => this.#waits.get(`${session} ${each}`))) {
+      if (wait === undefined || wait.isPassed) continue;
+      wait.isPassed = true;
+      const { outcome } = wait;
+      this.#journal.count(outcome ? `${outcome.kind} commits before the confirm that passes it` : 'mark passes a wait');
+    }
+  }
+
+  #submitted(request: SessionRequest): void {
+    const traffic = this.#traffic.get(request.session);
+    if (traffic === undefined) return;
+    const endangered = traffic.endangeredBy(request.mark);
+    if (endangered !== undefined)
+      this.#journal.violate(
+        'early-mark',
+        `${traffic.host} sends the mark ${request.mark}, and lacks answer ${endangered}`,
+      );
+    this.#noteIfFull(traffic.host);
+    traffic.submitted(request);
+  }
+
+  #settled(session: SessionId, sequence: Sequence, answer?: Answer): void {
+    const traffic = this.#traffic.get(session);
+    if (traffic === undefined) return;
+    this.#noteIfFull(traffic.host);
+    traffic.settled(sequence, answer);
+    const key = `${session} ${sequence}`;
+    const { outcome, isMissed, isPassed } = this.#waits.get(key) ?? {};
+    this.#waits.delete(key);
+    if (outcome === undefined || isMissed !== true || answer?.kind === 'session-expired') return;
+    const when = outcome.when === 'before' && isPassed === true ? 'just before' : outcome.when;
+    this.#journal.count(`missed ${outcome.kind}: ${when} the mark has passed`);
+  }
+
+  #ended(session: SessionId): void {
+    const traffic = this.#traffic.get(session);
+    if (traffic === undefined) return;
+    this.#noteIfFull(traffic.host);
+    traffic.isOver = true;
+  }
+
+  #noteIfMissed(wait: Wait): void {
+    const host = this.#traffic.get(wait.session)?.host ?? '';
+    if (wait.outcome !== undefined && this.#disconnected.has(host)) wait.isMissed = true;
+  }
+
+  #noteIfFull(host: string): void {
+    const { answersMax } = this.#limits;
+    const isFull = ({ stored, reserved }: SessionTraffic): boolean =>
+      stored >= answersMax || (this.#levelOf(host) < confirmLevel && stored + reserved >= 2 * answersMax);
+    if (this.#sessionsOf(host).some(isFull)) this.#fullAt.set(host, this.#journal.moment());
+  }
+
+  /** Below level 7, a process also leaves a session early, so only the others show that it does so before a limit. */
+  #countFurtherSession(host: string): void {
+    const sessions = this.#sessionsOf(host);
+    if (this.#levelOf(host) < confirmLevel) {
+      if (sessions.length > 0) this.#journal.count('further session below level 7');
+    } else if (sessions.some(({ stored }) => stored >= this.#limits.storedMax)) {
+      this.#journal.count('further session before a limit');
+    }
+  }
+
+  /** The level as far as the process knows it. */
+  #levelOf(host: string): number {
+    return this.#gateways.get(host)?.level ?? firstLevel;
+  }
+
+  #sessionsOf(host: string): readonly SessionTraffic[] {
+    return [...this.#traffic.values()].filter((each) => each.host === host && !each.isOver);
+  }
+}
+
+/** Counts the requests that any process postpones for lack of room, which no message shows. Returns a function that ends this. */
+export function countPostponed(journal: Journal): () => void {
+  const { fits } = AnswerRoom.prototype;
+  AnswerRoom.prototype.fits = function counted(this: AnswerRoom, sequence: Sequence): boolean {
+    const hasRoom = fits.call(this, sequence);
+    if (!hasRoom) journal.count('clean-up is postponed for room');
+    return hasRoom;
+  };
+  return () => {
+    AnswerRoom.prototype.fits = fits;
+  };
+}
