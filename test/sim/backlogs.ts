@@ -58,7 +58,7 @@ export function countBacklogEvents(runtime: Runtime, count: (event: BacklogEvent
   };
 }
 
-/** Counts the sessions that a process opens although it has one, as it does during a long wait. It wraps the gateway in place. */
+/** Counts the sessions that a process opens although it has one, as in a long wait below level 7. It wraps the gateway in place. */
 export function countFurtherSessions(gateway: Gateway, pool: SessionPool, count: (event: BacklogEvent) => void): void {
   const open = gateway.open.bind(gateway);
   gateway.open = (...args) => {

@@ -82,6 +82,7 @@ export const expectedEvents: readonly string[] = [
   'heartbeats beside a backlog',
   'queries that wait for a slice',
   'sessions beside an open one',
+  'marks that pass a wait',
 ];
 
 export const nodeWorkloadEvents: readonly string[] = [

@@ -102,6 +102,7 @@ export class TableChecker {
       this.#delays.executed(command, events);
       this.#heartbeats.executed(entry.index, command, events);
       if (command.kind === 'result-over') this.#checker.count('ends of kept results');
+      if (command.kind === 'confirm' && command.waiting.length > 0) this.#checker.count('marks that pass a wait');
       if (abandons(command)) this.#abandoned(command, events);
       if (events.some(isArrival)) this.#holdEvents.claimsChanged(this.#model.claims);
       return events;

@@ -34,7 +34,7 @@ export class VersionChanges {
     this.#options = options;
     this.#stream = new RandomStream(options.seed, 'versions');
     const { seed, faultsMs: withinMs } = options;
-    this.#earlierMax = this.#stream.pick([1, 5]);
+    this.#earlierMax = this.#stream.pick([1, 5, 6]);
     this.#endRaises = followLevelPlan(cluster, { seed, withinMs, count: (event) => checker.count(event) });
     if (options.areOn) this.#requestLater();
   }
