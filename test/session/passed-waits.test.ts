@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { answers } from '../../src/commands/index.ts';
 import { exclusive, standby } from './standby.ts';
 
 const by = { actor: 'ann', reason: '' };
@@ -108,6 +109,34 @@ describe('at feature level 7, a wait', () => {
     repeat(sequence);
 
     expect(waiting.summary).toBe('granted');
+  });
+
+  it('gets its grant although the refusal of an earlier copy arrives after the mark has passed it', () => {
+    const { a, ask, extend, releaseLong, lastAcquire, pass, job } = standby(7);
+    const waiting = ask('long');
+    const sequence = lastAcquire();
+    extend(10);
+    a.gateway.losesAnswersTo = sequence;
+    releaseLong();
+    a.gateway.losesAnswersTo = undefined;
+
+    Object(job.hold).grant.session.listener.answered(sequence, answers.noRoom(40));
+    pass();
+
+    expect(waiting.summary).toBe('granted');
+  });
+
+  it('is passed only up to a request that has no answer yet', () => {
+    const { a, ask, extend, repeat } = standby(7);
+    ask('long');
+    const sequence = (a.gateway.submitted.at(-1)?.sequence ?? 0) + 1;
+    a.gateway.losesAnswersTo = sequence;
+    const unanswered = ask('free');
+
+    extend(10);
+    repeat(sequence);
+
+    expect(unanswered.summary).toBe('granted');
   });
 
   it('keeps no ended hold of its process in memory, not even one of its own lock', () => {

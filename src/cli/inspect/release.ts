@@ -46,8 +46,13 @@ export async function closeSession(session: number, flags: OperatorFlags): Promi
   if (flags.json === true) printJson({ session, closed: isClosed });
   else if (isClosed) print(`session ${session} is closed`);
   else printError(`there is no session ${session}`);
+  if (isClosed) printError(furtherSessions);
   return isClosed ? 0 : exitCodes.nothingDone;
 }
+
+const furtherSessions =
+  'its process can have further sessions, which keep their locks, above all if it has waited for a lock below feature level 7. ' +
+  'In "holdfast locks --json", the holders of its later sessions name the first one as "firstSession"';
 
 const operatorOf = ({ actor = defaultActor(), reason = '' }: OperatorFlags): OperatorOptions => ({ actor, reason });
 
