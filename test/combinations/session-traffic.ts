@@ -48,7 +48,6 @@ export class SessionTraffic {
     this.open.delete(sequence);
     if (answer === undefined || answer.kind === 'granted') this.#entries += locksOf(request);
     else if (answer.kind === 'released') this.#entries -= 1;
-    if (request.kind === 'cancel' && answer?.kind === 'cancelled') this.open.delete(request.target);
     if (request.kind !== 'confirm' || answer?.kind !== 'confirmed') return;
     for (const each of request.waiting) this.#named.set(each, true);
     for (const each of request.received) this.#named.delete(each);
