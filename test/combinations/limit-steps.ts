@@ -41,7 +41,16 @@ export function withLimitEpisodes(scenario: Scenario): Scenario {
     manyExtensions,
   ];
   const some = (count: number): Step[] => Array.from({ length: count }, () => stream.pick(episodes)(setting)).flat();
-  const steps: Step[] = [...some(stream.int(0, 3)), ...scenario.steps, { kind: 'restart' }, wait(500), ...some(1)];
+  // Only a client misses answers, and only at level 7 does the mark pass its waits.
+  const opening = places[0] === 'client' && level >= confirmLevel ? missedAnswer(setting) : [];
+  const steps: Step[] = [
+    ...opening,
+    ...some(stream.int(0, 3)),
+    ...scenario.steps,
+    { kind: 'restart' },
+    wait(500),
+    ...some(1),
+  ];
   if (level < confirmLevel && stream.chance(0.4)) steps.splice(stream.int(0, steps.length), 0, raiseLevel);
   return { ...scenario, steps };
 }
@@ -121,7 +130,8 @@ function missedAnswer({ stream, limits }: Setting): readonly Step[] {
   // The answers to the calls cause a confirm, which is the first message that is held back.
   const confirm = [holdBack('to'), ...calls, wait(20), deliver('all'), holdBack('from')];
   const race = [...confirm, ...ended, deliver('one'), wait(15)];
-  const unseen = stream.pick([ended, [...calls, wait(40), ...ended], race, race]);
+  const passed = [...calls, wait(40), ...ended];
+  const unseen = stream.pick([ended, passed, passed, race, race]);
   const away = [disconnect, deliver('lose'), ...(stream.chance(0.3) ? [abort] : []), wait(stream.pick([20, 200]))];
   return [...waiting, wait(30), ...unseen, ...away, heal, wait(700), ...after, wait(30)];
 }
