@@ -11,7 +11,9 @@ export interface FixedSeeds {
 /** What `.ci/run` runs of each layer: seeds that add a counted event, as far as time allows. A test runs those of `storage`. */
 export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   combinations: {
-    seeds: [9, 22, 31, 42, 48, 52, 55, 57, 64, 66, 67, 74, 78, 80, 81, 85, 90, 91, 94, 98, 99, 101, 102, 105],
+    seeds: [
+      6, 10, 11, 15, 24, 25, 28, 31, 34, 36, 46, 55, 57, 59, 63, 73, 74, 79, 83, 90, 92, 99, 105, 111, 136, 145, 158,
+    ],
   },
   core: { seeds: [149, 249, 410, 486, 505] },
   losses: { seeds: [5, 29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
