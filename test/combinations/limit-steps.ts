@@ -35,7 +35,11 @@ export function withLimitEpisodes(scenario: Scenario): Scenario {
   const stream = new RandomStream(scenario.seed, 'episodes of limits');
   const setting = { stream, limits, ttlMs };
   const episodes = [
-    ...[manyHolds, manyWaits, manyEntries, stickyUse, missedAnswer],
+    manyHolds,
+    manyWaits,
+    manyEntries,
+    stickyUse,
+    missedAnswer,
     ...(places[0] === 'client' ? [missedAnswer, missedAnswer, missedAnswer] : [manyEntries]),
     ...(level === leasesLevel ? [manyExtensions, manyExtensions, manyExtensions] : []),
     manyExtensions,
