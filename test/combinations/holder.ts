@@ -119,7 +119,14 @@ export function withdrawUpgrades({ upgrades }: Hold): void {
 }
 
 /** No end of a session frees a sticky hold, so only an error can tell the caller that it stays. */
-function checkStickyUse({ holds, probe, journal }: ScenarioWorld, call: Call): void {
+function checkStickyUse({ calls, holds, probe, journal }: ScenarioWorld, call: Call): void {
+  // A further entry of its owner rightly keeps the hold.
+  const mayEnter = (other: Call): boolean =>
+    other.terms.reentrant === true &&
+    other.terms.owner === call.terms.owner &&
+    other.names[0] === call.names[0] &&
+    other.mayActAfter(call.began);
+  if (calls.some(mayEnter)) return;
   const stays = ({ lock: name, token }: Hold): boolean => probe.views?.isCurrent({ name, token }) === true;
   const left = holds.find((hold) => hold.call === call && stays(hold));
   if (left === undefined) return;
