@@ -36,6 +36,7 @@ const requests: RowsOf<SessionRequest> = {
   release: [{ kind: 'release', ...session, ...hold }],
   abandon: [{ kind: 'abandon', ...session, ...hold }],
   cancel: [{ kind: 'cancel', ...session, target: 1 }],
+  confirm: [{ kind: 'confirm', ...session, upTo: 0, waiting: [], received: [] }],
   begun: [{ kind: 'begun', ...session, ...hold }],
   proclaim: [{ kind: 'proclaim', ...session, ...hold, metadata: 'm' }],
   publish: [{ kind: 'publish', ...session, ...hold, value: '1', keepMs: 0 }, 'acquire'],
