@@ -29,7 +29,9 @@ describe('a request for a level at a node that stays busy', () => {
       done({ ok: false, failure: { code: 'OVERLOADED', text: 'busy' } });
     };
     const call = new AbortController();
-    const requests = new Administration({ administer } as never, clock, call.signal, () => new Promise(() => {}));
+    const never = () => new Promise<never>(() => {});
+    const gateway = { administer } as never;
+    const requests = new Administration({ gateway, clock, ended: call.signal, nextRoute: never, identify: never });
     const ended = requests.needLevel(6).catch((error: unknown) => error);
     const pass = async (ms: number): Promise<void> => {
       for (let left = ms; left > 0; left -= 100) {
