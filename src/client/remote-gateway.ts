@@ -93,6 +93,8 @@ export class RemoteGateway implements Gateway {
   readonly #routeWatchers: (() => void)[] = [];
   /** The route and the leader of which the watchers know. */
   #knownRoute = '';
+  /** That of the latest view, for calls that are made while no node serves. */
+  #lastChangeIndex = 0;
   #ids = 0;
   #submissions = 0;
   /** From a change of node until all sessions are attached there. Requests and closes wait for that. */
@@ -160,6 +162,10 @@ export class RemoteGateway implements Gateway {
 
   get level(): number {
     return this.#connection.level;
+  }
+
+  get lastChangeIndex(): number {
+    return this.view?.lastChangeIndex ?? this.#lastChangeIndex;
   }
 
   get isSealed(): boolean {
@@ -329,6 +335,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #reviewRoute(): void {
+    if (this.view !== undefined) this.#lastChangeIndex = this.view.lastChangeIndex ?? 0;
     const former = this.#knownRoute;
     this.#knownRoute = `${this.route} ${this.view?.leader}`;
     if (this.#knownRoute !== former) for (const changed of this.#routeWatchers) changed();

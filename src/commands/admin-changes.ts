@@ -9,7 +9,7 @@ export interface AdminChange {
   readonly subjects: readonly string[];
   /** What it asks for. The table only compares it. */
   readonly request: string;
-  /** The ids of the members that its request named when it began. */
+  /** The ids of the members that it removes, or of the leader that it replaces. */
   readonly members: readonly string[];
 }
 

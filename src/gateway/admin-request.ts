@@ -24,7 +24,7 @@ export type AdminRequest = ReplaceRequest | GeneralAdminRequest;
 export interface CallIdentity {
   /** 128 random bits in hex. */
   readonly id: string;
-  /** A log index that was applied before the call's first request. It shows whether the cluster may have forgotten the call. */
+  /** The log index of the latest change that was known when the call was made. It shows whether the cluster may have forgotten the call. */
   readonly since: number;
 }
 

@@ -13,6 +13,15 @@ export interface Failure {
   readonly cause?: Error;
 }
 
+/**
+ * The kinds of an administrator's failed change, which travel as a field of their own. `partly-done`: it may have made some of its
+ * steps. `outdated`: so many changes have begun since its call that the cluster may have forgotten it.
+ */
+export const changeFailureKinds = ['partly-done', 'outdated'] as const;
+
+/** That field, if the failure has such a kind. */
+export const kindCells = ({ kind }: Failure): readonly string[] => changeFailureKinds.filter((each) => each === kind);
+
 export type FailureKind =
   /** No node answers, or this node hears from no other. */
   | 'unreachable'
@@ -22,8 +31,7 @@ export type FailureKind =
   | 'leaderless'
   /** The node that has got a request for the leader does not lead any more. */
   | 'leader-changed'
-  /** A change of the cluster has failed, but may have made some of its steps. It is sent as a field of its own, from level 7 on. */
-  | 'partly-done'
+  | (typeof changeFailureKinds)[number]
   /** This node takes no new locks, because its disk is almost full. */
   | 'disk-low'
   /** Requests wait, because the disk of the leader is almost full. */

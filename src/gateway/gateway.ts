@@ -38,6 +38,8 @@ export interface Gateway {
    * moves to another cluster, which ends all its sessions. Submit an `abandon` only from `abandonLevel` on.
    */
   readonly level: number;
+  /** The log index of the latest change of an administrator that is known here. Absent or 0 if none is. See `CallIdentity`. */
+  readonly lastChangeIndex?: number | undefined;
   /** `limits.openRequests` of the node in this process. Absent for a client, whose node lets further requests wait. */
   readonly openRequestsMax?: number | undefined;
   /** Whether a request would reach the cluster now. Absent if that is not known. */

@@ -55,11 +55,13 @@ export {
 } from './cluster-event.ts';
 export { errorFor, failureBehind } from './errors.ts';
 export {
+  changeFailureKinds,
   type EndpointFailure,
   type Failure,
   type FailureCode,
   type FailureKind,
   failureCodes,
+  kindCells,
   mayBeCutOff,
   nodeFull,
   openFailures,

@@ -194,6 +194,10 @@ export class Runtime implements Gateway {
     return clock.now() - replica.heardAt >= thresholdsFor(timings.electionTimeoutMs).aloneMs;
   }
 
+  get lastChangeIndex(): number | undefined {
+    return this.#replica?.applier.table.adminChanges.lastIndex;
+  }
+
   get level(): number {
     return this.#replica?.applier.table.level ?? firstLevel;
   }

@@ -9,7 +9,14 @@ import {
   type SessionId,
   type SessionRequest,
 } from '../commands/index.ts';
-import { adminCells, type Failure, type GeneralAdminRequest, type NodeStatus, type Query } from '../gateway/index.ts';
+import {
+  adminCells,
+  type Failure,
+  type GeneralAdminRequest,
+  kindCells,
+  type NodeStatus,
+  type Query,
+} from '../gateway/index.ts';
 import type { Value } from '../transport/index.ts';
 import { answerTuple } from './answer-tuple.ts';
 import { lossesTuple } from './losses-tuple.ts';
@@ -104,6 +111,8 @@ export interface ClusterView {
    * nodes that know level 5, and only to clients that announce it.
    */
   readonly spreadMs?: number | undefined;
+  /** See `Gateway`. Sent only with `spreadMs`, after the first such change, and to clients that announce level 7. */
+  readonly lastChangeIndex?: number | undefined;
 }
 
 /** The longest `spreadMs` of a node that is not crowded. */
@@ -163,8 +172,8 @@ export const serverTuple = (message: ServerMessage): Value => {
     case 'opened':
       return [message.kind, message.id, message.session];
     case 'failed': {
-      const { code, text, kind } = message.failure;
-      return [message.kind, message.id, code, text, ...(kind === 'partly-done' ? [kind] : [])];
+      const { code, text } = message.failure;
+      return [message.kind, message.id, code, text, ...kindCells(message.failure)];
     }
     case 'blocked':
       return serverTuple({ kind: 'failed', id: blockedId, failure: message.failure });
@@ -255,9 +264,10 @@ function newerCells({
   level,
   isSealed,
   spreadMs,
-}: Pick<ClusterView, 'level' | 'isSealed' | 'spreadMs'>): readonly Value[] {
+  lastChangeIndex,
+}: Pick<ClusterView, 'level' | 'isSealed' | 'spreadMs' | 'lastChangeIndex'>): readonly Value[] {
   if (level === undefined) return [];
-  if (spreadMs !== undefined) return [level, isSealed === true, spreadMs];
+  if (spreadMs !== undefined) return [level, isSealed === true, spreadMs, ...optionalCell(lastChangeIndex)];
   return isSealed === true ? [level, true] : [level];
 }
 

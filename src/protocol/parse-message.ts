@@ -9,6 +9,7 @@ import {
 } from '../commands/index.ts';
 import {
   adminRequestOf,
+  changeFailureKinds,
   decodeFailure,
   failureCodes,
   type GeneralAdminRequest,
@@ -276,7 +277,7 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReade
       const id = fields.count('id');
       const failure = decodeFailure(fields.oneOf('code', failureCodes), fields.text('text'));
       if (fields.hasMore)
-        return { kind, id, failure: { ...failure, kind: fields.oneOf('detail', ['partly-done'] as const) } };
+        return { kind, id, failure: { ...failure, kind: fields.oneOf('detail', changeFailureKinds) } };
       return id === blockedId ? { kind: 'blocked', failure } : { kind, id, failure };
     }
     case 'attached':
@@ -359,7 +360,9 @@ const readView = (fields: MessageReader): ClusterView => {
   const level = fields.count('level');
   if (!fields.hasMore) return { ...view, level };
   const withSeal = { ...view, level, isSealed: fields.flag('isSealed') };
-  return fields.hasMore ? { ...withSeal, spreadMs: fields.count('spreadMs') } : withSeal;
+  if (!fields.hasMore) return withSeal;
+  const withSpread = { ...withSeal, spreadMs: fields.count('spreadMs') };
+  return fields.hasMore ? { ...withSpread, lastChangeIndex: fields.count('lastChangeIndex') } : withSpread;
 };
 
 const ends: readonly SessionEnd[] = ['closed', 'expired', 'superseded', 'unknown'];

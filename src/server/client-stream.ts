@@ -173,7 +173,8 @@ export class ClientStream {
     this.#sentView = view;
     const level = this.#deps.levelMax < abandonLevel ? undefined : view.level;
     const spreadMs = this.#hint(this.#exemption?.spreadMs ?? view.spreadMs);
-    this.#send({ kind: 'cluster', view: { ...view, level, spreadMs, ...this.#stopNotice } });
+    const lastChangeIndex = this.#deps.levelMax < adminChangesLevel ? undefined : view.lastChangeIndex;
+    this.#send({ kind: 'cluster', view: { ...view, level, spreadMs, lastChangeIndex, ...this.#stopNotice } });
   }
 
   /** Ends the stream. The client first gets the latest members, so that it can connect to another node. */

@@ -12,7 +12,7 @@ export interface ServerNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'b
 }
 
 /** What clients are told about a node, beside its status. */
-export interface AnnouncedNode extends Pick<Gateway, 'level' | 'isSealed'> {
+export interface AnnouncedNode extends Pick<Gateway, 'level' | 'isSealed' | 'lastChangeIndex'> {
   readonly isReady: boolean;
   readonly isDiskLow: boolean;
 }

@@ -54,6 +54,7 @@ export class ViewFeed {
       level: node.level,
       isSealed: node.isSealed,
       spreadMs: this.#load.spreadMs,
+      lastChangeIndex: node.lastChangeIndex || undefined,
     };
     if (this.#current !== undefined && areSame(view, this.#current)) return;
     this.#current = view;
@@ -77,5 +78,6 @@ const areSame = (one: ClusterView, other: ClusterView): boolean =>
   one.level === other.level &&
   one.isSealed === other.isSealed &&
   one.spreadMs === other.spreadMs &&
+  one.lastChangeIndex === other.lastChangeIndex &&
   one.members.length === other.members.length &&
   one.members.every(({ id, address }, at) => id === other.members[at]?.id && address === other.members[at].address);

@@ -20,7 +20,7 @@ export interface RecordedChange extends AdminChange {
   readonly state: ChangeState;
 }
 
-/** How many changes are remembered. A call fails if this many have begun since it read the log index of its node. */
+/** How many changes are remembered. A call fails if this many have begun of which its process did not know when it was made. */
 const changesKeptMax = 256;
 
 /** The key of its row. All letters are taken, so it follows the row of the settings for members. */
@@ -33,10 +33,16 @@ export class AdminChanges {
   /** By id, the oldest first. */
   readonly #byId = new Map<string, RecordedChange>();
   #forgottenUpTo = 0;
+  #lastIndex = 0;
 
   /** A change that began at or before this log index may be forgotten. */
   get forgottenUpTo(): number {
     return this.#forgottenUpTo;
+  }
+
+  /** The log index at which the latest change began; 0 before the first. */
+  get lastIndex(): number {
+    return this.#lastIndex;
   }
 
   get unfinished(): readonly RecordedChange[] {
@@ -70,7 +76,8 @@ export class AdminChanges {
       const state = states.find((each) => each === named);
       if (state === undefined) throw new FieldError(`the state of a change is ${field.shown(named)}, which is unknown`);
       const read = changeField(cells);
-      this.#byId.set(read.id, { ...read, index: field.positive(index, 'the index of a change'), state });
+      this.#lastIndex = field.positive(index, 'the index of a change');
+      this.#byId.set(read.id, { ...read, index: this.#lastIndex, state });
     }
     if (changes.length === 0 || changes.length !== this.#byId.size || changes.length > changesKeptMax) {
       throw new FieldError(`it has ${changes.length} changes, expected 1 to ${changesKeptMax} with different ids`);
@@ -83,6 +90,7 @@ export class AdminChanges {
       if (isStopped) this.#put({ ...earlier, state: 'stopped' });
     }
     this.#put({ id, request, subjects, members, index, state: 'unfinished' });
+    this.#lastIndex = index;
     const [oldest] = this.#byId.values();
     if (oldest === undefined || this.#byId.size <= changesKeptMax) return;
     this.#byId.delete(oldest.id);

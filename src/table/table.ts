@@ -121,7 +121,7 @@ export class Table {
     return memberSettings ?? (founders === undefined ? defaultMemberSettings : automaticMemberSettings);
   }
 
-  get adminChanges(): Pick<AdminChanges, 'get' | 'unfinished' | 'forgottenUpTo'> {
+  get adminChanges(): Pick<AdminChanges, 'get' | 'unfinished' | 'forgottenUpTo' | 'lastIndex'> {
     return this.#state.adminChanges;
   }
 

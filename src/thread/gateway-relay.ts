@@ -236,7 +236,7 @@ export class GatewayRelay {
   #changedFacts(): GatewayFacts | undefined {
     if (this.#relayed === undefined) return undefined;
     const { gateway, stoppedBy } = this.#relayed;
-    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, openRequestsMax, route } = gateway;
+    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, lastChangeIndex, openRequestsMax, route } = gateway;
     const former = this.#facts;
     let outage = former?.outage;
     if (this.#isOutageDue) {
@@ -249,6 +249,7 @@ export class GatewayRelay {
       isCrowded,
       isSealed,
       level,
+      lastChangeIndex,
       openRequestsMax,
       route,
       refusal: gateway.refusal(),
@@ -267,6 +268,7 @@ const areSame = (one: GatewayFacts, other: GatewayFacts): boolean =>
   one.isCrowded === other.isCrowded &&
   one.isSealed === other.isSealed &&
   one.level === other.level &&
+  one.lastChangeIndex === other.lastChangeIndex &&
   one.route === other.route &&
   one.refusal?.text === other.refusal?.text &&
   one.stoppedBy?.text === other.stoppedBy?.text &&

@@ -61,6 +61,7 @@ export interface GatewayFacts {
   readonly isCrowded: boolean | undefined;
   readonly isSealed: boolean | undefined;
   readonly level: number;
+  readonly lastChangeIndex: number | undefined;
   readonly openRequestsMax: number | undefined;
   readonly route: Route | undefined;
   readonly refusal: Failure | undefined;

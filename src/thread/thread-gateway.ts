@@ -51,6 +51,7 @@ const noFacts: GatewayFacts = {
   isCrowded: undefined,
   isSealed: undefined,
   level: firstLevel,
+  lastChangeIndex: undefined,
   openRequestsMax: undefined,
   route: undefined,
   refusal: undefined,
@@ -111,6 +112,10 @@ export class ThreadGateway implements Gateway {
 
   get isSealed(): boolean | undefined {
     return this.#facts.isSealed;
+  }
+
+  get lastChangeIndex(): number | undefined {
+    return this.#facts.lastChangeIndex;
   }
 
   get level(): number {

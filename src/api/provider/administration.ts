@@ -10,6 +10,7 @@ import {
   errorFor,
   type Failure,
   type FailureCode,
+  failureBehind,
   type Gateway,
   type MemberRole,
   membersMax,
@@ -98,8 +99,8 @@ export interface AdministrationDeps {
   readonly ended: AbortSignal;
   /** Resolves when the connection or the leader changes. */
   readonly nextRoute: () => Promise<void>;
-  /** Makes the identity of the call. It asks the serving node for its log index. */
-  readonly identify: () => Promise<CallIdentity>;
+  /** 128 random bits in hex. */
+  readonly newId: () => string;
 }
 
 /** Sends the requests of one call that changes the cluster itself. */
@@ -108,17 +109,17 @@ export class Administration {
   readonly #clock: Clock;
   readonly #ended: AbortSignal;
   readonly #nextRoute: () => Promise<void>;
-  readonly #identify: () => Promise<CallIdentity>;
+  readonly #newId: () => string;
   /** The cluster that the call has its identity from, if that is a client's call. */
   #clusterId: string | undefined;
   #mayHaveEffect = false;
 
-  constructor({ gateway, clock, ended, nextRoute, identify }: AdministrationDeps) {
+  constructor({ gateway, clock, ended, nextRoute, newId }: AdministrationDeps) {
     this.#gateway = gateway;
     this.#clock = clock;
     this.#ended = ended;
     this.#nextRoute = nextRoute;
-    this.#identify = identify;
+    this.#newId = newId;
   }
 
   /** Whether a request of this call was applied, or may be. A later refusal does not undo that. */
@@ -226,7 +227,7 @@ export class Administration {
       throw wrongType('transferLeader(nodeId): expected a node id of 1 to 64 characters of A-Z a-z 0-9 . _ -');
     }
     const until = this.#clock.now() + leaderlessMsMax;
-    const call = await this.#identity();
+    let call = this.#identity();
     let former: string | undefined;
     for (;;) {
       const { leader, term } = await status();
@@ -234,38 +235,45 @@ export class Administration {
       former ??= leader;
       if (leader !== undefined && (to === undefined ? leader !== former : leader === to)) return leader;
       if (this.#clock.now() >= until) throw notTransferred(leader);
-      if (leader !== undefined) await this.#askOnce({ kind: 'transfer', term, to, call });
+      const isOutdated = leader !== undefined && (await this.#askOnce({ kind: 'transfer', term, to, call }));
       await this.pause(againMs);
+      if (isOutdated) call = this.#identity();
     }
   }
 
-  /** Also resolves if the leader or the connection has changed, so that the outcome is unknown. */
-  async #askOnce(request: AdminRequest): Promise<void> {
+  /** Also resolves if the leader or the connection has changed, so that the outcome is unknown. True if the call needs a new identity. */
+  async #askOnce(request: AdminRequest): Promise<boolean> {
     try {
       await this.#ask((done) => this.#gateway.administer(request, done));
     } catch (error) {
+      if (this.#needsNewIdentity(error)) return true;
       if (!(error instanceof ConnectionError)) throw error;
     }
+    return false;
   }
 
   /** Another administrator's change may have begun during an interruption. That must not end this one, so it waits for its turn. */
   async #change(request: ChangeRequest): Promise<void> {
-    const call = await this.#identity();
     const until = this.#clock.now() + turnMsMax;
-    for (;;) {
+    for (let call = this.#identity(); ; await this.pause(againMs)) {
       try {
         return await this.#repeat({ ...request, call });
       } catch (error) {
-        if (!(error instanceof OverloadedError) || !this.#mayHaveEffect || this.#clock.now() >= until) throw error;
+        if (this.#clock.now() >= until) throw error;
+        if (this.#needsNewIdentity(error)) call = this.#identity();
+        else if (!(error instanceof OverloadedError) || !this.#mayHaveEffect) throw error;
       }
-      await this.pause(againMs);
     }
   }
 
-  async #identity(): Promise<CallIdentity> {
-    const call = await this.#identify();
+  /** Whether this process had not heard of the latest changes. If all its requests were refused, the call can begin again. */
+  #needsNewIdentity(error: unknown): boolean {
+    return failureBehind(error)?.kind === 'outdated' && !this.#mayHaveEffect;
+  }
+
+  #identity(): CallIdentity {
     this.#clusterId = this.#gateway.clusterId;
-    return call;
+    return { id: this.#newId(), since: this.#gateway.lastChangeIndex ?? 0 };
   }
 
   /** Another cluster knows nothing of the call, and has other members. */

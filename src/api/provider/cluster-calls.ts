@@ -1,6 +1,5 @@
 import { type LockOutcome, ShuttingDownError } from '../../errors.ts';
 import {
-  type CallIdentity,
   errorFor,
   type Failure,
   failureWithOutage,
@@ -86,8 +85,8 @@ export class ClusterCalls {
       new Promise((resolve, reject) => {
         this.#administering.add(reject);
         whenAborted(call.signal, () => this.#administering.delete(reject));
-        const [nextRoute, identify] = [() => this.#nextRoute(), () => this.#identify(call.signal)];
-        const requests = new Administration({ gateway, clock, ended: call.signal, nextRoute, identify });
+        const [nextRoute, newId] = [() => this.#nextRoute(), () => this.#deps.pool.newSecret()];
+        const requests = new Administration({ gateway, clock, ended: call.signal, nextRoute, newId });
         const catchingUp = this.#deps.catchingUp?.();
         const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#deps.pool.outage);
         (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, (error: unknown) =>
@@ -115,11 +114,6 @@ export class ClusterCalls {
   /** Rejects the changes that are still pending after the node or connection has closed. */
   abandon(): void {
     for (const reject of [...this.#administering]) reject(closed('unknown'));
-  }
-
-  async #identify(signal: AbortSignal): Promise<CallIdentity> {
-    const { appliedIndex } = await this.ask({ kind: 'status' }, signal);
-    return { id: this.#deps.pool.newSecret(), since: appliedIndex };
   }
 
   #nextRoute(): Promise<void> {

@@ -7,7 +7,13 @@ import {
   valueBytesMax,
   withoutGuard,
 } from '../../commands/index.ts';
-import { type AdminOutcome, type AdminRequest, adminCells, type SessionHeartbeat } from '../../gateway/index.ts';
+import {
+  type AdminOutcome,
+  type AdminRequest,
+  adminCells,
+  kindCells,
+  type SessionHeartbeat,
+} from '../../gateway/index.ts';
 import { BoundedMap, type Clock } from '../../platform/index.ts';
 import type { PeerTransport, Value } from '../../transport/index.ts';
 import type { ProposalBatcher } from '../leader/proposal-batcher.ts';
@@ -228,8 +234,8 @@ export class Forwarder {
 
   /** The answer to every admin request is called `replaced`, after the only one that release 0.1.0 had. */
   #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
-    const { text, code, kind } = outcome.ok ? { text: '', code: null, kind: undefined } : outcome.failure;
-    this.#send(to, true, ['replaced', id, outcome.ok, text, code, ...(kind === 'partly-done' ? [kind] : [])]);
+    const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
+    this.#send(to, true, ['replaced', id, outcome.ok, text, code, ...(outcome.ok ? [] : kindCells(outcome.failure))]);
   }
 
   #acceptedFrom(peer: MemberId, id: number): void {

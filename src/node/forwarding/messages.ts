@@ -2,6 +2,7 @@ import { type Command, parseCommand } from '../../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
+  changeFailureKinds,
   decodeFailure,
   type Failure,
   failureCodes,
@@ -117,12 +118,13 @@ const parseAdmin = ([, id, cells]: readonly unknown[]): ForwardedMessage =>
 const adminMessage = (id: unknown, request: AdminRequest | undefined): ForwardedMessage =>
   isPositive(id) && request !== undefined ? { kind: 'admin', id, request } : malformed('its request is unknown');
 
-function parseAdminAnswer([, id, isDone, text, code, kind]: readonly unknown[]): ForwardedMessage {
+function parseAdminAnswer([, id, isDone, text, code, named]: readonly unknown[]): ForwardedMessage {
   if (!isPositive(id) || typeof isDone !== 'boolean' || typeof text !== 'string')
     return malformed('it is not an answer');
   // A leader of another version may use an unknown code. Its text is still shown.
   const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
-  const failure: Failure = kind === 'partly-done' ? { code: known, text, kind } : decodeFailure(known, text);
+  const kind = changeFailureKinds.find((candidate) => candidate === named);
+  const failure: Failure = kind === undefined ? decodeFailure(known, text) : { code: known, text, kind };
   const outcome: AdminOutcome = isDone ? { ok: true } : { ok: false, failure };
   return { kind: 'admin-answer', id, outcome };
 }

@@ -70,7 +70,7 @@ export class LeaderDuties {
   constructor(deps: LeaderDutiesDeps) {
     const { bootstrap, table, health } = deps;
     health.elected();
-    const records = new ChangeRecords(deps);
+    const records = new ChangeRecords(deps, (id) => this.#changes.hasMoreToDo(id));
     const areVotersFixed = (): boolean => bootstrap.fixesVoters || this.#changes.isWritingSettings;
     const membership: MembershipDeps = {
       ...deps,

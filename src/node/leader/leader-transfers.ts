@@ -46,11 +46,11 @@ const tryAgain = (text: string): AdminOutcome => ({ ok: false, failure: { code: 
  */
 export class LeaderTransfers implements Duty {
   readonly #deps: LeaderTransfersDeps;
-  readonly #records: Pick<ChangeRecords, 'refusalOf' | 'beginTransfer'>;
+  readonly #records: Pick<ChangeRecords, 'beginTransfer'>;
   #open: Attempt | undefined;
   #resignation: Timer | undefined;
 
-  constructor(deps: LeaderTransfersDeps, records: Pick<ChangeRecords, 'refusalOf' | 'beginTransfer'>) {
+  constructor(deps: LeaderTransfersDeps, records: Pick<ChangeRecords, 'beginTransfer'>) {
     this.#deps = deps;
     this.#records = records;
   }
@@ -69,9 +69,8 @@ export class LeaderTransfers implements Duty {
     if (this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, now)) {
       return done(tryAgain('the leader or the members are changing: try again'));
     }
-    const failure = call && this.#records.refusalOf(call);
+    const failure = call && this.#records.beginTransfer(call, to);
     if (failure !== undefined) return done({ ok: false, failure });
-    if (call !== undefined) this.#records.beginTransfer(call);
     const { fitness } = this.#deps;
     this.start(among, cutOff === undefined ? fitness.planOnRequest : fitness.planFor(cutOff), (end) => {
       if (end.kind !== 'transferred') return done({ ok: false, failure: end.failure });

@@ -18,16 +18,17 @@ export function subjectsOf(request: ChangeRequest): readonly string[] {
 }
 
 /**
- * Whether the request needs no further step. `named`: the members that it named when it began. A node that has joined since,
- * perhaps again under the same name, is not meant by a removal.
+ * Whether the request needs no further step. `leaving`: the members that it had to remove when it began. A node that has joined
+ * since, perhaps again under the same name, is not among them.
  */
-export function isReached(request: ChangeRequest, named: readonly MemberId[], membership: Membership): boolean {
+export function isReached(request: ChangeRequest, leaving: readonly MemberId[], membership: Membership): boolean {
   const { configuration, settings } = membership;
+  if (membersOf(configuration).some(({ id }) => leaving.includes(id))) return false;
   switch (request.kind) {
     case 'add':
       return isAdded(request, membership);
     case 'remove':
-      return !membersOf(configuration).some(({ id }) => named.includes(id));
+      return true;
     case 'resize':
       return configuration.voters.length === request.voters;
     case 'policy':
@@ -36,6 +37,10 @@ export function isReached(request: ChangeRequest, named: readonly MemberId[], me
       return request satisfies never;
   }
 }
+
+/** Whether the present leader is the one that a transfer has asked for. `former`: the leader that began it. */
+export const isTransferred = (to: string | undefined, former: readonly MemberId[], leader: MemberId): boolean =>
+  to === undefined ? !former.includes(leader) : nodeIdOf(leader) === to;
 
 /** The best number of voters for this many members that could vote. */
 export const votersFor = (members: number): number => (members < 3 ? 1 : members < 5 ? 3 : 5);

@@ -7,6 +7,7 @@ import {
   type CompleteChange,
 } from '../../commands/index.ts';
 import {
+  type AdminRequest,
   adminCells,
   adminRequestOf,
   type CallIdentity,
@@ -16,7 +17,7 @@ import {
 } from '../../gateway/index.ts';
 import { AdminChanges, type RecordedChange } from '../../table/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
-import { isReached, subjectsOf } from './change-goals.ts';
+import { isReached, isTransferred, subjectsOf } from './change-goals.ts';
 import { isSettled } from './member-view.ts';
 
 const stopped: Failure = {
@@ -25,9 +26,15 @@ const stopped: Failure = {
   text: 'a later change of the same member or setting has stopped this one: see "holdfast members"',
 };
 
-const forgotten: Failure = {
+const movedOn: Failure = {
   code: 'NOT_READY',
   kind: 'partly-done',
+  text: 'leadership was transferred, and has moved again since: see "holdfast status"',
+};
+
+const forgotten: Failure = {
+  code: 'NOT_READY',
+  kind: 'outdated',
   text: 'too many other changes were made since this one was called: see "holdfast members", and try again',
 };
 
@@ -46,13 +53,18 @@ const forgotten: Failure = {
  */
 export class ChangeRecords implements Duty {
   readonly #deps: DutyDeps;
+  readonly #hasMoreToDo: (id: string) => boolean;
   readonly #ofTerm = new AdminChanges();
   /** The ids of the commands that are on their way through the log. */
   readonly #proposed = { 'begin-change': new Set<string>(), 'complete-change': new Set<string>() };
+  /** The core has refused a record. It is asked again after the next sweep. */
+  #isPaused = false;
   #unidentified = 0;
 
-  constructor(deps: DutyDeps) {
+  /** `hasMoreToDo`: whether this leader works on the call, and knows of more than the members and settings show. */
+  constructor(deps: DutyDeps, hasMoreToDo: (id: string) => boolean) {
     this.#deps = deps;
+    this.#hasMoreToDo = hasMoreToDo;
   }
 
   /** For the request of an earlier release. It does not prevent a repetition, but stops earlier changes like any other. */
@@ -61,7 +73,7 @@ export class ChangeRecords implements Duty {
     const id = [this.#deps.status().term, this.#unidentified]
       .map((part) => part.toString(16).padStart(16, '0'))
       .join('');
-    return { id, since: this.#deps.table().appliedIndex };
+    return { id, since: Number.MAX_SAFE_INTEGER };
   }
 
   /** Undefined if the call has not begun. That is certain only once the leader has caught up. */
@@ -82,17 +94,22 @@ export class ChangeRecords implements Duty {
   }
 
   /**
-   * Records a transfer of leadership, which stops all earlier ones. Nobody waits for that record, because a leader may be replaced
-   * for the very reason that it cannot commit. Its successor gets the record with the rest of the log.
+   * Records a transfer of leadership, which stops all earlier ones, or returns why it must not be made. Nobody waits for that
+   * record, because a leader may be replaced for the very reason that it cannot commit. The next leader gets it with the log, and
+   * completes it if it is the one that was asked for.
    */
-  beginTransfer({ id }: CallIdentity): void {
+  beginTransfer(call: CallIdentity, to: string | undefined): Failure | undefined {
+    const refusal = this.recordOf(call)?.state === 'complete' ? movedOn : this.refusalOf(call);
+    if (refusal !== undefined) return refusal;
+    const request = JSON.stringify(adminCells({ kind: 'transfer', term: this.#deps.status().term, to, call }));
     this.#write({
       kind: 'begin-change',
-      id,
+      id: call.id,
       subjects: ['leader'],
-      request: JSON.stringify(['transfer', id]),
-      members: [],
+      request,
+      members: [this.#deps.status().self],
     });
+    return undefined;
   }
 
   /** Records the changes that have reached their goals. Returns whether all have been, so that the next change may be made. */
@@ -105,14 +122,21 @@ export class ChangeRecords implements Duty {
     const membership = { configuration: status.configuration, settings: table().memberSettings };
     const reached = unfinished.filter((change) => {
       const request = requestOf(change);
-      return request !== undefined && isReached(request, change.members, membership);
+      if (request?.kind === 'transfer') return isTransferred(request.to, change.members, status.self);
+      if (request === undefined || !isChangeRequest(request)) return false;
+      return isReached(request, change.members, membership) && !this.#hasMoreToDo(change.id);
     });
     for (const { id } of reached) this.#write({ kind: 'complete-change', id });
     return reached.every(({ id }) => this.#ofTerm.get(id) !== undefined);
   }
 
+  caughtUp(): void {
+    this.settle();
+  }
+
   /** An urgent change, such as that of a leader which stops, should not have to wait for a record. */
   sweep(): void {
+    this.#isPaused = false;
     this.settle();
   }
 
@@ -127,9 +151,12 @@ export class ChangeRecords implements Duty {
       return this.#ofTerm.apply(command, table().appliedIndex);
     }
     const proposed = this.#proposed[command.kind];
-    if (proposed.has(command.id)) return;
+    if (this.#isPaused || proposed.has(command.id)) return;
     proposed.add(command.id);
-    propose(command, () => proposed.delete(command.id));
+    propose(command, () => {
+      proposed.delete(command.id);
+      this.#isPaused = true;
+    });
     wake();
   }
 }
@@ -137,11 +164,10 @@ export class ChangeRecords implements Duty {
 /** What a request asks for, without the identity of its call. */
 export const textOf = (request: ChangeRequest): string => JSON.stringify(adminCells({ ...request, call: undefined }));
 
-/** The inverse of `textOf`. Undefined for a transfer of leadership, which has no lasting goal. */
-function requestOf({ request }: AdminChange): ChangeRequest | undefined {
+/** Undefined if the text is no request. */
+function requestOf({ request }: AdminChange): AdminRequest | undefined {
   try {
-    const read = adminRequestOf([...JSON.parse(request)]);
-    return read !== undefined && isChangeRequest(read) ? read : undefined;
+    return adminRequestOf([...JSON.parse(request)]);
   } catch {
     return undefined;
   }

@@ -27,7 +27,7 @@ import { byPreference, isSettled, namesOf, setVoters, standbysIn, type View } fr
 
 /** The members at a moment, as an open request sees them. */
 interface RequestView extends View {
-  /** See `isReached`. */
+  /** The members that a removal means. */
   readonly named: readonly MemberId[];
   readonly waitedMs: number;
 }
@@ -99,6 +99,12 @@ export class MemberChanges implements Duty {
     return this.#open?.isWriting === true;
   }
 
+  /** An addition can wait to hear from its member, or learn that this has lost its disk. */
+  hasMoreToDo(id: string): boolean {
+    const open = this.#open;
+    return open?.call.id === id && open.request.kind === 'add' && this.#nextOf(open, this.#deps.clock.now()) !== 'done';
+  }
+
   catchingUp(now: number): void {
     this.#continue(now);
   }
@@ -130,7 +136,7 @@ export class MemberChanges implements Duty {
   #begin(request: ChangeRequest, now: number, done: (outcome: AdminOutcome) => void): void {
     const { call = this.#records.newIdentity() } = request;
     if (this.#records.recordOf(call)?.state === 'complete') return done({ ok: true });
-    const failure = this.#records.refusalOf(call) ?? this.#makeWayFor(request);
+    const failure = this.#records.refusalOf(call) ?? this.#makeWayFor(request, call);
     if (failure !== undefined) return done({ ok: false, failure });
     const nodeIds = 'nodeIds' in request ? request.nodeIds : [];
     const members = membersOf(this.#deps.status().configuration);
@@ -140,11 +146,17 @@ export class MemberChanges implements Duty {
     if (this.#requests.length === 1) this.#continue(now);
   }
 
-  /** A removal ends the addition of its node. Returns why the request cannot begin, if it cannot. */
-  #makeWayFor(request: ChangeRequest): Failure | undefined {
+  /** A new removal ends the addition of its node. Returns why the request cannot begin, if it cannot. */
+  #makeWayFor(request: ChangeRequest, call: CallIdentity): Failure | undefined {
     const open = this.#open?.request;
     if (open === undefined || textOf(open) === textOf(request)) return undefined;
-    if (open.kind !== 'add' || request.kind !== 'remove' || !request.nodeIds.some((id) => open.nodeIds.includes(id))) {
+    const isNew = this.#records.recordOf(call) === undefined;
+    if (
+      !isNew ||
+      open.kind !== 'add' ||
+      request.kind !== 'remove' ||
+      !request.nodeIds.some((id) => open.nodeIds.includes(id))
+    ) {
       const text = 'another change of members is under way: see "holdfast members", and try again when it is complete';
       return { code: 'OVERLOADED', text };
     }
@@ -184,8 +196,7 @@ export class MemberChanges implements Duty {
     const areRecordsSettled = this.#records.settle();
     const [record, refusal] = [this.#records.recordOf(open.call), this.#records.refusalOf(open.call)];
     const next = refusal ?? this.#nextOf(open, now);
-    // A complete change makes no further step. Its first request may still wait to hear from a new member.
-    const isOver = record?.state === 'complete' ? next !== 'wait' || !open.hasActed : next === 'done';
+    const isOver = record?.state === 'complete' || next === 'done';
     if (refusal !== undefined || (record !== undefined && isOver)) {
       this.#endFirst(refusal);
       return this.#continue(now);
@@ -207,8 +218,20 @@ export class MemberChanges implements Duty {
 
   /** Also a change without any step needs its record, or a late copy of its request could find something to do. */
   #record({ call, request, named }: OpenRequest, now: number): void {
-    this.#records.begin(call, request, named);
+    this.#records.begin(
+      call,
+      request,
+      request.kind === 'add' ? named.filter((id) => this.#hasLostDisk(id, now)) : named,
+    );
     if (this.#records.recordOf(call) !== undefined) this.#continue(now);
+  }
+
+  /** Only a new data directory asks to join. */
+  #hasLostDisk(member: MemberId, now: number): boolean {
+    const nodeId = nodeIdOf(member);
+    const joining = this.#deps.members.joinRequestOf(nodeId);
+    const isOther = joining !== undefined && member !== memberId(nodeId, joining.incarnation);
+    return isOther && this.#deps.health.of(member).isSilent(now);
   }
 
   #write(open: OpenRequest, settings: MemberSettings): void {
@@ -279,10 +302,8 @@ export class MemberChanges implements Duty {
     const members = membersOf(view.configuration);
     const member = members.find(({ id }) => nodeIdOf(id) === nodeId);
     const joining = this.#deps.members.joinRequestOf(nodeId);
-    const isOther = joining !== undefined && member?.id !== memberId(nodeId, joining.incarnation);
     if (member !== undefined) {
-      // Only a new data directory asks to join, so that of the member is lost.
-      if (!isOther || !this.#deps.health.of(member.id).isSilent(view.now)) return undefined;
+      if (!this.#hasLostDisk(member.id, view.now)) return undefined;
       if (view.configuration.learners.some(({ id }) => id === member.id)) {
         return { kind: 'remove-learner', member: member.id };
       }

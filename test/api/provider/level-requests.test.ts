@@ -31,7 +31,7 @@ describe('a request for a level at a node that stays busy', () => {
     const call = new AbortController();
     const never = () => new Promise<never>(() => {});
     const gateway = { administer } as never;
-    const requests = new Administration({ gateway, clock, ended: call.signal, nextRoute: never, identify: never });
+    const requests = new Administration({ gateway, clock, ended: call.signal, nextRoute: never, newId: () => '' });
     const ended = requests.needLevel(6).catch((error: unknown) => error);
     const pass = async (ms: number): Promise<void> => {
       for (let left = ms; left > 0; left -= 100) {

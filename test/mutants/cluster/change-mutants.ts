@@ -48,8 +48,8 @@ export const changeMutants: readonly Mutant[] = [
     id: 'change-of-leader-unrecorded',
     guard: 'a repeated transfer of leadership does not take back a later one',
     in: 'LeaderTransfers',
-    find: '    if (call !== undefined) this.#records.beginTransfer(call);\n',
-    plant: '',
+    find: 'call && this.#records.beginTransfer(call, to)',
+    plant: 'call && undefined',
     killer: repeated,
   },
 ];

@@ -32,7 +32,7 @@ let calls = 0;
 /** The request with the identity of a new call. */
 const identified = <R extends AdminRequest>(cluster: SimulatedCluster, request: R): R => ({
   ...request,
-  call: { id: nonceOf(++calls), since: cluster.runtime(cluster.leader() ?? '').status().appliedIndex },
+  call: { id: nonceOf(++calls), since: cluster.runtime(cluster.leader() ?? '').lastChangeIndex ?? 0 },
 });
 
 /** Asks as a provider does: again while the leader changes. */
@@ -141,7 +141,31 @@ describe.each(Object.entries(changes))('%s', (_, { request, isMade, undo }) => {
   });
 });
 
+it.each([6, 7])('at level %i, a standby that has lost its disk is added again', (level) => {
+  const cluster = clusterAt(level);
+  rejoin(cluster, 'd');
+  cluster.time.advance(4_000);
+
+  expect(ask(cluster, identified(cluster, standby('d')))).toEqual(ok);
+
+  cluster.time.until(() => cluster.runtime('d').status().role === 'learner', 5_000, 'the new node is a member');
+});
+
 describe('a change at level 7', () => {
+  it('is not proposed again and again while the leader hands over', () => {
+    const cluster = clusterAt(7);
+    const leader = cluster.runtime(cluster.leader() ?? '');
+    const to = three.find((id) => id !== cluster.leader()) ?? '';
+    const call = identified(cluster, policy({ deadAfterMs: 100_000 }));
+    // The target agrees, and then stops. So the leader refuses all entries until it gives the transfer up.
+    leader.administer({ kind: 'transfer', term: leader.status().term, to }, () => undefined);
+    cluster.time.advance(1.5);
+    cluster.pause(to);
+    cluster.time.advance(10);
+
+    expect([insist(cluster, call), deadAfterOf(cluster)]).toEqual([ok, 100_000]);
+  });
+
   it('that had nothing to do is not made by a late copy', () => {
     const cluster = clusterAt(7);
     const call = identified(cluster, resize(3));
@@ -230,7 +254,7 @@ describe('a change at level 7', () => {
     );
 
     expect(later.every((outcome) => outcome.ok)).toBe(true);
-    expect([ask(cluster, call), deadAfterOf(cluster)]).toMatchObject([stopped, 200_299]);
+    expect([ask(cluster, call), deadAfterOf(cluster)]).toMatchObject([{ failure: { kind: 'outdated' } }, 200_299]);
   });
 
   it('says through a follower that it has made a step, if it fails after one', () => {
@@ -264,6 +288,18 @@ describe('a transfer of leadership at level 7', () => {
     expect([transfer(cluster, early), cluster.leader(), transfer(cluster, late)]).toEqual([ok, first, ok]);
 
     expect([transfer(cluster, early), cluster.leader()]).toMatchObject([stopped, second]);
+  });
+
+  it('is not made again after leadership has moved on by itself', () => {
+    const cluster = clusterAt(7);
+    const to = three.find((id) => id !== cluster.leader()) ?? '';
+    const call = identified(cluster, { kind: 'transfer', term: 1, to } as const);
+    expect([transfer(cluster, call), cluster.leader()]).toEqual([ok, to]);
+    interrupt(cluster, policy({}), 0);
+    cluster.time.advance(3_000);
+    const next = cluster.leader();
+
+    expect([transfer(cluster, call), cluster.leader()]).toMatchObject([stopped, next]);
   });
 
   it('goes on after an election that nobody has asked for', () => {
