@@ -8,10 +8,11 @@ import {
   tokensPerSecond,
 } from '../commands/index.ts';
 import { outOfRange } from '../errors.ts';
+import { defaultPageLimits } from '../gateway/index.ts';
 import type { Backup } from './read-backup.ts';
 
-/** The most characters and facts in one part, so that its log entry does not delay others. */
-const partMax = { chars: 128 * 1024, facts: 1_000 };
+/** The most characters in one part, so that its log entry does not delay others. */
+const partCharsMax = 128 * 1024;
 
 interface RestoreMoment {
   /** Identifies the restore: 128 random bits in hex. */
@@ -24,7 +25,7 @@ interface RestoreMoment {
  * The requests that restore the backup, in order. The new cluster succeeds the one that was backed up. Throws a RangeError
  * if its counters would overflow.
  */
-export function restoreParts({ head, facts }: Backup, { restore, nowMs }: RestoreMoment): readonly RestorePart[] {
+export function restoreParts({ head, facts }: Backup, { restore, nowMs }: RestoreMoment, partFacts: number = defaultPageLimits.restoreFacts): readonly RestorePart[] {
   const groups: Fact[][] = [];
   let chars = 0;
   for (const fact of facts) {
@@ -32,7 +33,7 @@ export function restoreParts({ head, facts }: Backup, { restore, nowMs }: Restor
     const group = groups.at(-1);
     // A cluster that refuses the first part must not have raised its level for it.
     const needsLevel = groups.length === 1 && 'limitMs' in fact;
-    if (group === undefined || needsLevel || group.length >= partMax.facts || chars + length > partMax.chars) {
+    if (group === undefined || needsLevel || group.length >= partFacts || chars + length > partCharsMax) {
       groups.push([fact]);
       chars = length;
     } else {

@@ -4,18 +4,15 @@ export type ListQuery = Query & { readonly kind: 'list' };
 
 type Done = (outcome: QueryOutcome) => void;
 
-/** The most rows in one page, so that heartbeats and other answers do not wait long behind it. */
-export const pageRowsMax = 1_000;
-
 /**
  * Gets a long list in pages. Each page has the requested consistency, but they are read at different times.
  * `appliedIndex` is the lowest index of all pages. If a page fails, the whole query fails.
  */
-export function listAllPages(query: ListQuery, ask: (page: ListQuery, done: Done) => void, done: Done): void {
+export function listAllPages(query: ListQuery, pageRows: number, ask: (page: ListQuery, done: Done) => void, done: Done): void {
   const rows: unknown[] = [];
   let appliedIndex = Number.POSITIVE_INFINITY;
   const askAfter = (after: string | undefined): void => {
-    const limit = Math.min(pageRowsMax, query.limit - rows.length);
+    const limit = Math.min(pageRows, query.limit - rows.length);
     ask({ ...query, after, limit }, (outcome) => {
       // A value that is not a list is reported by the caller, which validates the result.
       if (!outcome.ok || !isList(outcome.value)) return done(outcome);

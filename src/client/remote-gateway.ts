@@ -16,6 +16,7 @@ import {
   type Gateway,
   type OpenOutcome,
   type OpenRequest,
+  type PageLimits,
   type Query,
   type QueryOutcome,
   type Route,
@@ -33,7 +34,7 @@ import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { RepeatWatch } from './repeat-watch.ts';
 
-export interface RemoteGatewayOptions extends ConnectionOptions {
+export interface RemoteGatewayOptions extends ConnectionOptions, Pick<Gateway, 'pages'> {
   /** Called when a node begins to serve this client, and when none does any more. `failure` has the reason for the latter. */
   readonly served?: ((server: ServingNode | undefined, failure: Failure) => void) | undefined;
 }
@@ -78,6 +79,7 @@ const shuttingDown: Failure = { code: 'SHUTTING_DOWN', text: 'this client is clo
  * executed twice.
  */
 export class RemoteGateway implements Gateway {
+  readonly pages: PageLimits | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #connection: Connection;
@@ -101,6 +103,7 @@ export class RemoteGateway implements Gateway {
   #whenConnected: (() => void) | undefined;
 
   constructor(options: RemoteGatewayOptions) {
+    this.pages = options.pages;
     this.#served = options.served;
     this.#clock = options.clock;
     this.#random = options.random;
@@ -125,7 +128,7 @@ export class RemoteGateway implements Gateway {
       },
     );
     const takeId = (): number => this.#nextId();
-    this.#queries = new RemoteQueries({ clock: options.clock, connection: this.#connection, takeId });
+    this.#queries = new RemoteQueries({ clock: options.clock, connection: this.#connection, takeId, pages: this.pages });
     this.#administration = new RemoteAdministration({ clock: options.clock, connection: this.#connection, takeId });
   }
 

@@ -1,7 +1,9 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import {
+  defaultPageLimits,
   type Failure,
   longPollMs,
+  type PageLimits,
   type Query,
   type QueryOutcome,
   wholeEntry,
@@ -10,7 +12,7 @@ import {
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
-import { listAllPages, pageRowsMax } from './list-paging.ts';
+import { listAllPages } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
 import { PageGrowth } from './page-growth.ts';
 import { ReadBudget } from './read-budget.ts';
@@ -40,6 +42,7 @@ export interface RemoteQueriesDeps {
   readonly connection: Pick<Connection, 'send' | 'isConnected' | 'failure'> & Partial<Pick<Connection, 'levels'>>;
   /** Returns a new message id, unique among all messages of this client. */
   readonly takeId: () => number;
+  readonly pages?: PageLimits | undefined;
 }
 
 /** The most unanswered queries. More are refused. */
@@ -92,8 +95,9 @@ export class RemoteQueries {
 
   /** See `Gateway.query`. */
   ask(query: Query, done: Done, signal?: AbortSignal): void {
-    if (query.kind !== 'list' || query.limit <= pageRowsMax) return this.#ask(query, done, signal);
-    listAllPages(query, (page, pageDone) => this.#ask(page, pageDone, signal), done);
+    const { listRows } = this.#deps.pages ?? defaultPageLimits;
+    if (query.kind !== 'list' || query.limit <= listRows) return this.#ask(query, done, signal);
+    listAllPages(query, listRows, (page, pageDone) => this.#ask(page, pageDone, signal), done);
   }
 
   /** Another node serves this client, and has received nothing yet. */

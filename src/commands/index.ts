@@ -132,7 +132,6 @@ export {
   type QuotaUsage,
   raisedTokenMax,
   reportedTokensMax,
-  sessionPageMax,
   type TableLimits,
   ttlMsMax,
   ttlMsMin,

@@ -271,6 +271,3 @@ function utf8Bytes(unit: number): number {
 const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
 
 export const listMax = 10_000;
-
-/** The most sessions in one page. This many fit into one message, also with the longest labels. */
-export const sessionPageMax = 5_000;

@@ -3,8 +3,10 @@
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
 import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
+import { providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
+import { defaultPageLimits } from '../gateway/index.ts';
 import {
   isAbortOf,
   raceClock,
@@ -94,8 +96,6 @@ const operationsByMode: Readonly<Record<WebLockMode, ModeOperations>> = {
 
 /** Actor and reason that the cluster's events show for a stolen lock. The events also have the session. */
 const stealing = { actor: 'web-locks', reason: 'steal' };
-
-const pageRows = 1_000;
 
 /**
  * How long `query` waits for earlier requests to reach their queues, in milliseconds. There must be a limit, because
@@ -193,6 +193,7 @@ export class WebLocks {
     await cancellable({ signal, what: 'the query', outcome: 'not-applied' }, () => this.#whenArrived());
     const held: WebLockInfo[] = [];
     const pending: WebLockInfo[] = [];
+    const pageRows = (providerGateways.get(this.#provider)?.pages ?? defaultPageLimits).listRows;
     let after: string | undefined;
     do {
       const { locks } = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after, signal });

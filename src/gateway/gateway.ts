@@ -12,6 +12,7 @@ import type { AdminRequest } from './admin-request.ts';
 import type { EventsQuery } from './cluster-event.ts';
 import type { Failure } from './failure.ts';
 import type { LossesQuery } from './losses.ts';
+import type { PageLimits } from './page-limits.ts';
 
 /**
  * Connects the sessions of a process with the cluster. Implemented by `Runtime` for a node in the same process, by
@@ -40,6 +41,8 @@ export interface Gateway {
   readonly level: number;
   /** `limits.openRequests` of the node in this process. Absent for a client, whose node lets further requests wait. */
   readonly openRequestsMax?: number | undefined;
+  /** Default: `defaultPageLimits`. */
+  readonly pages?: PageLimits | undefined;
   /** Whether a request would reach the cluster now. Absent if that is not known. */
   readonly route?: Route | undefined;
   /** Calls `changed` when `route` has changed, and when requests take another way: to another node, or another leader. */
@@ -163,7 +166,7 @@ export type Query =
       readonly consistency: Consistency;
     }
   | { readonly kind: 'sessions'; readonly consistency: Consistency }
-  /** The next `sessionPageMax` sessions after this id. Only from `manySessionsLevel` on. */
+  /** The next `PageLimits.sessions` sessions after this id. Only from `manySessionsLevel` on. */
   | { readonly kind: 'session-page'; readonly after: SessionId; readonly consistency: Consistency }
   | { readonly kind: 'register'; readonly name: string; readonly consistency: Consistency }
   /** The result of a single flight. `isUrgent`: it goes ahead of the reads that wait in a client, or at its node. */

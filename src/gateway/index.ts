@@ -113,6 +113,7 @@ export {
   waitingFleet,
   withOutage,
 } from './outage.ts';
+export { defaultPageLimits, type PageLimits } from './page-limits.ts';
 export { quotaShortageOf } from './quotas.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

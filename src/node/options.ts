@@ -1,7 +1,7 @@
 import { type ChainOf, type CoreLimits, defaultCoreLimits } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { defaultTableLimits, type Founders, type LevelRange, type TableLimits } from '../commands/index.ts';
-import type { Failure, HostCheckup } from '../gateway/index.ts';
+import { defaultPageLimits, type Failure, type HostCheckup, type PageLimits } from '../gateway/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
 import type { PeerHandlers, PeerTransport } from '../transport/index.ts';
 import type { MemoCheck } from './memo.ts';
@@ -21,6 +21,7 @@ export interface Timings {
 export interface NodeLimits {
   readonly core: CoreLimits;
   readonly table: TableLimits;
+  readonly pages: PageLimits;
   /** The most bytes of commands in one log entry. */
   readonly batchBytesMax: number;
   /** Followers learn of a larger commit at once. Beside hundreds of commands, that message costs little; see `CommitNotices`. */
@@ -67,6 +68,7 @@ export interface NodeLimits {
 export const defaultNodeLimits: NodeLimits = {
   core: defaultCoreLimits,
   table: defaultTableLimits,
+  pages: defaultPageLimits,
   batchBytesMax: 1024 * 1024,
   delayedCommitBytesMax: 8 * 1024,
   openRequestsMax: 50_000,

@@ -25,6 +25,7 @@ import {
   nodeFull,
   type OpenOutcome,
   type OpenRequest,
+  type PageLimits,
   type Query,
   type QueryOutcome,
   type Route,
@@ -336,6 +337,10 @@ export class Runtime implements Gateway {
    */
   forgetOpening(nonce: string, listener: SessionListener): void {
     this.#pendingRequests.forgetOpening(nonce, listener);
+  }
+
+  get pages(): PageLimits {
+    return this.#options.limits.pages;
   }
 
   get openRequestsMax(): number {

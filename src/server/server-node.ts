@@ -19,7 +19,7 @@ export interface AnnouncedNode extends Pick<Gateway, 'level' | 'isSealed'> {
 
 /** What the stream of one client needs for its sessions and requests. */
 export interface SessionNode
-  extends Pick<Gateway, 'open' | 'forget' | 'end' | 'watchHold' | 'unwatchHold' | 'query' | 'administer'> {
+  extends Pick<Gateway, 'open' | 'forget' | 'end' | 'watchHold' | 'unwatchHold' | 'query' | 'administer' | 'pages'> {
   /** Whether another request can be accepted. */
   readonly hasRoom: boolean;
   /** Why requests wait although a leader is known. */

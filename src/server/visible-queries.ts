@@ -1,5 +1,6 @@
 import {
   type ClusterEvent,
+  defaultPageLimits,
   type EventsAnswer,
   type Gateway,
   type Query,
@@ -14,20 +15,17 @@ import {
 type Done = (outcome: QueryOutcome) => void;
 type ListQuery = Query & { readonly kind: 'list' };
 
-/** Rows that are read in one step when many of them are hidden. */
-const stepRows = 1_000;
-
 /**
  * Answers lists, events and losses without the locks that a client may not see. It gets as many rows as it asked for, if
  * there are so many, because a shorter page means the end of the list.
  * Only administrators see the configuration in a status. Its quotas are also for those who may see all locks.
  */
 export class VisibleQueries implements Pick<Gateway, 'query'> {
-  readonly #node: Pick<Gateway, 'query'>;
+  readonly #node: Pick<Gateway, 'query' | 'pages'>;
   readonly #maySee: (name: string | undefined) => boolean;
   readonly #isAdmin: () => boolean;
 
-  constructor(node: Pick<Gateway, 'query'>, maySee: (name: string | undefined) => boolean, isAdmin: () => boolean) {
+  constructor(node: Pick<Gateway, 'query' | 'pages'>, maySee: (name: string | undefined) => boolean, isAdmin: () => boolean) {
     this.#isAdmin = isAdmin;
     this.#node = node;
     this.#maySee = maySee;
@@ -60,7 +58,8 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
   }
 
   #list(query: ListQuery, found: readonly unknown[], done: Done): void {
-    const limit = Math.max(stepRows, query.limit);
+    // Many rows may be hidden, so each step reads at least a full page.
+    const limit = Math.max((this.#node.pages ?? defaultPageLimits).listRows, query.limit);
     this.#node.query({ ...query, limit }, (outcome) => {
       if (!outcome.ok || !isList(outcome.value)) return done(outcome);
       const rows = [...found, ...outcome.value.filter((row) => this.#maySee(nameOf(row)))];

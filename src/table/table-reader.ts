@@ -19,7 +19,6 @@ import {
   type SessionRecord,
   type SessionRequest,
   type SessionView,
-  sessionPageMax,
   timeLimitsLevel,
   type WaiterView,
 } from '../commands/index.ts';
@@ -158,11 +157,11 @@ export class TableReader {
     return Array.from(this.#state.sessions.values(), (session) => sessionView(session, present));
   }
 
-  /** The first `sessionPageMax` sessions with a higher id than `after`, in order of their ids. */
-  sessionPage(after: SessionId, present: number): readonly SessionView[] {
+  /** The first `count` sessions with a higher id than `after`, in order of their ids. */
+  sessionPage(after: SessionId, count: number, present: number): readonly SessionView[] {
     const page: SessionView[] = [];
     for (const session of this.#state.sessions.values()) {
-      if (session.id > after && page.push(sessionView(session, present)) === sessionPageMax) break;
+      if (session.id > after && page.push(sessionView(session, present)) === count) break;
     }
     return page;
   }

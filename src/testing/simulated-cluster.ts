@@ -247,6 +247,7 @@ export class SimulatedCluster {
       pingIntervalMs: route.pingIntervalMs ?? 200,
       dial: route.through?.(dial, clock) ?? dial,
       served: route.served,
+      pages: this.#limits.pages,
     });
     gateway.start(() => {});
     return gateway;

@@ -236,7 +236,7 @@ export class GatewayRelay {
   #changedFacts(): GatewayFacts | undefined {
     if (this.#relayed === undefined) return undefined;
     const { gateway, stoppedBy } = this.#relayed;
-    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, openRequestsMax, route } = gateway;
+    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, openRequestsMax, pages, route } = gateway;
     const former = this.#facts;
     let outage = former?.outage;
     if (this.#isOutageDue) {
@@ -250,6 +250,7 @@ export class GatewayRelay {
       isSealed,
       level,
       openRequestsMax,
+      pages,
       route,
       refusal: gateway.refusal(),
       stoppedBy,

@@ -8,7 +8,7 @@ import type {
   SessionId,
   SessionRequest,
 } from '../commands/index.ts';
-import type { AdminRequest, Failure, OpenRequest, Query, Route } from '../gateway/index.ts';
+import type { AdminRequest, Failure, Gateway, OpenRequest, Query, Route } from '../gateway/index.ts';
 
 /** One end of a channel between two threads. It copies what it sends, and keeps the order. */
 export interface Port<Sent, Received> {
@@ -62,6 +62,7 @@ export interface GatewayFacts {
   readonly isSealed: boolean | undefined;
   readonly level: number;
   readonly openRequestsMax: number | undefined;
+  readonly pages: Gateway['pages'];
   readonly route: Route | undefined;
   readonly refusal: Failure | undefined;
   readonly stoppedBy: Failure | undefined;

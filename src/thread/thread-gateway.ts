@@ -52,6 +52,7 @@ const noFacts: GatewayFacts = {
   isSealed: undefined,
   level: firstLevel,
   openRequestsMax: undefined,
+  pages: undefined,
   route: undefined,
   refusal: undefined,
   stoppedBy: undefined,
@@ -119,6 +120,10 @@ export class ThreadGateway implements Gateway {
 
   get openRequestsMax(): number | undefined {
     return this.#facts.openRequestsMax;
+  }
+
+  get pages(): Gateway['pages'] {
+    return this.#facts.pages;
   }
 
   get route(): Route | undefined {

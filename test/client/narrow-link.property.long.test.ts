@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
 import { SendWindow } from '../../src/client/send-window.ts';
-import { pageEventsMax } from '../../src/node/events/event-buffer.ts';
+import { defaultPageLimits } from '../../src/gateway/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import { runs } from '../linearizability/runs.ts';
 import { codeOf } from '../testing/start.ts';
@@ -30,7 +30,7 @@ function countAnswers() {
     return failed.call(this, id, failure);
   });
   vi.spyOn(RemoteQueries.prototype, 'answered').mockImplementation(function (this: RemoteQueries, message) {
-    if (JSON.parse(message.json)?.events?.length > pageEventsMax) counts.grownPages += 1;
+    if (JSON.parse(message.json)?.events?.length > defaultPageLimits.events) counts.grownPages += 1;
     answered.call(this, message);
   });
   vi.spyOn(SendWindow.prototype, 'nextExtraOf').mockImplementation(function (this: SendWindow<unknown>, ids) {

@@ -64,7 +64,7 @@ export const folders: readonly Folder[] = [
   folder('fencing', { values: 'errors.ts platform', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),
   folder('diagnosis', { isPure: true, values: 'gateway' }),
-  folder('backup', { values: 'errors.ts commands table' }),
+  folder('backup', { values: 'errors.ts commands gateway table' }),
   folder('metrics', {
     values: 'errors.ts platform',
     types: 'commands',
@@ -133,7 +133,7 @@ export const folders: readonly Folder[] = [
     values: 'commands platform gateway api/provider host/contract host/embedded host/modes host/thread',
     types: 'errors.ts options.ts',
   }),
-  folder('facades', { values: `${api} api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
+  folder('facades', { values: `${api} api/queries api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
   folder('index.ts', {
     values: `${api} options.ts api/queries api/locks api/election api/partitions api/provider host/embedded holdfast.ts`,
     types: 'access api/single-flight',

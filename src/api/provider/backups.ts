@@ -1,6 +1,6 @@
 import { leasesLevel } from '../../commands/index.ts';
 import { ConnectionError, NotReadyError, wrongType } from '../../errors.ts';
-import { type BackupPage, backupPageOf, type Consistency, decodeStatus, type Query } from '../../gateway/index.ts';
+import { type BackupPage, backupPageOf, type Consistency, decodeStatus, defaultPageLimits, type PageLimits, type Query } from '../../gateway/index.ts';
 import { type Clock, systemRandom } from '../../platform/index.ts';
 import { checkKeys, type SignalOptions } from '../arguments.ts';
 import type { Administration } from './administration.ts';
@@ -47,8 +47,10 @@ export class Restorer {
   readonly #administration: Administration;
   readonly #clock: Clock;
   readonly #ask: Ask;
+  readonly #partFacts: number;
 
-  constructor(administration: Administration, clock: Clock, ask: Ask) {
+  constructor(administration: Administration, clock: Clock, ask: Ask, pages: PageLimits = defaultPageLimits) {
+    this.#partFacts = pages.restoreFacts;
     this.#administration = administration;
     this.#clock = clock;
     this.#ask = ask;
@@ -63,7 +65,7 @@ export class Restorer {
     const backup = await readBackup(this.#withPauses(lines));
     const until = this.#clock.now() + backup.head.sessionTtlMax;
     const moment = { restore: systemRandom.hex(16), nowMs: this.#clock.wall() };
-    for (const part of restoreParts(backup, moment)) {
+    for (const part of restoreParts(backup, moment, this.#partFacts)) {
       // Nodes of earlier releases cannot read leases and extended holds.
       if (part.facts.some((fact) => 'limitMs' in fact)) await this.#administration.needLevel(leasesLevel);
       await this.#administration.restorePart(part);

@@ -86,6 +86,7 @@ import {
   listSessions,
   noLock,
   type QueryOptions,
+  providerGateways,
   readLosses,
   type SessionList,
 } from '../queries/index.ts';
@@ -161,6 +162,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const [outage, stoppedBy] = [() => host.outage, () => host.stoppedBy];
     const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, isShared, logger, outage, stoppedBy });
     pool.metrics.provider = this;
+    providerGateways.set(this, gateway);
     const { source, remove } = addSource({ ...kind.measured, name, sessions: pool });
     const shutDown = async (leftMs: number): Promise<void> => {
       await kind.shutDown(leftMs);
@@ -357,7 +359,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
     const { consistency, signal } = checkQueryOptions(options);
-    return await listSessions((query) => this.#calls.ask(query, signal), this.#calls.level, consistency);
+    return await listSessions((query) => this.#calls.ask(query, signal), this.#host.gateway, consistency);
   }
 
   async verify(hold: HoldReference, options: QueryOptions = {}): Promise<boolean> {
@@ -588,7 +590,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   #restorer(requests: Administration): Restorer {
-    return new Restorer(requests, this.#host.clock, (query) => this.#calls.ask(query));
+    return new Restorer(requests, this.#host.clock, (query) => this.#calls.ask(query), this.#host.gateway.pages);
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {

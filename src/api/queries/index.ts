@@ -2,6 +2,7 @@
 
 export { askForEvents, type ClusterEvents, decodeEvents, type EventOptions, EventReader } from './events.ts';
 export { type ExplainedLoss, type LossList, type LossOptions, readLosses } from './losses.ts';
+export { providerGateways } from './provider-gateways.ts';
 export { ReadQueue } from './read-queue.ts';
 export { Reader } from './reader.ts';
 export { listSessions } from './session-list.ts';

@@ -1,5 +1,5 @@
-import { manySessionsLevel, type SessionView, sessionPageMax } from '../../commands/index.ts';
-import type { Consistency, Query } from '../../gateway/index.ts';
+import { manySessionsLevel, type SessionView } from '../../commands/index.ts';
+import { type Consistency, defaultPageLimits, type Gateway, type Query } from '../../gateway/index.ts';
 import { type AsOf, decodeSessions, type SessionList } from './views.ts';
 
 /**
@@ -8,7 +8,7 @@ import { type AsOf, decodeSessions, type SessionList } from './views.ts';
  */
 export async function listSessions(
   ask: (query: Query) => Promise<{ readonly value: unknown } & AsOf>,
-  level: number,
+  { level, pages = defaultPageLimits }: Pick<Gateway, 'level' | 'pages'>,
   consistency: Consistency,
 ): Promise<SessionList> {
   if (level < manySessionsLevel) {
@@ -22,6 +22,6 @@ export async function listSessions(
     const page = decodeSessions(answer.value);
     sessions.push(...page);
     appliedIndex = Math.min(appliedIndex, answer.appliedIndex);
-    if (page.length < sessionPageMax) return { sessions, appliedIndex };
+    if (page.length < pages.sessions) return { sessions, appliedIndex };
   }
 }

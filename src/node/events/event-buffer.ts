@@ -1,5 +1,6 @@
 import {
   type ClusterEvent,
+  defaultPageLimits,
   type EventBody,
   type EventPosition,
   type EventsAnswer,
@@ -15,9 +16,6 @@ export interface EventBufferLimits {
   /** The most bytes that they take, approximately. */
   readonly bytesMax: number;
 }
-
-/** The most events in an ordinary page, so that it does not delay other messages or block the event loop. */
-export const pageEventsMax = 256;
 
 /** The longest page has about this many bytes. That is over 2,000 events with short names. */
 const longPageBytes = 256 * 1024;
@@ -107,13 +105,13 @@ export class EventBuffer {
    * The events after a position, at most one page. If some of them have been dropped, the answer says from where on
    * events are available. A position ahead of this node has no events after it.
    */
-  read(after: EventPosition, prefix: string, pageBytes = 0): EventsAnswer {
+  read(after: EventPosition, prefix: string, pageBytes = 0, pageEvents: number = defaultPageLimits.events): EventsAnswer {
     const lostUpTo = { index: this.#lostIndex, place: this.#lostPlace };
     if (isBefore(after, lostUpTo)) return { firstIndex: lostUpTo.index + 1 };
     const events: ClusterEvent[] = [];
     let at = this.#firstBehind(after);
     let bytesLeft = Math.min(pageBytes, longPageBytes);
-    for (; at < this.#next && (events.length < pageEventsMax || bytesLeft > 0); at += 1) {
+    for (; at < this.#next && (events.length < pageEvents || bytesLeft > 0); at += 1) {
       const event = this.#columns.matches(at, prefix) ? this.#columns.eventAt(at) : undefined;
       if (event === undefined) continue;
       events.push(event);

@@ -1,4 +1,5 @@
 import {
+  defaultPageLimits,
   type EventPosition,
   type EventsAnswer,
   type EventsPage,
@@ -7,7 +8,7 @@ import {
   type QueryOutcome,
 } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
-import { type EventBuffer, pageEventsMax } from './event-buffer.ts';
+import type { EventBuffer } from './event-buffer.ts';
 
 interface EventPoll {
   readonly prefix: string;
@@ -32,10 +33,12 @@ const openMax = 10_000;
  */
 export class EventPolls {
   readonly #clock: Clock;
+  readonly #pageEvents: number;
   readonly #open = new Set<EventPoll>();
   #hasLongPage = true;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, pageEvents: number = defaultPageLimits.events) {
+    this.#pageEvents = pageEvents;
     this.#clock = clock;
   }
 
@@ -78,8 +81,8 @@ export class EventPolls {
   }
 
   #read({ after, prefix, buffer }: Pick<EventPoll, 'after' | 'prefix' | 'buffer'>, pageBytes = 0): EventsAnswer {
-    const answer = buffer.read(after, prefix, this.#hasLongPage ? pageBytes : 0);
-    if ('events' in answer && answer.events.length > pageEventsMax) {
+    const answer = buffer.read(after, prefix, this.#hasLongPage ? pageBytes : 0, this.#pageEvents);
+    if ('events' in answer && answer.events.length > this.#pageEvents) {
       this.#hasLongPage = false;
       this.#clock.soon(() => {
         this.#hasLongPage = true;

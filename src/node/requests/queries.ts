@@ -1,5 +1,5 @@
 import { levelHold } from '../../commands/index.ts';
-import { type Query, type QueryOutcome, sealedCluster } from '../../gateway/index.ts';
+import { type PageLimits, type Query, type QueryOutcome, sealedCluster } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Steps, Table } from '../../table/index.ts';
 import { EventPolls } from '../events/event-polls.ts';
@@ -48,8 +48,8 @@ export class Queries {
   #waiting: { readonly asked: PendingQuery; readonly from: number }[] = [];
 
   constructor(clock: Clock, timeoutMs: number, slices: QuerySlicesDeps, limits: NodeLimits) {
-    this.events = new EventPolls(clock);
-    this.#backups = new BackupPages(clock);
+    this.events = new EventPolls(clock, limits.pages.events);
+    this.#backups = new BackupPages(clock, limits.pages.backupBytes);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#slices = new QuerySlices(slices);
@@ -131,7 +131,8 @@ export class Queries {
     const { query } = asked;
     if (replica.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
     const present = Math.round(this.#clock.wall());
-    const value = query.kind === 'backup' ? this.#backups.read(query) : answerTo(query, replica, present);
+    const { pages } = this.#limits;
+    const value = query.kind === 'backup' ? this.#backups.read(query) : answerTo(query, replica, present, pages);
     this.#settle(asked, { ok: true, value, appliedIndex: replica.applier.head.position.index });
   }
 
@@ -198,6 +199,7 @@ function answerTo(
   query: Exclude<TableQuery, { readonly kind: 'backup' }>,
   { applier, limitClock }: QueriedReplica,
   present: number,
+  pages: PageLimits,
 ): unknown {
   const { table, lossMemory } = applier;
   switch (query.kind) {
@@ -210,7 +212,7 @@ function answerTo(
     case 'sessions':
       return table.views.sessions(present);
     case 'session-page':
-      return table.views.sessionPage(query.after, present);
+      return table.views.sessionPage(query.after, pages.sessions, present);
     case 'register':
       return table.views.register(query.name) ?? null;
     case 'result':

@@ -1,5 +1,5 @@
 import { type Fact, factText, levelOfFacts } from '../../commands/index.ts';
-import type { BackupPage } from '../../gateway/index.ts';
+import { type BackupPage, defaultPageLimits } from '../../gateway/index.ts';
 import { BoundedMap, type Clock, type Timer } from '../../platform/index.ts';
 import type { Steps } from '../../table/index.ts';
 import type { Applier } from './applier.ts';
@@ -15,18 +15,14 @@ const snapshotsMax = 4;
 /** How long a backup is kept after its last page was read, in milliseconds. */
 const keptMs = 30_000;
 
-/**
- * The size of a page as it is sent, approximately. Heartbeats wait behind a page. If they wait too long, the client moves to
- * another node, and has to begin its backup anew.
- */
-const pageBytesMax = 256 * 1024;
-
 /** Answers queries for backups. All pages of a backup show the table at one position in the log, whatever happens since. */
 export class BackupPages {
   readonly #clock: Clock;
+  readonly #pageBytes: number;
   readonly #snapshots = new BoundedMap<string, Snapshot>(snapshotsMax, ({ timer }) => timer.cancel());
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, pageBytes: number = defaultPageLimits.backupBytes) {
+    this.#pageBytes = pageBytes;
     this.#clock = clock;
   }
 
@@ -45,7 +41,7 @@ export class BackupPages {
     snapshot.timer = this.#expiry(backup);
     const facts: string[] = [];
     let bytes = 0;
-    for (let at = from; at < snapshot.facts.length && bytes < pageBytesMax; at += 1) {
+    for (let at = from; at < snapshot.facts.length && bytes < this.#pageBytes; at += 1) {
       const fact = snapshot.facts[at];
       if (fact === undefined) break;
       const text = factText(fact);

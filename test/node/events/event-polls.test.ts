@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { decodeEvents } from '../../../src/api/queries/events.ts';
 import { type EventPosition, type EventsPage, wholeEntry } from '../../../src/gateway/index.ts';
-import { EventBuffer, pageEventsMax } from '../../../src/node/events/event-buffer.ts';
+import { defaultPageLimits } from '../../../src/gateway/index.ts';
+import { EventBuffer } from '../../../src/node/events/event-buffer.ts';
 import { EventPolls } from '../../../src/node/events/event-polls.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
@@ -44,7 +45,7 @@ class Node {
 const namesIn = (pages: readonly EventsPage[]): readonly string[] =>
   pages.flatMap(({ events }) => events.map((event) => ('name' in event ? event.name : '')));
 
-const isLong = ({ events }: EventsPage): boolean => events.length > pageEventsMax;
+const isLong = ({ events }: EventsPage): boolean => events.length > defaultPageLimits.events;
 
 it('a reader gets 10,000 events in five round trips', () => {
   const node = new Node();
@@ -63,7 +64,7 @@ it('a page of large events is not long', () => {
   const pages = node.read('', 20);
   node.clock.pass(1);
 
-  expect(pages.map(({ events }) => events.length)).toEqual([pageEventsMax]);
+  expect(pages.map(({ events }) => events.length)).toEqual([defaultPageLimits.events]);
 });
 
 it('of the readers that are answered together, only one gets a long page', () => {

@@ -53,7 +53,7 @@ it(`none of ${sessionsCount} sessions expires through a change of leader, and a 
 
   cluster.kill(leader);
   cluster.time.advance(14_000);
-  const list = await listSessions((query) => answerTo(cluster, gateway, query), gateway.level, 'linearizable');
+  const list = await listSessions((query) => answerTo(cluster, gateway, query), gateway, 'linearizable');
 
   // The holder's own deadline passes if four heartbeats in a row are lost.
   const hasGap = ({ acknowledged }: TestClient) =>
