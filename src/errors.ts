@@ -494,8 +494,8 @@ export class DataDirInUseError extends LockError {
 }
 
 /**
- * The requested events are no longer stored, or the position is beyond the end of the log and therefore from another
- * cluster. Read the current state, and start again from there.
+ * The requested events are no longer stored, the position is from another cluster, or a client has lost its node before
+ * it knew where its reader starts. Read the current state, and start again from there.
  *
  * @example
  * ```ts

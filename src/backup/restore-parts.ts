@@ -25,7 +25,11 @@ interface RestoreMoment {
  * The requests that restore the backup, in order. The new cluster succeeds the one that was backed up. Throws a RangeError
  * if its counters would overflow.
  */
-export function restoreParts({ head, facts }: Backup, { restore, nowMs }: RestoreMoment, partFacts: number = defaultPageLimits.restoreFacts): readonly RestorePart[] {
+export function restoreParts(
+  { head, facts }: Backup,
+  { restore, nowMs }: RestoreMoment,
+  partFacts: number = defaultPageLimits.restoreFacts,
+): readonly RestorePart[] {
   const groups: Fact[][] = [];
   let chars = 0;
   for (const fact of facts) {

@@ -1,4 +1,4 @@
-import type { Query, QueryOutcome } from '../gateway/index.ts';
+import { positionOfPages, type Query, type QueryOutcome, type ReadPosition } from '../gateway/index.ts';
 
 export type ListQuery = Query & { readonly kind: 'list' };
 
@@ -6,22 +6,29 @@ type Done = (outcome: QueryOutcome) => void;
 
 /**
  * Gets a long list in pages. Each page has the requested consistency, but they are read at different times.
- * `appliedIndex` is the lowest index of all pages. If a page fails, the whole query fails.
+ * `appliedIndex` is the lowest index of all pages. If a page fails, the whole query fails. In another cluster, the list
+ * starts again.
  */
-export function listAllPages(query: ListQuery, pageRows: number, ask: (page: ListQuery, done: Done) => void, done: Done): void {
+export function listAllPages(
+  query: ListQuery,
+  pageRows: number,
+  ask: (page: ListQuery, done: Done) => void,
+  done: Done,
+): void {
   const rows: unknown[] = [];
-  let appliedIndex = Number.POSITIVE_INFINITY;
+  let position: ReadPosition | undefined;
   const askAfter = (after: string | undefined): void => {
     const limit = Math.min(pageRows, query.limit - rows.length);
     ask({ ...query, after, limit }, (outcome) => {
       // A value that is not a list is reported by the caller, which validates the result.
       if (!outcome.ok || !isList(outcome.value)) return done(outcome);
       const page = outcome.value;
+      position = positionOfPages(position, outcome);
+      if (position === undefined) return listAllPages(query, pageRows, ask, done);
       rows.push(...page);
-      appliedIndex = Math.min(appliedIndex, outcome.appliedIndex);
       const last = nameOf(page.at(-1));
       const isComplete = page.length < limit || rows.length >= query.limit || last === undefined;
-      if (isComplete) done({ ok: true, value: rows, appliedIndex });
+      if (isComplete) done({ ok: true, value: rows, ...position });
       else askAfter(last);
     });
   };

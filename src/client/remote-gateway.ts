@@ -121,14 +121,19 @@ export class RemoteGateway implements Gateway {
         received: (message) => this.#received(message),
         viewed: () => this.#reviewRoute(),
         dismissed: (failure) => this.#dismissed(failure),
-        mayMove: () => this.#administration.isIdle,
+        mayMove: () => this.#administration.isIdle && this.#queries.mayMove,
         sessions: () => [...this.#sessions.values()].filter(({ closesWith }) => closesWith === undefined),
         openRequests: () => [...this.#sessions.values()].reduce((sum, { open }) => sum + open.size, 0),
         timeLeftMs: () => this.#timeLeftMs,
       },
     );
     const takeId = (): number => this.#nextId();
-    this.#queries = new RemoteQueries({ clock: options.clock, connection: this.#connection, takeId, pages: this.pages });
+    this.#queries = new RemoteQueries({
+      clock: options.clock,
+      connection: this.#connection,
+      takeId,
+      pages: this.pages,
+    });
     this.#administration = new RemoteAdministration({ clock: options.clock, connection: this.#connection, takeId });
   }
 
@@ -307,6 +312,7 @@ export class RemoteGateway implements Gateway {
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
+    this.#queries.changeSent(false);
     this.#administration.administer(request, done);
   }
 
@@ -361,8 +367,9 @@ export class RemoteGateway implements Gateway {
       if (attaching?.has(session.id) === true) continue;
       this.#connection.send({ kind: 'attach', session: session.id, nonce: session.nonce });
     }
+    // Readers of events start ahead of the openings, whose events they must see.
+    this.#queries.connected();
     for (const [id, { request }] of this.#openings) this.#sendOpening(id, request);
-    this.#queries.connected(isOtherCluster);
     // At the end, because a listener may open a new session at once.
     for (const { listener } of ended) listener.ended('unknown');
     const whenConnected = this.#whenConnected;
@@ -505,6 +512,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
+    this.#queries.changeSent(true);
     if (this.#isKnown(levelToSend(request))) this.#connection.send({ kind: 'submit', request });
   }
 
@@ -512,6 +520,7 @@ export class RemoteGateway implements Gateway {
     const { id, closesWith: kind } = session;
     if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel))) {
       session.isEndSent ||= this.isConnected;
+      this.#queries.changeSent(true);
       this.#connection.send({ kind, session: id });
     }
   }
@@ -522,6 +531,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {
+    this.#queries.changeSent(false);
     this.#connection.send({ kind: 'open', id, nonce, ttlMs, label });
   }
 

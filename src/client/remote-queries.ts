@@ -6,12 +6,14 @@ import {
   type PageLimits,
   type Query,
   type QueryOutcome,
+  type ReadPosition,
   wholeEntry,
   withdrawnQuery,
 } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
+import { EventStarts } from './event-starts.ts';
 import { listAllPages } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
 import { PageGrowth } from './page-growth.ts';
@@ -39,7 +41,8 @@ interface PendingQuery {
 
 export interface RemoteQueriesDeps {
   readonly clock: Clock;
-  readonly connection: Pick<Connection, 'send' | 'isConnected' | 'failure'> & Partial<Pick<Connection, 'levels'>>;
+  readonly connection: Pick<Connection, 'send' | 'isConnected' | 'failure'> &
+    Partial<Pick<Connection, 'levels' | 'clusterId'>>;
   /** Returns a new message id, unique among all messages of this client. */
   readonly takeId: () => number;
   readonly pages?: PageLimits | undefined;
@@ -83,8 +86,7 @@ export class RemoteQueries {
   readonly #catchingUp = new Set<number>();
   #budget: ReadBudget;
   #pages: PageGrowth;
-  /** See `EventsPage`. */
-  #generation = 0;
+  readonly #starts = new EventStarts();
   #refusal: Failure | undefined;
 
   constructor(deps: RemoteQueriesDeps) {
@@ -100,9 +102,19 @@ export class RemoteQueries {
     listAllPages(query, listRows, (page, pageDone) => this.#ask(page, pageDone, signal), done);
   }
 
+  /** False while a change of the node would make a reader of events fail. */
+  get mayMove(): boolean {
+    return !this.#starts.isAnyOvertaken;
+  }
+
+  /** Call it for each message that can cause events. `concernsLocks`: not only those of sessions and members. */
+  changeSent(concernsLocks: boolean): void {
+    if (this.#deps.connection.isConnected) this.#starts.changeSent(concernsLocks);
+  }
+
   /** Another node serves this client, and has received nothing yet. */
-  connected(isOtherCluster = false): void {
-    if (isOtherCluster) this.#loseEvents();
+  connected(): void {
+    for (const id of this.#open.keys()) this.#starts.sending(id);
     const windows = Object.values(this.#windows);
     for (const [id, { isGivenUp }] of this.#open) if (isGivenUp) this.#remove(id);
     this.#budget = new ReadBudget(this.#deps.clock);
@@ -115,14 +127,14 @@ export class RemoteQueries {
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
     const pending = this.#open.get(id);
     if (pending?.window === this.#windows.short) this.#budget.answered(pending.query, json);
-    const parsed = outcomeOf(json, appliedIndex);
-    if (pending?.query.kind === 'events' && pending.polledAt !== undefined && !isEmptyPage(parsed)) {
+    const outcome = outcomeOf(json, { clusterId: this.#deps.connection.clusterId, appliedIndex });
+    if (pending?.query.kind === 'events' && pending.polledAt !== undefined && !isEmptyPage(outcome)) {
       this.#pages.answered(pending.query.prefix, json, pending.polledAt);
     }
-    const outcome = pending?.query.kind === 'events' ? withGeneration(parsed, this.#generation) : parsed;
-    const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
-    this.#take(id)?.(outcome);
-    for (const sharer of sharers) sharer?.done(outcome);
+    const own = this.#starts.outcomeFor(id, outcome);
+    const sharers = outcome.ok ? this.#removeStartsBehind(id, outcome) : [];
+    this.#take(id)?.(own);
+    for (const answer of sharers) answer();
   }
 
   /** Returns false if `id` does not belong to a query. */
@@ -157,8 +169,6 @@ export class RemoteQueries {
     const failure = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (failure !== undefined) return clock.soon(() => done({ ok: false, failure }));
     if (signal?.aborted === true) return clock.soon(() => done({ ok: false, failure: withdrawnQuery }));
-    const isOfFormerCluster = query.kind === 'events' && (query.generation ?? this.#generation) !== this.#generation;
-    if (isOfFormerCluster) return clock.soon(() => done(eventsLost));
     const id = takeId();
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
     // stops by itself.
@@ -167,6 +177,7 @@ export class RemoteQueries {
     const window = this.#windowFor(query);
     const polledAt = query.kind === 'events' && query.after !== undefined ? clock.now() : undefined;
     this.#open.set(id, { query, done, polledAt, window, timer, signal, forgetSignal });
+    this.#starts.add(id, query);
     window.add(id, query, isUrgent(query));
     if (followsFullPage(query)) this.#catchingUp.add(id);
     this.#sendFrom(window);
@@ -210,16 +221,6 @@ export class RemoteQueries {
     this.#deps.clock.soon(() => pending?.done({ ok: false, failure: withdrawnQuery }));
   }
 
-  /** The log of the other cluster has other events at the positions of these readers. */
-  #loseEvents(): void {
-    this.#generation += 1;
-    for (const [id, { query }] of [...this.#open]) {
-      if (query.kind !== 'events' || query.after === undefined) continue;
-      const pending = this.#remove(id);
-      this.#deps.clock.soon(() => pending?.done(eventsLost));
-    }
-  }
-
   #windowFor(query: Query): SendWindow<Query> {
     const { short, long, events, starts } = this.#windows;
     if (query.kind !== 'events') return hasLongAnswer(query) ? long : this.#windowForRead(query);
@@ -236,11 +237,23 @@ export class RemoteQueries {
   }
 
   /** The answer to a start is only a position, whatever the prefix. So it also serves the starts that wait behind it. */
-  #removeStartsBehind(answeredId: number): readonly (PendingQuery | undefined)[] {
+  #removeStartsBehind(answeredId: number, outcome: QueryOutcome): readonly (() => void)[] {
     const { starts } = this.#windows;
     if (this.#open.get(answeredId)?.window !== starts) return [];
     const behind = [...this.#open.keys()].filter((id) => starts.isUnsent(id));
-    return behind.map((id) => this.#remove(id));
+    return behind.map((id) => {
+      const own = this.#starts.outcomeFor(id, outcome);
+      const pending = this.#remove(id);
+      return () => pending?.done(own);
+    });
+  }
+
+  /** The starts that wait behind this one will share its answer. */
+  #markStarts(sentId: number): void {
+    const { starts } = this.#windows;
+    this.#starts.sending(sentId);
+    if (this.#open.get(sentId)?.window !== starts) return;
+    for (const id of this.#open.keys()) if (starts.isUnsent(id)) this.#starts.sending(id);
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
@@ -271,6 +284,7 @@ export class RemoteQueries {
   }
 
   #send(id: number, item: Query, answerBytesMax: number | undefined): void {
+    this.#markStarts(id);
     const limit = answerBytesMax === undefined ? undefined : { answerBytesMax };
     const query = queuesReads(this.#deps.connection.levels) ? this.#withFairWait(item) : withoutUrgency(item);
     const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
@@ -310,6 +324,7 @@ export class RemoteQueries {
     pending.forgetSignal?.();
     pending.window.delete(id);
     this.#catchingUp.delete(id);
+    this.#starts.delete(id);
     this.#budget.release(id);
     return pending;
   }
@@ -320,29 +335,23 @@ const isUrgent = (query: Query): boolean => query.kind === 'result' && query.isU
 /** A node before 0.5.0 would end the connection because of the flag. */
 const withoutUrgency = (query: Query): Query => (query.kind === 'result' ? { ...query, isUrgent: false } : query);
 
-/** Only a position from a page has a generation, and a page that is not full usually ends with a whole log entry. */
+/** A page that is not full usually ends with a whole log entry. */
 const followsFullPage = (query: Query): boolean =>
-  query.kind === 'events' && query.generation !== undefined && query.after?.place !== wholeEntry;
+  query.kind === 'events' && query.followsPage === true && query.after?.place !== wholeEntry;
 
 function isEmptyPage(outcome: QueryOutcome): boolean {
   const events: unknown = outcome.ok ? Reflect.get(Object(outcome.value), 'events') : undefined;
   return Array.isArray(events) && events.length === 0;
 }
 
-const outcomeOf = (json: string, appliedIndex: number): QueryOutcome => {
+const outcomeOf = (json: string, position: ReadPosition): QueryOutcome => {
   try {
     const value: unknown = JSON.parse(json);
-    return { ok: true, value, appliedIndex };
+    return { ok: true, value, ...position };
   } catch {
     return { ok: false, failure: { code: 'BACKEND', text: 'the node sent an answer that is not JSON' } };
   }
 };
-
-const withGeneration = (outcome: QueryOutcome, generation: number): QueryOutcome =>
-  outcome.ok && typeof outcome.value === 'object' ? { ...outcome, value: { ...outcome.value, generation } } : outcome;
-
-/** The log of a restored cluster begins anew. */
-const eventsLost: QueryOutcome = { ok: true, value: { firstIndex: 1 }, appliedIndex: Number.MAX_SAFE_INTEGER };
 
 const noAnswerWithin = (ms: number): Failure => ({
   code: 'CONNECTION',

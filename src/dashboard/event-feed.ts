@@ -111,7 +111,7 @@ export class EventFeed {
   async #follow(signal: AbortSignal): Promise<void> {
     let count = 0;
     for await (const event of this.#provider.events({ after: this.#after, signal })) {
-      this.#after = { index: event.index, place: event.place };
+      this.#after = { index: event.index, place: event.place, clusterId: event.clusterId };
       this.#hasBegun = true;
       this.#hasAdvanced = true;
       this.#lastAt = this.#clock.now();

@@ -1,5 +1,5 @@
-import type { LockInspection } from '../api/queries/index.ts';
-import type { ClusterEvent } from '../gateway/index.ts';
+import { type LockInspection, positionOfView } from '../api/queries/index.ts';
+import { type ClusterEvent, continuationOf, type ReadPosition } from '../gateway/index.ts';
 
 /** A lock for which at least one request waits, and the time of the oldest request. */
 export interface BusyLock {
@@ -37,6 +37,7 @@ export class OpenWaits {
   readonly #locks = new Map<string, Queue>();
   #count = 0;
   #isPartial = false;
+  #position: ReadPosition = { appliedIndex: 0 };
   /** The last hold that was taken away: who steals a lock is granted it ahead of the queue. */
   #taken: { readonly index: number; readonly name: string; readonly by: number } | undefined;
 
@@ -46,6 +47,7 @@ export class OpenWaits {
   }
 
   take(event: ClusterEvent): void {
+    this.#continueAt({ clusterId: event.clusterId, appliedIndex: event.index });
     if ('name' in event && event.index <= (this.#locks.get(event.name)?.index ?? 0)) return;
     switch (event.kind) {
       case 'queued':
@@ -67,7 +69,9 @@ export class OpenWaits {
   }
 
   /** Replaces what is known of a lock by its queue, as a query has returned it. */
-  correct({ name, queue, appliedIndex }: LockInspection): void {
+  correct(lock: LockInspection): void {
+    const { name, queue, appliedIndex } = lock;
+    this.#continueAt(positionOfView(lock));
     this.#count -= this.#locks.get(name)?.waits.size ?? 0;
     this.#locks.delete(name);
     for (const waiter of [...queue].sort((a, b) => a.since - b.since)) this.#add(name, waiter, appliedIndex);
@@ -119,6 +123,16 @@ export class OpenWaits {
     for (const [name, { waits }] of this.#locks) {
       for (const [key, { since }] of waits) if (since > time) this.#remove(name, key);
     }
+  }
+
+  /** The waits of a lost cluster have ended with it, and their indexes would hide the events of the new one. */
+  #continueAt(position: ReadPosition): void {
+    if (continuationOf(this.#position, position) === 'other-cluster') {
+      this.#locks.clear();
+      this.#count = 0;
+      this.#taken = undefined;
+    }
+    if (position.clusterId !== undefined) this.#position = position;
   }
 
   #add(name: string, { session, sequence, since }: QueuedRequest, index = 0): void {

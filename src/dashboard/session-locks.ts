@@ -1,3 +1,4 @@
+import { continuing } from '../api/queries/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { SessionLocks } from './answers.ts';
 import type { WatchedProvider } from './watched-provider.ts';
@@ -15,15 +16,15 @@ const searchMsMax = 3_000;
  */
 export async function locksOf(provider: WatchedProvider, clock: Clock, session: number): Promise<SessionLocks> {
   const local = { consistency: 'local' } as const;
-  const { sessions } = await provider.sessions(local);
-  const total = sessions.find((each) => each.session === session)?.holds ?? 0;
+  const first = await provider.sessions(local);
+  const total = first.sessions.find((each) => each.session === session)?.holds ?? 0;
   const until = clock.now() + searchMsMax;
   const locks: { readonly name: string; readonly waiting: number }[] = [];
   let after: string | undefined;
   for (let searched = 0; searched < searchedMax && clock.now() < until; searched += pageLocks) {
     const isDone = locks.length >= Math.min(total, namedMax);
     if (isDone) break;
-    const page = await provider.list({ ...local, limit: pageLocks, after });
+    const page = continuing(first, await provider.list({ ...local, limit: pageLocks, after }));
     for (const { name, holders, waiting } of page.locks) {
       if (holders.some((holder) => holder.session === session)) locks.push({ name, waiting });
     }

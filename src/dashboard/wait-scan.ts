@@ -1,3 +1,4 @@
+import { continuing } from '../api/queries/index.ts';
 import { type Clock, sleep } from '../platform/index.ts';
 import type { OpenWaits } from './open-waits.ts';
 import type { WatchedProvider } from './watched-provider.ts';
@@ -14,16 +15,16 @@ export type ScanResult = 'complete' | 'too many locks';
 
 /**
  * Reads the waiting requests from the lock table. That is needed once, for requests that began to wait before the oldest
- * event that the nodes still store. It reads nothing if no session waits.
+ * event that the nodes still store. It reads nothing if no session waits. Rejects if the cluster is replaced meanwhile.
  */
 export async function scanWaits(provider: WatchedProvider, clock: Clock, waits: OpenWaits): Promise<ScanResult> {
   const local = { consistency: 'local' } as const;
-  const { sessions } = await provider.sessions(local);
-  if (sessions.every(({ waiters }) => waiters === 0)) return 'complete';
+  const first = await provider.sessions(local);
+  if (first.sessions.every(({ waiters }) => waiters === 0)) return 'complete';
   let after: string | undefined;
   for (let count = 0; count < locksMax; count += pageLocks) {
     const startedAt = clock.now();
-    const { locks } = await provider.list({ ...local, limit: pageLocks, after });
+    const { locks } = continuing(first, await provider.list({ ...local, limit: pageLocks, after }));
     for (const { name, waiting } of locks) {
       if (waiting > 0) waits.correct(await provider.inspect(name, local));
     }

@@ -3,7 +3,7 @@
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
 import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
-import { providerGateways } from '../api/queries/index.ts';
+import { isOfOtherCluster, providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import { defaultPageLimits } from '../gateway/index.ts';
@@ -191,14 +191,24 @@ export class WebLocks {
   async query(options?: SignalOptions): Promise<WebLocksSnapshot> {
     const signal = signalIn(options, 'query');
     await cancellable({ signal, what: 'the query', outcome: 'not-applied' }, () => this.#whenArrived());
+    return this.#snapshot(signal);
+  }
+
+  /** Starts again if another cluster answers than at first. */
+  async #snapshot(signal: AbortSignal | undefined): Promise<WebLocksSnapshot> {
     const held: WebLockInfo[] = [];
     const pending: WebLockInfo[] = [];
     const pageRows = (providerGateways.get(this.#provider)?.pages ?? defaultPageLimits).listRows;
+    let first: object | undefined;
     let after: string | undefined;
     do {
-      const { locks } = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after, signal });
+      const page = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after, signal });
+      first ??= page;
+      if (isOfOtherCluster(first, page)) return this.#snapshot(signal);
+      const { locks } = page;
       for (const { name, holders, waiting } of locks) {
         const whole = waiting === 0 ? { holders, queue: [] } : await this.#provider.inspect(name, { signal });
+        if (isOfOtherCluster(first, whole)) return this.#snapshot(signal);
         for (const each of whole.holders) held.push(this.#infoOf(name, each));
         for (const each of whole.queue) pending.push(this.#infoOf(name, each));
       }

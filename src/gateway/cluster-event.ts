@@ -6,6 +6,8 @@ export interface EventPosition {
   readonly index: number;
   /** The number of the event within its entry, from 0. `wholeEntry` means the end of the entry. */
   readonly place: number;
+  /** The cluster whose log this is. Events have it. A position without it is taken to be from the present cluster. */
+  readonly clusterId?: string | undefined;
 }
 
 /** As a `place`: after all events of the entry. */
@@ -76,8 +78,8 @@ export interface EventsQuery {
   readonly pageBytes?: number;
   /** Shortens the wait for an event from `longPollMs` to this many milliseconds. Only for nodes that announce level 6. */
   readonly waitMs?: number;
-  /** That of the page from which `after` comes. It is not sent to nodes. */
-  readonly generation?: number | undefined;
+  /** Whether `after` is the end of a page. It is not sent to nodes, and neither is the cluster of `after`. */
+  readonly followsPage?: boolean;
 }
 
 /**
@@ -90,16 +92,13 @@ export interface EventsPage {
   readonly events: readonly ClusterEvent[];
   /** The position for the next query. All matching events up to it have been returned. */
   readonly next: EventPosition;
-  /**
-   * Added by a client: how often another cluster had taken the place of its own before this page. A position means
-   * something only within its generation, because each cluster has a log of its own.
-   */
-  readonly generation?: number | undefined;
 }
 
 export interface EventsGap {
   /** Events are available from this log index on. */
   readonly firstIndex: number;
+  /** Set by a client that does not know where the reader should have started; see `EventStarts`. */
+  readonly isStartLost?: boolean | undefined;
 }
 
 export const isBefore = (a: EventPosition, b: EventPosition): boolean =>

@@ -13,6 +13,7 @@ import type { EventsQuery } from './cluster-event.ts';
 import type { Failure } from './failure.ts';
 import type { LossesQuery } from './losses.ts';
 import type { PageLimits } from './page-limits.ts';
+import type { ReadPosition } from './read-position.ts';
 
 /**
  * Connects the sessions of a process with the cluster. Implemented by `Runtime` for a node in the same process, by
@@ -196,8 +197,7 @@ export type Query =
 
 export type QueryOutcome =
   /** `value` has only plain objects, arrays, strings, numbers, booleans and null, so it can be sent as JSON. */
-  | { readonly ok: true; readonly value: unknown; readonly appliedIndex: number }
-  | { readonly ok: false; readonly failure: Failure };
+  ({ readonly ok: true; readonly value: unknown } & ReadPosition) | { readonly ok: false; readonly failure: Failure };
 
 /** The result of a change to the cluster itself. */
 export type AdminOutcome = { readonly ok: true } | { readonly ok: false; readonly failure: Failure };

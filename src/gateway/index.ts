@@ -43,6 +43,7 @@ export {
   type EventBody,
   type EventPosition,
   type EventsAnswer,
+  type EventsGap,
   type EventsPage,
   type EventsQuery,
   isBefore,
@@ -115,5 +116,6 @@ export {
 } from './outage.ts';
 export { defaultPageLimits, type PageLimits } from './page-limits.ts';
 export { quotaShortageOf } from './quotas.ts';
+export { type Continuation, continuationOf, positionOfPages, type ReadPosition } from './read-position.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

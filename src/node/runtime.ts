@@ -382,7 +382,9 @@ export class Runtime implements Gateway {
     this.#watches.drop(session, token);
   }
 
-  query(query: Query, done: (outcome: QueryOutcome) => void): void {
+  query(query: Query, answered: (outcome: QueryOutcome) => void): void {
+    const done = (outcome: QueryOutcome): void =>
+      answered(outcome.ok ? { ...outcome, clusterId: this.#lifecycle.members?.identity.clusterId } : outcome);
     if (query.kind === 'status') {
       const checkup = checkupOf(this.#options, this.#replica);
       const status = {

@@ -3,8 +3,10 @@ import {
   defaultPageLimits,
   type EventsAnswer,
   type Gateway,
+  positionOfPages,
   type Query,
   type QueryOutcome,
+  type ReadPosition,
   type RecentLosses,
   recentLossesOf,
   withoutConfiguration,
@@ -17,7 +19,7 @@ type ListQuery = Query & { readonly kind: 'list' };
 
 /**
  * Answers lists, events and losses without the locks that a client may not see. It gets as many rows as it asked for, if
- * there are so many, because a shorter page means the end of the list.
+ * there are so many, because a shorter page means the end of the list. Such a list has the index of its first step.
  * Only administrators see the configuration in a status. Its quotas are also for those who may see all locks.
  */
 export class VisibleQueries implements Pick<Gateway, 'query'> {
@@ -25,7 +27,11 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
   readonly #maySee: (name: string | undefined) => boolean;
   readonly #isAdmin: () => boolean;
 
-  constructor(node: Pick<Gateway, 'query' | 'pages'>, maySee: (name: string | undefined) => boolean, isAdmin: () => boolean) {
+  constructor(
+    node: Pick<Gateway, 'query' | 'pages'>,
+    maySee: (name: string | undefined) => boolean,
+    isAdmin: () => boolean,
+  ) {
     this.#isAdmin = isAdmin;
     this.#node = node;
     this.#maySee = maySee;
@@ -57,18 +63,19 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     this.#node.query(query, (outcome) => done(outcome.ok && !isVisible ? { ...outcome, value: [] } : outcome));
   }
 
-  #list(query: ListQuery, found: readonly unknown[], done: Done): void {
+  #list(query: ListQuery, found: readonly unknown[], done: Done, soFar?: ReadPosition): void {
     // Many rows may be hidden, so each step reads at least a full page.
     const limit = Math.max((this.#node.pages ?? defaultPageLimits).listRows, query.limit);
     this.#node.query({ ...query, limit }, (outcome) => {
       if (!outcome.ok || !isList(outcome.value)) return done(outcome);
       const rows = [...found, ...outcome.value.filter((row) => this.#maySee(nameOf(row)))];
+      const position = positionOfPages(soFar, outcome);
       const after = nameOf(outcome.value.at(-1));
       if (rows.length >= query.limit || outcome.value.length < limit || after === undefined) {
-        return done({ ...outcome, value: rows.slice(0, query.limit) });
+        return done({ ...outcome, ...position, value: rows.slice(0, query.limit) });
       }
       // The first step was as current as requested. The others read the same table or a later one.
-      this.#list({ ...query, after, consistency: 'local' }, rows, done);
+      this.#list({ ...query, after, consistency: 'local' }, rows, done, position);
     });
   }
 

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import type { Fact } from '../../src/commands/index.ts';
-import type { EventsPage, Gateway } from '../../src/gateway/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
@@ -49,19 +48,8 @@ function setUp() {
     cluster.time.until(() => tokens.length > 0, 20_000, 'the lock is granted');
     return tokens[0] ?? 0;
   };
-  return { cluster, gateway, events, holds, acquire };
+  return { cluster, events, holds, acquire };
 }
-
-/** Continues after a page, as a reader does. */
-const eventsAfter = (cluster: SimulatedCluster, gateway: Gateway, page: unknown): unknown[] => {
-  const values: unknown[] = [];
-  const { next: after, generation }: Partial<EventsPage> = Object(page);
-  gateway.query({ kind: 'events', prefix: '', after, generation }, (outcome) =>
-    values.push(outcome.ok && outcome.value),
-  );
-  cluster.time.advance(100);
-  return values;
-};
 
 describe('a client that was never restarted', () => {
   it.each([
@@ -96,20 +84,6 @@ describe('a client that was never restarted', () => {
     recover(cluster, backup, idOf(cluster), waitMs);
 
     expect(holds[0]?.isHeld).toBe(isHeld);
-  });
-
-  it('is notified of lost events, whether or not it was waiting for them', () => {
-    const { cluster, gateway, acquire } = setUp();
-    acquire();
-    const [first] = eventsAfter(cluster, gateway, undefined);
-    const [second] = eventsAfter(cluster, gateway, { next: { index: 1, place: 0 } });
-    const waiting = eventsAfter(cluster, gateway, first);
-
-    recover(cluster, factsOf(cluster), idOf(cluster));
-    cluster.time.until(() => waiting.length > 0, 10_000, 'an answer');
-
-    expect([...waiting, ...eventsAfter(cluster, gateway, second)]).toEqual([{ firstIndex: 1 }, { firstIndex: 1 }]);
-    expect(eventsAfter(cluster, gateway, undefined)).toMatchObject([{ events: [] }]);
   });
 
   it('does not switch to a cluster that is not the successor of its own', () => {

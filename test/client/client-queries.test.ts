@@ -16,6 +16,7 @@ const setUp = () => {
     send: (message: ClientMessage) => message.kind === 'query' && sent.push(message) > 0,
     isConnected: true,
     levels,
+    clusterId: 'first',
     failure: { code: 'CONNECTION', text: 'nobody' } as const,
   };
   const questions = new RemoteQueries({
@@ -109,7 +110,21 @@ describe('queries of a client', () => {
       ['l999', 1_000],
       ['l1999', 500],
     ]);
-    expect(outcomes).toEqual([{ ok: true, value: rows(0, 2_500), appliedIndex: 7 }]);
+    expect(outcomes).toEqual([{ ok: true, value: rows(0, 2_500), clusterId: 'first', appliedIndex: 7 }]);
+  });
+
+  it('a long list starts again in another cluster', () => {
+    const { sent, questions, answer, connection } = setUp();
+    const outcomes: QueryOutcome[] = [];
+    questions.ask(list, (outcome) => outcomes.push(outcome));
+
+    answer(1, rows(0, 1_000), 7);
+    connection.clusterId = 'second';
+    answer(2, rows(1_000, 1), 9);
+    answer(3, rows(0, 3), 9);
+
+    expect(sent.map(({ query }) => query)).toMatchObject([undefined, 'l999', undefined].map((after) => ({ after })));
+    expect(outcomes).toEqual([{ ok: true, value: rows(0, 3), clusterId: 'second', appliedIndex: 9 }]);
   });
 
   it('are not blocked by any number of polls for events', () => {
@@ -154,10 +169,15 @@ describe('behind 24 polls for events', () => {
   });
 
   it.each([
-    ['polls after a full page are sent one at a time', 6, { ...poll, generation: 0 }, [25, 26]],
-    ['a node of an earlier release gets no further one', 5, { ...poll, generation: 0 }, []],
+    ['polls after a full page are sent one at a time', 6, { ...poll, followsPage: true }, [25, 26]],
+    ['a node of an earlier release gets no further one', 5, { ...poll, followsPage: true }, []],
     ['a reader that resumes after an event waits', 6, poll, []],
-    ['a reader that has caught up waits', 6, { ...poll, generation: 0, after: { index: 1, place: wholeEntry } }, []],
+    [
+      'a reader that has caught up waits',
+      6,
+      { ...poll, followsPage: true, after: { index: 1, place: wholeEntry } },
+      [],
+    ],
   ])('%s', (_, level, further, expected) => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = level;
@@ -171,10 +191,11 @@ describe('behind 24 polls for events', () => {
   it('the pages of a reader with a backlog grow', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
-    for (let at = 1; at <= 25; at += 1) questions.ask(at <= 24 ? poll : { ...poll, generation: 0 }, () => undefined);
+    for (let at = 1; at <= 25; at += 1)
+      questions.ask(at <= 24 ? poll : { ...poll, followsPage: true }, () => undefined);
     answer(25, 'x'.repeat(100));
 
-    questions.ask({ ...poll, generation: 0 }, () => undefined);
+    questions.ask({ ...poll, followsPage: true }, () => undefined);
 
     expect(sent.at(-1)).toMatchObject({ id: 26, answerBytesMax: 204 });
   });
@@ -183,7 +204,7 @@ describe('behind 24 polls for events', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
     for (let at = 1; at <= 24; at += 1) questions.ask(poll, () => undefined);
-    for (const prefix of 'ab') questions.ask({ ...poll, prefix, generation: 0 }, () => undefined);
+    for (const prefix of 'ab') questions.ask({ ...poll, prefix, followsPage: true }, () => undefined);
 
     answer(25, 'x'.repeat(100));
 
@@ -194,11 +215,11 @@ describe('behind 24 polls for events', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
     for (let at = 1; at <= 30; at += 1) questions.ask({ ...poll, prefix: `idle/${at}` }, () => undefined);
-    questions.ask({ ...poll, generation: 0 }, () => undefined);
+    questions.ask({ ...poll, followsPage: true }, () => undefined);
     answer(31, 'x'.repeat(100));
 
     answer(1, { events: [], next: poll.after });
-    questions.ask({ ...poll, generation: 0 }, () => undefined);
+    questions.ask({ ...poll, followsPage: true }, () => undefined);
 
     expect(sent.slice(-2).map(({ id, answerBytesMax }) => [id, answerBytesMax])).toEqual([
       [25, undefined],
@@ -209,7 +230,8 @@ describe('behind 24 polls for events', () => {
   it('polls after a full page take no turn from the others, also at the next node', () => {
     const { sent, questions, answer, levels } = setUp();
     levels.max = 6;
-    for (let at = 1; at <= 30; at += 1) questions.ask(at <= 25 ? poll : { ...poll, generation: 0 }, () => undefined);
+    for (let at = 1; at <= 30; at += 1)
+      questions.ask(at <= 25 ? poll : { ...poll, followsPage: true }, () => undefined);
 
     answer(1, null);
     const atFirst = sent.splice(0);

@@ -51,16 +51,16 @@ class Client {
 
   read(prefix: string): Reader {
     const reader: Reader = { names: [], stop: new AbortController(), hasLostEvents: false };
-    const ask = (after: EventPosition, generation?: number): void =>
+    const ask = (after: EventPosition, followsPage = false): void =>
       this.#queries.ask(
-        { kind: 'events', prefix, after, generation },
+        { kind: 'events', prefix, after, followsPage },
         (outcome) => {
           if (!outcome.ok) return;
           const page = decodeEvents(outcome.value);
           reader.hasLostEvents = !('events' in page);
           if (!('events' in page)) return;
           for (const event of page.events) if ('name' in event) this.#deliver(reader, event.name);
-          ask(page.next, page.generation);
+          ask(page.next, true);
         },
         reader.stop.signal,
       );

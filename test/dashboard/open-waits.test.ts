@@ -111,3 +111,12 @@ it('reports when more requests wait than it can track', () => {
   expect(waits.isPartial).toBe(true);
   expect(waits.oldest(1)).toEqual([{ name: 'lock/1', since: 1 }]);
 });
+
+it('forgets the waits of a cluster that another one has replaced', () => {
+  const waits = waitsAfter(
+    { ...queued('a', 1, 1, 10), clusterId: 'lost' },
+    { ...queued('b', 1, 1, 20), clusterId: 'new' },
+  );
+
+  expect(waits.oldest(5)).toEqual([{ name: 'b', since: 20 }]);
+});

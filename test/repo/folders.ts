@@ -150,13 +150,13 @@ export const folders: readonly Folder[] = [
     entries: ['public', 'index'],
   }),
   folder('dashboard', {
-    values: 'errors.ts commands platform diagnosis api/arguments.ts',
-    types: 'gateway api/queries api/provider',
+    values: 'errors.ts commands platform gateway diagnosis api/arguments.ts api/queries',
+    types: 'api/provider',
   }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway diagnosis backup config api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
-    types: 'options.ts api/queries',
+      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
+    types: 'options.ts',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],
   }),

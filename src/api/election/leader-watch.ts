@@ -2,9 +2,12 @@ import type { LockView } from '../../commands/index.ts';
 import { KindMismatchError, LockError } from '../../errors.ts';
 import {
   type ClusterEvent,
+  type Continuation,
+  continuationOf,
   type EventPosition,
   type EventsAnswer,
   type Query,
+  type ReadPosition,
   wholeEntry,
 } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
@@ -40,10 +43,9 @@ export interface VacantView {
   readonly index: number;
 }
 
-interface Answered {
+interface Answered extends ReadPosition {
   readonly ok: true;
   readonly value: unknown;
-  readonly appliedIndex: number;
 }
 
 /** The result of a query. */
@@ -67,8 +69,8 @@ const againMs = 250;
  * previous answer, so the state never goes backwards. States between two queries are skipped. If events are no longer
  * stored, the watch simply queries the state again.
  *
- * A cluster that replaces a lost one has a shorter log. The watch recognises it by lost events or by a higher token, and
- * goes on at the position of that log.
+ * A cluster that replaces a lost one has a log of its own. There the watch queries the state again, and goes on at the
+ * position of that log.
  */
 export class LeaderWatch {
   readonly #name: string;
@@ -80,7 +82,6 @@ export class LeaderWatch {
   #done: ((result: WatchResult) => void) | undefined;
   #timer: Timer | undefined;
   #shouldRetry = true;
-  #highestToken = 0;
 
   constructor(name: string, ask: QueryCluster, clock: Clock) {
     this.#name = name;
@@ -114,32 +115,32 @@ export class LeaderWatch {
     const query = { kind: 'inspect', name: this.#name, consistency: 'linearizable' } as const;
     const read = ({ value, appliedIndex }: Answered): ElectionView =>
       viewOf(this.#name, decodeLock(value), appliedIndex);
-    this.#sendQuery(query, read, (view) => {
+    this.#sendQuery(query, read, (view, position) => {
       const before = this.#seen;
-      // Ignore an answer that is older than the state reported before.
-      const isOlder = view.index < this.#after.index && (view.token ?? 0) <= this.#highestToken;
-      if (isOlder) return this.#later(() => this.#readState());
-      this.#highestToken = Math.max(this.#highestToken, view.token ?? 0);
-      this.#after = { index: view.index, place: wholeEntry };
+      if (this.#continuationAt(position) === 'earlier') return this.#later(() => this.#readState());
+      this.#after = { index: view.index, place: wholeEntry, clusterId: position.clusterId };
       this.#seen = { ...view, index: Math.max(view.index, before?.index ?? 0) };
       if (before !== undefined && isSame(before, view)) return this.#listen();
       this.#settle({ ok: true, view: this.#seen });
     });
   }
 
-  /** Waits for an event that may have changed the state. `generation`: that of the page before, if any. */
-  #listen(generation?: number): void {
-    const query = { kind: 'events', prefix: this.#name, after: this.#after, generation } as const;
-    const read = ({ value, appliedIndex }: Answered): [EventsAnswer, number] => [decodeEvents(value), appliedIndex];
-    this.#sendQuery(query, read, ([answer, appliedIndex]) => {
-      if ('firstIndex' in answer)
-        this.#after = { index: Math.min(answer.firstIndex, this.#after.index), place: wholeEntry };
+  /** Waits for an event that may have changed the state. */
+  #listen(followsPage = false): void {
+    const query = { kind: 'events', prefix: this.#name, after: this.#after, followsPage } as const;
+    const read = ({ value, clusterId }: Answered): EventsAnswer => decodeEvents(value, clusterId);
+    this.#sendQuery(query, read, (answer, position) => {
       if ('firstIndex' in answer || answer.events.some((event) => this.#concerns(event))) return this.#readState();
-      // The node lags behind, or its log is that of another cluster, which may take very long to reach this position.
-      if (appliedIndex < this.#after.index) return this.#readState();
+      // Neither a node that lags behind nor another cluster knows what has happened after this position.
+      const continuation = this.#continuationAt(position);
+      if (continuation === 'earlier' || continuation === 'other-cluster') return this.#readState();
       this.#after = answer.next;
-      this.#listen(answer.generation);
+      this.#listen(true);
     });
+  }
+
+  #continuationAt(position: ReadPosition): Continuation {
+    return continuationOf({ clusterId: this.#after.clusterId, appliedIndex: this.#after.index }, position);
   }
 
   /** The query selects events by prefix, so those of longer names arrive as well. */
@@ -147,7 +148,11 @@ export class LeaderWatch {
     return 'token' in event && event.name === this.#name;
   }
 
-  #sendQuery<T>(query: Query, read: (answered: Answered) => T, onAnswer: (answer: T) => void): void {
+  #sendQuery<T>(
+    query: Query,
+    read: (answered: Answered) => T,
+    onAnswer: (answer: T, position: ReadPosition) => void,
+  ): void {
     if (this.#done === undefined) return;
     const onReply = (reply: QueryResult): void => {
       if (this.#done === undefined) return;
@@ -158,7 +163,7 @@ export class LeaderWatch {
       } catch (error) {
         return this.#settle({ ok: false, error });
       }
-      onAnswer(answer);
+      onAnswer(answer, reply);
     };
     this.#ask(query, onReply, this.#closed.signal);
   }

@@ -1,8 +1,19 @@
 import { leasesLevel } from '../../commands/index.ts';
 import { ConnectionError, NotReadyError, wrongType } from '../../errors.ts';
-import { type BackupPage, backupPageOf, type Consistency, decodeStatus, defaultPageLimits, type PageLimits, type Query } from '../../gateway/index.ts';
+import {
+  type BackupPage,
+  backupPageOf,
+  type Consistency,
+  continuationOf,
+  decodeStatus,
+  defaultPageLimits,
+  type PageLimits,
+  type Query,
+  type ReadPosition,
+} from '../../gateway/index.ts';
 import { type Clock, systemRandom } from '../../platform/index.ts';
 import { checkKeys, type SignalOptions } from '../arguments.ts';
+import { clusterReplaced } from '../queries/index.ts';
 import type { Administration } from './administration.ts';
 
 /** Options of `backup`. */
@@ -40,7 +51,9 @@ const attemptsMax = 5;
 /** Only these calls need the lock table. */
 const loadFormat = (): Promise<typeof import('../../backup/index.ts')> => import('../../backup/index.ts');
 
-type Ask = (query: Query) => Promise<{ readonly value: unknown }>;
+type Ask = (query: Query) => Promise<{ readonly value: unknown } & Pick<ReadPosition, 'clusterId'>>;
+
+type Pages = readonly [BackupPage, ...BackupPage[]];
 
 /** Fills a new cluster from a backup, or opens it without one. Serves one call. */
 export class Restorer {
@@ -105,19 +118,16 @@ export class Restorer {
 
 /** Reads a backup from a cluster. */
 export class BackupReader {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'soon' | 'wall'>;
   readonly #ask: Ask;
 
-  constructor(clock: Clock, ask: Ask) {
+  constructor(clock: Pick<Clock, 'soon' | 'wall'>, ask: Ask) {
     this.#clock = clock;
     this.#ask = ask;
   }
 
   async *lines(consistency: Consistency): AsyncGenerator<string, undefined> {
-    const clusterId = await this.#clusterId();
-    const pages = await this.#allPages(consistency);
-    if ((await this.#clusterId()) !== clusterId)
-      throw new ConnectionError('the cluster was restored meanwhile: try again');
+    const { clusterId, pages } = await this.read(consistency);
     const [first] = pages;
     const { backupLines, headOf } = await loadFormat();
     const head = headOf(first, { clusterId, writtenMs: this.#clock.wall() });
@@ -130,6 +140,12 @@ export class BackupReader {
     }
   }
 
+  /** All pages show one cluster at one log index. */
+  async read(consistency: Consistency): Promise<{ readonly clusterId: string; readonly pages: Pages }> {
+    const clusterId = await this.#clusterId();
+    return { clusterId, pages: await this.#allPages(clusterId, consistency) };
+  }
+
   async #clusterId(): Promise<string> {
     const { clusterId } = decodeStatus((await this.#ask({ kind: 'status' })).value);
     if (clusterId !== undefined) return clusterId;
@@ -137,28 +153,35 @@ export class BackupReader {
   }
 
   /** A client can change to another node at any time, which does not know the pages of the former one. */
-  async #allPages(consistency: Consistency): Promise<readonly [BackupPage, ...BackupPage[]]> {
+  async #allPages(clusterId: string, consistency: Consistency): Promise<Pages> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-      const pages = await this.#pages(consistency);
+      const pages = await this.#pages(clusterId, consistency);
       if (pages !== undefined) return pages;
     }
     throw new ConnectionError('the client kept changing nodes: try again');
   }
 
-  async #pages(ofFirstPage: Consistency): Promise<readonly [BackupPage, ...BackupPage[]] | undefined> {
+  /** Undefined if the backup must begin anew. Rejects in another cluster, which lacks what was acknowledged before the call. */
+  async #pages(clusterId: string, ofFirstPage: Consistency): Promise<Pages | undefined> {
     const backup = systemRandom.hex(16);
-    const ask = async (from: number, consistency: Consistency): Promise<BackupPage | undefined> =>
-      backupPageOf((await this.#ask({ kind: 'backup', backup, from, consistency })).value);
+    const ask = async (from: number, consistency: Consistency, copiedAt?: number): Promise<BackupPage | undefined> => {
+      const answer = await this.#ask({ kind: 'backup', backup, from, consistency });
+      const page = backupPageOf(answer.value);
+      const position = { clusterId: answer.clusterId, appliedIndex: page?.index ?? 0 };
+      const continuation = continuationOf({ clusterId, appliedIndex: copiedAt ?? position.appliedIndex }, position);
+      if (continuation === 'other-cluster') throw clusterReplaced();
+      // The client asks node A for the first page, moves to B, gets it there, and returns to A. A has made a copy too, but at
+      // another log position, so its pages would skip or repeat facts.
+      return continuation === 'same' ? page : undefined;
+    };
     const first = await ask(0, ofFirstPage);
     if (first === undefined) return undefined;
     const pages: [BackupPage, ...BackupPage[]] = [first];
     let from = first.facts.length;
     for (let last = first; last.hasMore; from += last.facts.length) {
       // Further pages show the table at the time of the first, so a quorum has nothing to confirm.
-      const next = await ask(from, 'local');
-      // The client asks node A for the first page, moves to B, gets it there, and returns to A. A has made a copy too, but at
-      // another log position, so its pages would skip or repeat facts.
-      if (next?.index !== first.index || next.term !== first.term) return undefined;
+      const next = await ask(from, 'local', first.index);
+      if (next === undefined) return undefined;
       pages.push(next);
       last = next;
     }

@@ -6,13 +6,14 @@ import {
   type Gateway,
   type Query,
   type QueryOutcome,
+  type ReadPosition,
   withdrawnQuery,
 } from '../../gateway/index.ts';
 import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
 import { afterEffect, type SessionPool } from '../../session/index.ts';
 import { cancellable, checkSignal, type SignalOptions } from '../arguments.ts';
 import { LevelRequests } from '../locks/index.ts';
-import { type AsOf, ReadQueue } from '../queries/index.ts';
+import { askForEvents, type ClusterEvents, type EventOptions, EventReader, ReadQueue } from '../queries/index.ts';
 import { Administration } from './administration.ts';
 
 export interface ClusterCallsDeps {
@@ -25,7 +26,7 @@ export interface ClusterCallsDeps {
 }
 
 /** The answer to a query. */
-export type Answered = { readonly value: unknown } & AsOf;
+export type Answered = { readonly value: unknown } & ReadPosition;
 
 /** The calls of a provider that need no session: reads, and changes of the cluster itself. None outlives the provider. */
 export class ClusterCalls {
@@ -67,6 +68,15 @@ export class ClusterCalls {
     const refusal = this.#refusal;
     if (refusal !== undefined) return Promise.reject(refusal);
     return cancellable({ signal, what: 'the read', outcome: 'not-applied' }, () => this.#read(query, signal));
+  }
+
+  /** See `LockProvider.events`. */
+  events(options: EventOptions): ClusterEvents {
+    const { clusterId } = this.#deps.gateway;
+    // Until a node has caught up, it would report the past as new events.
+    const ask = (query: Query, signal: AbortSignal): Promise<Answered> =>
+      this.#deps.catchingUp?.()?.then(() => this.ask(query, signal)) ?? this.ask(query, signal);
+    return new EventReader((query, signal) => askForEvents((each) => ask(each, signal), query, clusterId), options);
   }
 
   /**
@@ -143,7 +153,7 @@ export class ClusterCalls {
       gateway.query(query, settle, signal);
     }).then((outcome) => {
       end();
-      if (outcome.ok) return { value: outcome.value, appliedIndex: outcome.appliedIndex };
+      if (outcome.ok) return { value: outcome.value, clusterId: outcome.clusterId, appliedIndex: outcome.appliedIndex };
       // Made here and not in the callback of the gateway, so that the stack has the lines of the callers.
       throw failureWithOutage(outcome.failure, outcome.failure.code === 'CONNECTION' ? pool.outage : undefined);
     });

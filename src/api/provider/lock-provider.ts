@@ -267,7 +267,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * for await (const event of holdfast.events({ prefix: 'accounts/', signal })) console.log(event.kind);
    * ```
    * @throws Synchronously: a TypeError or RangeError for invalid options.
-   * @throws Rejects a step with {@link EventsLostError} if its events are no longer stored, and with the failure of the
+   * @throws Rejects a step with {@link EventsLostError} if it cannot continue without a gap, and with the failure of the
    * node if it has stopped.
    */
   events(options?: EventOptions): ClusterEvents;

@@ -3,15 +3,7 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
-import {
-  type Checkup,
-  checkupIn,
-  decodeStatus,
-  errorFor,
-  type Failure,
-  type NodeStatus,
-  type Query,
-} from '../../gateway/index.ts';
+import { type Checkup, checkupIn, decodeStatus, errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, warnOfCallback, warnOfSurplus } from '../../platform/index.ts';
@@ -69,7 +61,6 @@ import {
 } from '../locks/index.ts';
 import { Partitions } from '../partitions/index.ts';
 import {
-  askForEvents,
   type ClusterEvents,
   checkListOptions,
   checkQueryOptions,
@@ -77,7 +68,6 @@ import {
   decodeLock,
   decodeLocks,
   type EventOptions,
-  EventReader,
   type ListOptions,
   type LockInspection,
   type LockList,
@@ -85,8 +75,9 @@ import {
   type LossOptions,
   listSessions,
   noLock,
-  type QueryOptions,
   providerGateways,
+  type QueryOptions,
+  readAt,
   readLosses,
   type SessionList,
 } from '../queries/index.ts';
@@ -102,7 +93,7 @@ import {
 } from './administration.ts';
 import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
 import { warnOfCloseOptions } from './close-options.ts';
-import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
+import { ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import { type HoldfastProvider, type ProviderEvents, providerEvents } from './holdfast-provider.ts';
 import type { GraceOptions, LockProvider } from './lock-provider.ts';
 import { Shutdown } from './shutdown.ts';
@@ -136,7 +127,6 @@ export interface ProviderKind
  */
 export class Provider extends EventSource<ProviderEvents> implements HoldfastProvider, LockProvider {
   readonly #host: Host;
-  readonly #catchingUp: ProviderKind['catchingUp'];
   readonly #pool: SessionPool;
   readonly #context: LockContext;
   readonly #measured: MetricsSource;
@@ -172,7 +162,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
     const { levels } = this.#calls;
     this.#host = host;
-    this.#catchingUp = catchingUp;
     this.#pool = pool;
     const delayClose: LockContext['delayClose'] = (release) => this.#shutdown.outlast(release);
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels, delayClose };
@@ -342,18 +331,14 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#calls.ask(
-      { kind: 'inspect', name: checkName(name), consistency },
-      signal,
-    );
-    const view = decodeLock(value) ?? noLock(name);
-    return { ...view, appliedIndex };
+    const answer = await this.#calls.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
+    return readAt(answer, { ...(decodeLock(answer.value) ?? noLock(name)), appliedIndex: answer.appliedIndex });
   }
 
   async list(options: ListOptions = {}): Promise<LockList> {
     const { signal, ...range } = checkListOptions(options);
-    const { value, appliedIndex } = await this.#calls.ask({ kind: 'list', ...range }, signal);
-    return { locks: decodeLocks(value), appliedIndex };
+    const answer = await this.#calls.ask({ kind: 'list', ...range }, signal);
+    return readAt(answer, { locks: decodeLocks(answer.value), appliedIndex: answer.appliedIndex });
   }
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
@@ -391,10 +376,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   events(options: EventOptions = {}): ClusterEvents {
-    // Until a node has caught up, it would report the past as new events.
-    const ask = (query: Query, signal: AbortSignal): Promise<Answered> =>
-      this.#catchingUp?.()?.then(() => this.#calls.ask(query, signal)) ?? this.#calls.ask(query, signal);
-    return new EventReader((query, signal) => askForEvents((each) => ask(each, signal), query), options);
+    return this.#calls.events(options);
   }
 
   status(options?: SignalOptions): NodeStatus | Promise<NodeStatus> {

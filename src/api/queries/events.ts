@@ -2,16 +2,18 @@ import { z } from 'zod';
 import { EventsLostError, outOfRange, wrongType } from '../../errors.ts';
 import {
   type ClusterEvent,
+  continuationOf,
   decode,
   type EventPosition,
   type EventsAnswer,
+  type EventsGap,
   type EventsQuery,
   type Query,
+  type ReadPosition,
   wholeEntry,
 } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { Reader, type ReaderSource } from './reader.ts';
-import type { AsOf } from './views.ts';
 
 /** Options of `provider.events`. */
 export interface EventOptions {
@@ -19,7 +21,8 @@ export interface EventOptions {
   readonly prefix?: string | undefined;
   /**
    * Only events after this position: an event that was read before, or the `appliedIndex` of a view. An index stands
-   * for the end of its log entry. Default: events that happen from now on.
+   * for the end of its log entry. An event of another cluster ends the iterator with an `EventsLostError`. Default:
+   * events that happen from now on.
    */
   readonly after?: EventPosition | number | undefined;
   /** Ends the iterator. The next step rejects with a `CancelledError` whose `cause` is the reason of the signal. */
@@ -39,7 +42,7 @@ export interface ClusterEvents extends AsyncIterableIterator<ClusterEvent, undef
 }
 
 /** `signal` aborts when the reader has ended. */
-type Ask = (query: EventsQuery, signal: AbortSignal) => Promise<unknown>;
+type Ask = (query: EventsQuery, signal: AbortSignal) => Promise<EventsAnswer>;
 
 const prefixCharsMax = 512;
 
@@ -49,7 +52,7 @@ class EventPages implements ReaderSource<ClusterEvent> {
   readonly #prefix: string;
   readonly #closed = new AbortController();
   #after: EventPosition | undefined;
-  #generation: number | undefined;
+  #followsPage = false;
   #page: readonly ClusterEvent[] = [];
   #at = 0;
   /** The pending query. */
@@ -89,13 +92,13 @@ class EventPages implements ReaderSource<ClusterEvent> {
   }
 
   async #turnPage(): Promise<void> {
-    const query = { kind: 'events', prefix: this.#prefix, after: this.#after, generation: this.#generation } as const;
-    const answer = decodeEvents(await this.#ask(query, this.#closed.signal));
-    if ('firstIndex' in answer) throw lost(answer.firstIndex);
+    const query = { kind: 'events', prefix: this.#prefix, after: this.#after, followsPage: this.#followsPage } as const;
+    const answer = await this.#ask(query, this.#closed.signal);
+    if ('firstIndex' in answer) throw lost(answer);
     this.#page = answer.events;
     this.#at = 0;
     this.#after = answer.next;
-    this.#generation = answer.generation;
+    this.#followsPage = true;
   }
 }
 
@@ -111,34 +114,57 @@ export class EventReader extends Reader<ClusterEvent> implements ClusterEvents {
 }
 
 /** Sends a query through a provider. */
-type AskProvider = (query: Query) => Promise<{ readonly value: unknown } & AsOf>;
+type AskProvider = (query: Query) => Promise<{ readonly value: unknown } & ReadPosition>;
 
 /** A linearizable query whose value is not used: only the `appliedIndex` of its answer matters. */
 const whereTheLogEnds = { kind: 'verify', name: 'events', token: 1, consistency: 'linearizable' } as const;
 
 /**
- * Reads events. Rejects with an `EventsLostError` if the log ends before the requested position. Such a position is
- * from another cluster, and the reader would miss all events until the log had reached it.
+ * Reads events. Rejects with an `EventsLostError` if the position is from another cluster: it names one, or the log ends
+ * before it. `presumedId`: the cluster of a position that names none, if the provider knew its own when the reader was made.
  */
-export const askForEvents = async (ask: AskProvider, query: EventsQuery): Promise<unknown> => {
-  const { value, appliedIndex } = await ask(query);
-  const index = query.after?.index ?? 0;
-  if (appliedIndex >= index) return value;
-  // The answering node may only lag behind. A linearizable answer includes everything that was committed at the time of
-  // the query, so it shows the true end of the log. Without a quorum the end is unknown, and the reader continues.
-  const end = await ask(whereTheLogEnds).catch(() => undefined);
-  if (end === undefined || end.appliedIndex >= index) return value;
-  const text = `events after log index ${index} were asked for, but the log ends at ${end.appliedIndex}: the position is from another cluster`;
-  throw new EventsLostError(`${text}. See what is held with list(), and start again`, {
-    firstIndex: end.appliedIndex + 1,
-  });
+export const askForEvents = async (
+  ask: AskProvider,
+  query: EventsQuery,
+  presumedId?: string,
+): Promise<EventsAnswer> => {
+  const answer = await ask(query);
+  if (query.after !== undefined) {
+    const leftOff = { clusterId: query.after.clusterId ?? presumedId, appliedIndex: query.after.index };
+    await assertInLog(ask, leftOff, answer);
+  }
+  return decodeEvents(answer.value, answer.clusterId);
 };
 
-const lost = (firstIndex: number): EventsLostError =>
+async function assertInLog(ask: AskProvider, leftOff: ReadPosition, answer: ReadPosition): Promise<void> {
+  // The answering node may only lag behind. A linearizable answer includes everything that was committed at the time of
+  // the query, so it shows the true end of the log. Without a quorum the end is unknown, and the reader continues.
+  const end =
+    continuationOf(leftOff, answer) === 'earlier' ? await ask(whereTheLogEnds).catch(() => undefined) : answer;
+  if (end === undefined) return;
+  const asked = `events after log index ${leftOff.appliedIndex} were asked for`;
+  const continuation = continuationOf(leftOff, end);
+  if (continuation === 'other-cluster') {
+    throw ofOtherCluster(`${asked} in cluster ${leftOff.clusterId}, but this is cluster ${end.clusterId}`, 1);
+  }
+  if (continuation === 'earlier') {
+    throw ofOtherCluster(`${asked}, but the log ends at ${end.appliedIndex}`, end.appliedIndex + 1);
+  }
+}
+
+const ofOtherCluster = (finding: string, firstIndex: number): EventsLostError =>
   new EventsLostError(
-    `events before log index ${firstIndex} are no longer kept: see what is held with list(), and start again`,
+    `${finding}: the position is from another cluster. See what is held with list(), and start again`,
     { firstIndex },
   );
+
+function lost({ firstIndex, isStartLost }: EventsGap): EventsLostError {
+  const why = isStartLost
+    ? 'may be missing, because the node was lost before it named the start'
+    : 'are no longer kept';
+  const text = `events before log index ${firstIndex} ${why}: see what is held with list(), and start again`;
+  return new EventsLostError(text, { firstIndex });
+}
 
 const checkEventOptions = (
   options: EventOptions,
@@ -157,7 +183,8 @@ const checkPosition = (after: EventPosition | number): EventPosition => {
   if (typeof after !== 'object' || after === null) {
     throw wrongType('after must be a log index, or have an index and a place as events have');
   }
-  return { index: checkWhole(after.index, 'after.index'), place: checkWhole(after.place, 'after.place') };
+  const position = { index: checkWhole(after.index, 'after.index'), place: checkWhole(after.place, 'after.place') };
+  return typeof after.clusterId === 'string' ? { ...position, clusterId: after.clusterId } : position;
 };
 
 const position = { index: z.number(), place: z.number() };
@@ -205,8 +232,13 @@ const clusterEvent = z.discriminatedUnion('kind', [
 ]);
 
 const eventsAnswer = z.union([
-  z.object({ events: z.array(clusterEvent), next: z.object(position), generation: z.number().optional() }),
-  z.object({ firstIndex: z.number() }),
+  z.object({ events: z.array(clusterEvent), next: z.object(position) }),
+  z.object({ firstIndex: z.number(), isStartLost: z.boolean().optional() }),
 ]);
 
-export const decodeEvents = (value: unknown): EventsAnswer => decode(eventsAnswer, value);
+/** The events and the next position name the cluster that has answered. */
+export function decodeEvents(value: unknown, clusterId?: string): EventsAnswer {
+  const answer = decode(eventsAnswer, value);
+  if ('firstIndex' in answer || clusterId === undefined) return answer;
+  return { events: answer.events.map((event) => ({ ...event, clusterId })), next: { ...answer.next, clusterId } };
+}

@@ -6,6 +6,7 @@ export { providerGateways } from './provider-gateways.ts';
 export { ReadQueue } from './read-queue.ts';
 export { Reader } from './reader.ts';
 export { listSessions } from './session-list.ts';
+export { clusterReplaced, continuing, isOfOtherCluster, positionOfView, readAt } from './view-positions.ts';
 export {
   type AsOf,
   checkListOptions,

@@ -1,7 +1,15 @@
 import { z } from 'zod';
 import { comparedPart } from '../../commands/index.ts';
-import { decode, type Loss, type LossCause, type Query, type RecentLosses } from '../../gateway/index.ts';
+import {
+  decode,
+  type Loss,
+  type LossCause,
+  type Query,
+  type ReadPosition,
+  type RecentLosses,
+} from '../../gateway/index.ts';
 import { codeOf } from '../../platform/index.ts';
+import { readAt } from './view-positions.ts';
 import type { QueryOptions } from './views.ts';
 
 /** Which losses to read. Without `name` and `prefix`: those of all locks that the caller may inspect. */
@@ -25,16 +33,16 @@ export interface LossList extends RecentLosses {
 
 /** Reads the losses that the serving node remembers. Null if it runs a version that remembers none. */
 export async function readLosses(
-  ask: (query: Query) => Promise<{ readonly value: unknown }>,
+  ask: (query: Query) => Promise<{ readonly value: unknown } & ReadPosition>,
   { name, prefix = '', withinMs, limit, consistency = 'linearizable' }: LossOptions,
 ): Promise<LossList | null> {
   const names = { prefix: comparedPart(name ?? prefix), isExact: name !== undefined };
   try {
-    const { value } = await ask({ kind: 'losses', ...names, withinMs, limit, consistency });
+    const { value, ...position } = await ask({ kind: 'losses', ...names, withinMs, limit, consistency });
     // See `lossesTuple`.
     if (Array.isArray(value)) return null;
     const recent = decode(recentLosses, value);
-    return { ...recent, losses: recent.losses.map((each) => ({ ...each, why: whyLost(each) })) };
+    return readAt(position, { ...recent, losses: recent.losses.map((each) => ({ ...each, why: whyLost(each) })) });
   } catch (error) {
     if (codeOf(error) === 'UPGRADE_PENDING') return null;
     throw error;

@@ -1,8 +1,8 @@
 import { claimsInWords } from '../../api/partitions/index.ts';
 import type { HoldfastClient } from '../../api/provider/index.ts';
-import type { ExplainedLoss } from '../../api/queries/index.ts';
+import { type ExplainedLoss, positionOfView } from '../../api/queries/index.ts';
 import { partitionCountAt, partitionsNameOf } from '../../commands/index.ts';
-import { type ClusterEvent, lossesListedMax } from '../../gateway/index.ts';
+import { type ClusterEvent, continuationOf, lossesListedMax } from '../../gateway/index.ts';
 import { BoundedMap } from '../../platform/index.ts';
 
 type EventOf<Kind> = ClusterEvent & { readonly kind: Kind };
@@ -47,12 +47,15 @@ export class EventContext {
   }
 
   /** A session can lose more locks than a node remembers. The last of them then stand for the first. */
-  async #findLoss({ name, token, session, index }: EventOf<'lost'>): Promise<ExplainedLoss | undefined> {
+  async #findLoss({ name, token, session, index, clusterId }: EventOf<'lost'>): Promise<ExplainedLoss | undefined> {
     const options = { ...local, limit: lossesListedMax };
     const ofLock = await this.#client.recentLosses({ ...options, name });
     const same = ofLock?.losses.find((loss) => loss.token === token);
     if (ofLock === null || same !== undefined) return same;
     const latest = await this.#client.recentLosses(options);
+    // Another cluster uses the same sessions and indexes again, though not the same tokens.
+    const continuation = latest && continuationOf({ clusterId, appliedIndex: index }, positionOfView(latest));
+    if (continuation === 'other-cluster') return undefined;
     return latest?.losses.find((loss) => loss.session === session && loss.index === index);
   }
 

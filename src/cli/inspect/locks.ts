@@ -1,4 +1,5 @@
 import type { HoldfastClient } from '../../api/provider/index.ts';
+import { continuing } from '../../api/queries/index.ts';
 import {
   type HolderView,
   type LockSummary,
@@ -173,8 +174,11 @@ const inspectedMax = 200;
 async function showWaits(client: HoldfastClient, flags: LocksFlags): Promise<void> {
   const consistency = consistencyOf(flags);
   const awaited: Omit<LockSummary, 'kind'>[] = [];
+  let first: object | undefined;
   for (let { after } = flags; ; ) {
-    const { locks } = await client.list({ prefix: flags.prefix ?? '', limit: pageLocksMax, after, consistency });
+    const page = await client.list({ prefix: flags.prefix ?? '', limit: pageLocksMax, after, consistency });
+    first ??= page;
+    const { locks } = continuing(first, page);
     awaited.push(...locks.filter(({ waiting }) => waiting > 0));
     after = locks.at(-1)?.name;
     if (locks.length < pageLocksMax) break;

@@ -105,7 +105,12 @@ export class EventBuffer {
    * The events after a position, at most one page. If some of them have been dropped, the answer says from where on
    * events are available. A position ahead of this node has no events after it.
    */
-  read(after: EventPosition, prefix: string, pageBytes = 0, pageEvents: number = defaultPageLimits.events): EventsAnswer {
+  read(
+    after: EventPosition,
+    prefix: string,
+    pageBytes = 0,
+    pageEvents: number = defaultPageLimits.events,
+  ): EventsAnswer {
     const lostUpTo = { index: this.#lostIndex, place: this.#lostPlace };
     if (isBefore(after, lostUpTo)) return { firstIndex: lostUpTo.index + 1 };
     const events: ClusterEvent[] = [];

@@ -34,6 +34,9 @@ const happened = (index: number, name = 'x', kind = 'granted'): QueryResult => {
   return { ok: true, appliedIndex: index, value: { events: [event], next: { index, place: 0 } } };
 };
 
+const inCluster = (clusterId: string, result: QueryResult): QueryResult =>
+  result.ok ? { ...result, clusterId } : result;
+
 const failed = (error: Error): QueryResult => ({ ok: false, error });
 
 const tokensOf = (results: readonly WatchResult[]): readonly unknown[] =>
@@ -121,10 +124,10 @@ it('ignores the answer of a node that is behind the last seen index', () => {
 it('goes on in a restored cluster, whose log is shorter, and shows no lower index', () => {
   const { queries, results, next, answer } = asked();
   next();
-  answer(led(900, 3));
+  answer(inCluster('lost', led(900, 3)));
   next();
-  answer({ ok: true, appliedIndex: Number.MAX_SAFE_INTEGER, value: { firstIndex: 1 } });
-  answer(vacant(5));
+  answer({ ok: true, clusterId: 'new', appliedIndex: 5, value: { events: [], next: { index: 900, place: 0 } } });
+  answer(inCluster('new', vacant(5)));
   next();
   expect(queries.at(-1)?.query).toMatchObject({ kind: 'events', after: { index: 5 } });
   answer(happened(6));
@@ -136,10 +139,10 @@ it('goes on in a restored cluster, whose log is shorter, and shows no lower inde
 it('finds the leader of a cluster that has replaced its own between two steps', () => {
   const { results, next, answer } = asked();
   next();
-  answer(led(900, 3));
+  answer(inCluster('lost', led(900, 3)));
   next();
   answer({ ok: true, appliedIndex: 6, value: { events: [], next: { index: 900, place: wholeEntry } } });
-  answer(led(6, 40));
+  answer(inCluster('new', led(6, 40)));
 
   expect(tokensOf(results)).toEqual([3, 40]);
 });

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
-import { EventReader } from '../../../src/api/queries/events.ts';
-import { type EventsQuery, wholeEntry } from '../../../src/gateway/index.ts';
+import { decodeEvents, EventReader } from '../../../src/api/queries/events.ts';
+import { type EventsAnswer, type EventsQuery, wholeEntry } from '../../../src/gateway/index.ts';
 import { EventsLostError } from '../../../src/index.ts';
 import { clientTuple, parseClientMessage } from '../../../src/protocol/index.ts';
 import { outcomeOf } from '../pair.ts';
@@ -20,10 +20,10 @@ const granted = (index: number) => ({
 /** A provider that answers when the test says so. */
 const asked = () => {
   const questions: { readonly query: EventsQuery; readonly answer: (value: unknown) => void }[] = [];
-  const ask = (query: EventsQuery): Promise<unknown> =>
+  const ask = (query: EventsQuery): Promise<EventsAnswer> =>
     new Promise((answer) => {
       questions.push({ query, answer });
-    });
+    }).then((value) => decodeEvents(value));
   return { questions, ask };
 };
 

@@ -148,7 +148,7 @@ const observing: readonly Mutant[] = [
     id: 'observer-goes-back',
     guard: 'an observer ignores an answer that is older than its last state',
     in: 'LeaderWatch',
-    find: 'if (isOlder) return this.#later(() => this.#readState());',
+    find: "if (this.#continuationAt(position) === 'earlier') return this.#later(() => this.#readState());",
     plant: '',
     killer: watch,
   },

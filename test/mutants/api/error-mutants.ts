@@ -59,17 +59,17 @@ export const errorMutants: readonly Mutant[] = [
   {
     id: 'position-of-another-cluster-believed',
     guard: 'a position that the log never reached is reported to the reader',
-    in: 'askForEvents',
-    find: 'if (appliedIndex >= index) return value;',
-    plant: 'if (appliedIndex >= 0) return value;',
+    in: 'assertInLog',
+    find: "if (continuation === 'earlier') {",
+    plant: "if (continuation === 'earlier' && end.appliedIndex < 0) {",
     killer: position,
   },
   {
     id: 'lagging-node-taken-for-another-cluster',
     guard: 'a reader continues at a node that only lags',
-    in: 'askForEvents',
-    find: 'if (end === undefined || end.appliedIndex >= index) return value;',
-    plant: 'if (end !== undefined && end.appliedIndex >= index) return value;',
+    in: 'assertInLog',
+    find: 'if (end === undefined) return;',
+    plant: "if (end === undefined) throw ofOtherCluster('no quorum', 1);",
     killer: position,
   },
 ];

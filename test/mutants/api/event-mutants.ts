@@ -139,6 +139,22 @@ export const eventMutants: readonly Mutant[] = [
     killer: reading,
   },
   {
+    id: 'late-start-believed',
+    guard: 'a reader fails if its start is fixed after a later call of its client',
+    in: 'EventStarts',
+    find: "if (start?.state === 'overtaken') start.state = 'late';",
+    plant: "if (start?.state === 'overtaken') start.state = 'ahead';",
+    killer: { tests: ['test/client/continued-reads.test.ts'] },
+  },
+  {
+    id: 'list-with-index-of-last-step',
+    guard: 'a list without hidden locks has the index of its first step',
+    in: 'VisibleQueries',
+    find: 'rows, done, position);',
+    plant: 'rows, done);',
+    killer: { tests: ['test/server/visible-lists.test.ts'] },
+  },
+  {
     id: 'event-client-lane',
     guard: 'polls for events do not block the other queries of a client',
     in: 'RemoteQueries',

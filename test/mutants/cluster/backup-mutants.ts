@@ -90,8 +90,8 @@ export const backupMutants: readonly Mutant[] = [
     id: 'pages-of-two-copies',
     guard: 'all pages of a backup are from one log position',
     in: 'BackupReader',
-    find: 'next?.index !== first.index ||',
-    plant: 'next === undefined ||',
+    find: "continuation === 'same' ? page : undefined",
+    plant: 'page',
     killer: { tests: ['test/backup/changing-nodes.test.ts'] },
   },
   {
@@ -113,9 +113,9 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'events-of-another-log',
     guard: 'a reader of events is notified when its position belongs to a lost cluster',
-    in: 'RemoteQueries',
-    find: 'if (isOtherCluster) this.#loseEvents();',
-    plant: 'if (isOtherCluster && this.#refusal !== undefined) this.#loseEvents();',
-    killer: { tests: ['test/backup/clients.test.ts'] },
+    in: 'continuationOf',
+    find: 'leftOff.clusterId !== answer.clusterId',
+    plant: 'answer.appliedIndex < 0',
+    killer: { tests: ['test/client/continued-reads.test.ts'] },
   },
 ];

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { decodeEvents } from '../../../src/api/queries/events.ts';
-import { type EventPosition, type EventsPage, wholeEntry } from '../../../src/gateway/index.ts';
-import { defaultPageLimits } from '../../../src/gateway/index.ts';
+import { defaultPageLimits, type EventPosition, type EventsPage, wholeEntry } from '../../../src/gateway/index.ts';
 import { EventBuffer } from '../../../src/node/events/event-buffer.ts';
 import { EventPolls } from '../../../src/node/events/event-polls.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
