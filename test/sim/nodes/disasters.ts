@@ -1,14 +1,9 @@
 import { inherited } from '../../../src/backup/index.ts';
-import {
-  type CountersFact,
-  type Fact,
-  factField,
-  predecessorsMax,
-  type RestorePart,
-} from '../../../src/commands/index.ts';
-import { type AdminRequest, backupPageOf } from '../../../src/gateway/index.ts';
+import { type CountersFact, type Fact, predecessorsMax, type RestorePart } from '../../../src/commands/index.ts';
+import type { AdminRequest } from '../../../src/gateway/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { around, recur } from '../world/fault-plan.ts';
+import { Backups } from './backups.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
 interface SimulatedBackup {
@@ -52,7 +47,9 @@ export class Disasters {
   start(): void {
     const { safetyMs, administration } = this.#simulation.conditions;
     if (!this.arePlanned) return;
-    this.#recur(safetyMs / 20, () => this.#backUp());
+    const backups = new Backups(this.#simulation);
+    this.#recur(safetyMs / 20, () => this.#backUp(backups));
+    this.#recur(safetyMs / 20, () => this.#backUpThroughClient(backups));
     // Changes of members need a cluster that lasts for a while.
     this.#recur(administration === undefined ? safetyMs / 5 : safetyMs, () => this.#lose());
   }
@@ -67,20 +64,25 @@ export class Disasters {
   }
 
   /** Any node is asked, also one that lags behind. */
-  #backUp(): void {
+  #backUp(backups: Backups): void {
     const { cluster } = this.#simulation;
     const nodeId = this.#aliveNode();
     const clusterId = nodeId === undefined ? undefined : cluster.runtime(nodeId).status().clusterId;
     if (nodeId === undefined || clusterId === undefined || this.#isRecovering) return;
     const consistency = this.#stream.chance(0.5) ? 'local' : 'linearizable';
     const query = { kind: 'backup', backup: this.#id(), from: 0, consistency } as const;
-    cluster.runtime(nodeId).query(query, (outcome) => {
-      const page = outcome.ok ? backupPageOf(outcome.value) : undefined;
-      if (page === undefined || page.hasMore || this.#isRecovering) return;
-      this.#simulation.trace(nodeId, 'is backed up', page.index);
-      const facts = page.facts.map((text) => factField(text, 'a fact'));
-      this.#backups.push({ clusterId, takenAt: cluster.time.now, facts });
+    backups.ofNode(nodeId, query, (facts) => {
+      if (!this.#isRecovering) this.#backups.push({ clusterId, takenAt: cluster.time.now, facts });
     });
+  }
+
+  /** Promises go on during a run only if it has clients with the public interface. */
+  #backUpThroughClient(backups: Backups): void {
+    const simulation = this.#simulation;
+    if (simulation.gateways.length === 0 || simulation.hosts.clients.length === 0) return;
+    const gateway = this.#stream.pick(simulation.gateways);
+    const consistency = this.#stream.chance(0.5) ? 'local' : 'linearizable';
+    simulation.spawn(() => backups.ofClient(gateway, consistency));
   }
 
   #lose(): void {

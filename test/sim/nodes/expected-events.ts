@@ -32,6 +32,7 @@ export const expectedEvents: readonly string[] = [
   'runs that reach the highest level',
   'raises to the highest level during a run',
   ...(['moves of clients', 'disasters', 'restores'] as const),
+  'backups of several pages through a client',
   ...(['terms', 'proclamations', 'observations'] as const),
   ...([
     'upgrades',

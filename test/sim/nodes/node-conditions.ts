@@ -276,6 +276,8 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     limits: {
       ...drawLimits(stream, faults.includes('compaction')),
       openRequestsMax: drawOpenRequestsMax(seed),
+      // About two facts in each page of a backup.
+      pages: { ...defaultNodeLimits.pages, backupBytes: 100 },
       ...(hasBacklogs ? smallBounds : {}),
       // Without a window, backlogs last longer and meet more faults.
       ...(hasBacklogs && new RandomStream(seed, 'window').chance(0.5) ? { burstSlowdownMax: 0 } : {}),

@@ -40,6 +40,7 @@ export interface NodeObserverCallbacks {
   isOldCopy(member: MemberId): boolean;
   /** The core has asked for these effects. Throws if a rule is violated. */
   asked(effects: Effects, status: CoreStatus): void;
+  applied(index: LogIndex, table: Table): void;
   /** A rule was violated inside a turn of the node. The error also stops the node. */
   violated(error: unknown): void;
 }
@@ -92,6 +93,7 @@ export class NodeObserver implements Observer {
     for (const { kind } of events) if (kind === 'answered') this.unsaved.answers += 1;
     this.#check(() => {
       this.#tables.applied(this.#self, entry, events, table);
+      this.#callbacks.applied(entry.index, table);
       this.#callbacks.members.applied(entry, table.memberSettings);
       this.#callbacks.losses.applied(this.#losses, entry, events, losses);
     });

@@ -1,6 +1,7 @@
 import type { Configuration, LogWrite } from '../../../raft/index.ts';
 import type { RemoteGateway } from '../../../src/client/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
+import type { Table } from '../../../src/table/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
 import type { Checkpoint } from '../../../storage/index.ts';
@@ -61,6 +62,8 @@ export class NodeSimulation extends World {
   onCrashPoint: (nodeId: string) => void = () => {};
   /** Called when a leader has just added a configuration to its log. */
   onChangePoint: (leader: string, configuration: Configuration) => void = () => {};
+  /** Called when a node has applied an entry. */
+  onApplied: (nodeId: string, index: number, table: Table) => void = () => {};
   /** Called when a remote client opens a connection. */
   onDial: (client: string, endpoint: string) => void = () => {};
   /** By remote client: called when a node begins to serve it, and when none does any more. */
@@ -372,6 +375,7 @@ export class NodeSimulation extends World {
       const observer = new NodeObserver(this.checker, this.#tableChecker, {
         members: this.memberChecker,
         losses: this.#lossMemoryChecker,
+        applied: (index, table) => this.onApplied(nodeId, index, table),
         isOldCopy: (member) => this.oldCopies.has(member),
         asked: (effects, status) => this.versionChanges.asked(nodeId, effects, status),
         violated: (error) => {
