@@ -69,7 +69,7 @@ describe('the losses that a node remembers', () => {
     const sent: unknown[] = [];
     const earlierNode = async (query: Query) => {
       sent.push(clientTuple({ kind: 'query', id: 1, query }));
-      return { value: [] };
+      return { value: [], appliedIndex: 1 };
     };
 
     expect(await readLosses(earlierNode, { name: 'x', limit: 10 })).toBeNull();
