@@ -16,6 +16,7 @@ import {
   type Gateway,
   type OpenOutcome,
   type OpenRequest,
+  type PageLimits,
   type Query,
   type QueryOutcome,
   type Route,
@@ -33,7 +34,7 @@ import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { RepeatWatch } from './repeat-watch.ts';
 
-export interface RemoteGatewayOptions extends ConnectionOptions {
+export interface RemoteGatewayOptions extends ConnectionOptions, Pick<Gateway, 'pages'> {
   /** Called when a node begins to serve this client, and when none does any more. `failure` has the reason for the latter. */
   readonly served?: ((server: ServingNode | undefined, failure: Failure) => void) | undefined;
 }
@@ -78,6 +79,7 @@ const shuttingDown: Failure = { code: 'SHUTTING_DOWN', text: 'this client is clo
  * executed twice.
  */
 export class RemoteGateway implements Gateway {
+  readonly pages: PageLimits | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #connection: Connection;
@@ -103,6 +105,7 @@ export class RemoteGateway implements Gateway {
   #whenConnected: (() => void) | undefined;
 
   constructor(options: RemoteGatewayOptions) {
+    this.pages = options.pages;
     this.#served = options.served;
     this.#clock = options.clock;
     this.#random = options.random;
@@ -120,14 +123,19 @@ export class RemoteGateway implements Gateway {
         received: (message) => this.#received(message),
         viewed: () => this.#reviewRoute(),
         dismissed: (failure) => this.#dismissed(failure),
-        mayMove: () => this.#administration.isIdle,
+        mayMove: () => this.#administration.isIdle && this.#queries.mayMove,
         sessions: () => [...this.#sessions.values()].filter(({ closesWith }) => closesWith === undefined),
         openRequests: () => [...this.#sessions.values()].reduce((sum, { open }) => sum + open.size, 0),
         timeLeftMs: () => this.#timeLeftMs,
       },
     );
     const takeId = (): number => this.#nextId();
-    this.#queries = new RemoteQueries({ clock: options.clock, connection: this.#connection, takeId });
+    this.#queries = new RemoteQueries({
+      clock: options.clock,
+      connection: this.#connection,
+      takeId,
+      pages: this.pages,
+    });
     this.#administration = new RemoteAdministration({ clock: options.clock, connection: this.#connection, takeId });
   }
 
@@ -310,6 +318,7 @@ export class RemoteGateway implements Gateway {
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
+    this.#queries.changeSent(false);
     this.#administration.administer(request, done);
   }
 
@@ -365,8 +374,9 @@ export class RemoteGateway implements Gateway {
       if (attaching?.has(session.id) === true) continue;
       this.#connection.send({ kind: 'attach', session: session.id, nonce: session.nonce });
     }
+    // Readers of events start ahead of the openings, whose events they must see.
+    this.#queries.connected();
     for (const [id, { request }] of this.#openings) this.#sendOpening(id, request);
-    this.#queries.connected(isOtherCluster);
     // At the end, because a listener may open a new session at once.
     for (const { listener } of ended) listener.ended('unknown');
     const whenConnected = this.#whenConnected;
@@ -509,6 +519,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
+    this.#queries.changeSent(true);
     if (this.#isKnown(levelToSend(request))) this.#connection.send({ kind: 'submit', request });
   }
 
@@ -516,6 +527,7 @@ export class RemoteGateway implements Gateway {
     const { id, closesWith: kind } = session;
     if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel))) {
       session.isEndSent ||= this.isConnected;
+      this.#queries.changeSent(true);
       this.#connection.send({ kind, session: id });
     }
   }
@@ -526,6 +538,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {
+    this.#queries.changeSent(false);
     this.#connection.send({ kind: 'open', id, nonce, ttlMs, label });
   }
 

@@ -135,7 +135,6 @@ export {
   type QuotaUsage,
   raisedTokenMax,
   reportedTokensMax,
-  sessionPageMax,
   type TableLimits,
   ttlMsMax,
   ttlMsMin,

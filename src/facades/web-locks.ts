@@ -3,8 +3,10 @@
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
 import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
+import { isOfOtherCluster, providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
+import { defaultPageLimits } from '../gateway/index.ts';
 import {
   isAbortOf,
   raceClock,
@@ -94,8 +96,6 @@ const operationsByMode: Readonly<Record<WebLockMode, ModeOperations>> = {
 
 /** Actor and reason that the cluster's events show for a stolen lock. The events also have the session. */
 const stealing = { actor: 'web-locks', reason: 'steal' };
-
-const pageRows = 1_000;
 
 /**
  * How long `query` waits for earlier requests to reach their queues, in milliseconds. There must be a limit, because
@@ -191,13 +191,24 @@ export class WebLocks {
   async query(options?: SignalOptions): Promise<WebLocksSnapshot> {
     const signal = signalIn(options, 'query');
     await cancellable({ signal, what: 'the query', outcome: 'not-applied' }, () => this.#whenArrived());
+    return this.#snapshot(signal);
+  }
+
+  /** Starts again if another cluster answers than at first. */
+  async #snapshot(signal: AbortSignal | undefined): Promise<WebLocksSnapshot> {
     const held: WebLockInfo[] = [];
     const pending: WebLockInfo[] = [];
+    const pageRows = (providerGateways.get(this.#provider)?.pages ?? defaultPageLimits).listRows;
+    let first: object | undefined;
     let after: string | undefined;
     do {
-      const { locks } = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after, signal });
+      const page = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after, signal });
+      first ??= page;
+      if (isOfOtherCluster(first, page)) return this.#snapshot(signal);
+      const { locks } = page;
       for (const { name, holders, waiting } of locks) {
         const whole = waiting === 0 ? { holders, queue: [] } : await this.#provider.inspect(name, { signal });
+        if (isOfOtherCluster(first, whole)) return this.#snapshot(signal);
         for (const each of whole.holders) held.push(this.#infoOf(name, each));
         for (const each of whole.queue) pending.push(this.#infoOf(name, each));
       }

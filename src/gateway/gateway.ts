@@ -12,6 +12,8 @@ import type { AdminRequest } from './admin-request.ts';
 import type { EventsQuery } from './cluster-event.ts';
 import type { Failure } from './failure.ts';
 import type { LossesQuery } from './losses.ts';
+import type { PageLimits } from './page-limits.ts';
+import type { ReadPosition } from './read-position.ts';
 
 /**
  * Connects the sessions of a process with the cluster. Implemented by `Runtime` for a node in the same process, by
@@ -42,6 +44,8 @@ export interface Gateway {
   readonly lastChangeIndex?: number | undefined;
   /** `limits.openRequests` of the node in this process. Absent for a client, whose node lets further requests wait. */
   readonly openRequestsMax?: number | undefined;
+  /** Default: `defaultPageLimits`. */
+  readonly pages?: PageLimits | undefined;
   /** Whether a request would reach the cluster now. Absent if that is not known. */
   readonly route?: Route | undefined;
   /** Calls `changed` when `route` has changed, and when requests take another way: to another node, or another leader. */
@@ -165,7 +169,7 @@ export type Query =
       readonly consistency: Consistency;
     }
   | { readonly kind: 'sessions'; readonly consistency: Consistency }
-  /** The next `sessionPageMax` sessions after this id. Only from `manySessionsLevel` on. */
+  /** The next `PageLimits.sessions` sessions after this id. Only from `manySessionsLevel` on. */
   | { readonly kind: 'session-page'; readonly after: SessionId; readonly consistency: Consistency }
   | { readonly kind: 'register'; readonly name: string; readonly consistency: Consistency }
   /** The result of a single flight. `isUrgent`: it goes ahead of the reads that wait in a client, or at its node. */
@@ -195,8 +199,7 @@ export type Query =
 
 export type QueryOutcome =
   /** `value` has only plain objects, arrays, strings, numbers, booleans and null, so it can be sent as JSON. */
-  | { readonly ok: true; readonly value: unknown; readonly appliedIndex: number }
-  | { readonly ok: false; readonly failure: Failure };
+  ({ readonly ok: true; readonly value: unknown } & ReadPosition) | { readonly ok: false; readonly failure: Failure };
 
 /** The result of a change to the cluster itself. */
 export type AdminOutcome = { readonly ok: true } | { readonly ok: false; readonly failure: Failure };

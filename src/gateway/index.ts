@@ -46,6 +46,7 @@ export {
   type EventBody,
   type EventPosition,
   type EventsAnswer,
+  type EventsGap,
   type EventsPage,
   type EventsQuery,
   isBefore,
@@ -118,6 +119,8 @@ export {
   waitingFleet,
   withOutage,
 } from './outage.ts';
+export { defaultPageLimits, type PageLimits } from './page-limits.ts';
 export { quotaShortageOf } from './quotas.ts';
+export { type Continuation, continuationOf, positionOfPages, type ReadPosition } from './read-position.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

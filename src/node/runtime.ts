@@ -25,6 +25,7 @@ import {
   nodeFull,
   type OpenOutcome,
   type OpenRequest,
+  type PageLimits,
   type Query,
   type QueryOutcome,
   type Route,
@@ -342,6 +343,10 @@ export class Runtime implements Gateway {
     this.#pendingRequests.forgetOpening(nonce, listener);
   }
 
+  get pages(): PageLimits {
+    return this.#options.limits.pages;
+  }
+
   get openRequestsMax(): number {
     return this.#options.limits.openRequestsMax;
   }
@@ -381,7 +386,9 @@ export class Runtime implements Gateway {
     this.#watches.drop(session, token);
   }
 
-  query(query: Query, done: (outcome: QueryOutcome) => void): void {
+  query(query: Query, answered: (outcome: QueryOutcome) => void): void {
+    const done = (outcome: QueryOutcome): void =>
+      answered(outcome.ok ? { ...outcome, clusterId: this.#lifecycle.members?.identity.clusterId } : outcome);
     if (query.kind === 'status') {
       const checkup = checkupOf(this.#options, this.#replica);
       const status = {

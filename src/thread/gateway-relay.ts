@@ -236,7 +236,8 @@ export class GatewayRelay {
   #changedFacts(): GatewayFacts | undefined {
     if (this.#relayed === undefined) return undefined;
     const { gateway, stoppedBy } = this.#relayed;
-    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, lastChangeIndex, openRequestsMax, route } = gateway;
+    const { clusterId, fleetTtlMs, isCrowded, isSealed, level, lastChangeIndex } = gateway;
+    const { openRequestsMax, pages, route } = gateway;
     const former = this.#facts;
     let outage = former?.outage;
     if (this.#isOutageDue) {
@@ -251,6 +252,7 @@ export class GatewayRelay {
       level,
       lastChangeIndex,
       openRequestsMax,
+      pages,
       route,
       refusal: gateway.refusal(),
       stoppedBy,

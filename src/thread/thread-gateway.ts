@@ -53,6 +53,7 @@ const noFacts: GatewayFacts = {
   level: firstLevel,
   lastChangeIndex: undefined,
   openRequestsMax: undefined,
+  pages: undefined,
   route: undefined,
   refusal: undefined,
   stoppedBy: undefined,
@@ -124,6 +125,10 @@ export class ThreadGateway implements Gateway {
 
   get openRequestsMax(): number | undefined {
     return this.#facts.openRequestsMax;
+  }
+
+  get pages(): Gateway['pages'] {
+    return this.#facts.pages;
   }
 
   get route(): Route | undefined {

@@ -64,7 +64,7 @@ export const folders: readonly Folder[] = [
   folder('fencing', { values: 'errors.ts platform', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),
   folder('diagnosis', { isPure: true, values: 'gateway' }),
-  folder('backup', { values: 'errors.ts commands table' }),
+  folder('backup', { values: 'errors.ts commands gateway table' }),
   folder('metrics', {
     values: 'errors.ts platform',
     types: 'commands',
@@ -133,7 +133,7 @@ export const folders: readonly Folder[] = [
     values: 'commands platform gateway api/provider host/contract host/embedded host/modes host/thread',
     types: 'errors.ts options.ts',
   }),
-  folder('facades', { values: `${api} api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
+  folder('facades', { values: `${api} api/queries api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
   folder('index.ts', {
     values: `${api} options.ts api/queries api/locks api/election api/partitions api/provider host/embedded holdfast.ts`,
     types: 'access api/single-flight',
@@ -150,13 +150,13 @@ export const folders: readonly Folder[] = [
     entries: ['public', 'index'],
   }),
   folder('dashboard', {
-    values: 'errors.ts commands platform diagnosis api/arguments.ts',
-    types: 'gateway api/queries api/provider',
+    values: 'errors.ts commands platform gateway diagnosis api/arguments.ts api/queries',
+    types: 'api/provider',
   }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway diagnosis backup config api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
-    types: 'options.ts api/queries',
+      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
+    types: 'options.ts',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],
   }),

@@ -3,15 +3,7 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
-import {
-  type Checkup,
-  checkupIn,
-  decodeStatus,
-  errorFor,
-  type Failure,
-  type NodeStatus,
-  type Query,
-} from '../../gateway/index.ts';
+import { type Checkup, checkupIn, decodeStatus, errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, warnOfCallback, warnOfSurplus } from '../../platform/index.ts';
@@ -69,7 +61,6 @@ import {
 } from '../locks/index.ts';
 import { Partitions } from '../partitions/index.ts';
 import {
-  askForEvents,
   type ClusterEvents,
   checkListOptions,
   checkQueryOptions,
@@ -77,7 +68,6 @@ import {
   decodeLock,
   decodeLocks,
   type EventOptions,
-  EventReader,
   type ListOptions,
   type LockInspection,
   type LockList,
@@ -85,7 +75,9 @@ import {
   type LossOptions,
   listSessions,
   noLock,
+  providerGateways,
   type QueryOptions,
+  readAt,
   readLosses,
   type SessionList,
 } from '../queries/index.ts';
@@ -101,7 +93,7 @@ import {
 } from './administration.ts';
 import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
 import { warnOfCloseOptions } from './close-options.ts';
-import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
+import { ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import { type HoldfastProvider, type ProviderEvents, providerEvents } from './holdfast-provider.ts';
 import type { GraceOptions, LockProvider } from './lock-provider.ts';
 import { Shutdown } from './shutdown.ts';
@@ -135,7 +127,6 @@ export interface ProviderKind
  */
 export class Provider extends EventSource<ProviderEvents> implements HoldfastProvider, LockProvider {
   readonly #host: Host;
-  readonly #catchingUp: ProviderKind['catchingUp'];
   readonly #pool: SessionPool;
   readonly #context: LockContext;
   readonly #measured: MetricsSource;
@@ -160,6 +151,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const health = { outage: () => host.outage, stoppedBy: () => host.stoppedBy };
     const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, isShared, logger, limits, ...health });
     pool.metrics.provider = this;
+    providerGateways.set(this, gateway);
     const { source, remove } = addSource({ ...kind.measured, name, sessions: pool });
     const shutDown = async (leftMs: number): Promise<void> => {
       await kind.shutDown(leftMs);
@@ -170,7 +162,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
     const { levels } = this.#calls;
     this.#host = host;
-    this.#catchingUp = catchingUp;
     this.#pool = pool;
     const delayClose: LockContext['delayClose'] = (release) => this.#shutdown.outlast(release);
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels, delayClose };
@@ -340,23 +331,19 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#calls.ask(
-      { kind: 'inspect', name: checkName(name), consistency },
-      signal,
-    );
-    const view = decodeLock(value) ?? noLock(name);
-    return { ...view, appliedIndex };
+    const answer = await this.#calls.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
+    return readAt(answer, { ...(decodeLock(answer.value) ?? noLock(name)), appliedIndex: answer.appliedIndex });
   }
 
   async list(options: ListOptions = {}): Promise<LockList> {
     const { signal, ...range } = checkListOptions(options);
-    const { value, appliedIndex } = await this.#calls.ask({ kind: 'list', ...range }, signal);
-    return { locks: decodeLocks(value), appliedIndex };
+    const answer = await this.#calls.ask({ kind: 'list', ...range }, signal);
+    return readAt(answer, { locks: decodeLocks(answer.value), appliedIndex: answer.appliedIndex });
   }
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
     const { consistency, signal } = checkQueryOptions(options);
-    return await listSessions((query) => this.#calls.ask(query, signal), this.#calls.level, consistency);
+    return await listSessions((query) => this.#calls.ask(query, signal), this.#host.gateway, consistency);
   }
 
   async verify(hold: HoldReference, options: QueryOptions = {}): Promise<boolean> {
@@ -389,10 +376,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   events(options: EventOptions = {}): ClusterEvents {
-    // Until a node has caught up, it would report the past as new events.
-    const ask = (query: Query, signal: AbortSignal): Promise<Answered> =>
-      this.#catchingUp?.()?.then(() => this.#calls.ask(query, signal)) ?? this.#calls.ask(query, signal);
-    return new EventReader((query, signal) => askForEvents((each) => ask(each, signal), query), options);
+    return this.#calls.events(options);
   }
 
   status(options?: SignalOptions): NodeStatus | Promise<NodeStatus> {
@@ -587,7 +571,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   #restorer(requests: Administration): Restorer {
-    return new Restorer(requests, this.#host.clock, (query) => this.#calls.ask(query));
+    return new Restorer(requests, this.#host.clock, (query) => this.#calls.ask(query), this.#host.gateway.pages);
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {

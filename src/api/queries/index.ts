@@ -2,9 +2,11 @@
 
 export { askForEvents, type ClusterEvents, decodeEvents, type EventOptions, EventReader } from './events.ts';
 export { type ExplainedLoss, type LossList, type LossOptions, readLosses } from './losses.ts';
+export { providerGateways } from './provider-gateways.ts';
 export { ReadQueue } from './read-queue.ts';
 export { Reader } from './reader.ts';
 export { listSessions } from './session-list.ts';
+export { clusterReplaced, continuing, isOfOtherCluster, positionOfView, readAt } from './view-positions.ts';
 export {
   type AsOf,
   checkListOptions,
