@@ -7,7 +7,10 @@ import type { TestCluster } from '../../src/testing/test-cluster.ts';
 import { calls, type Situation } from './situation.ts';
 import type { CallRecord, RunResult } from './verdict.ts';
 
-export type Build = Pick<typeof TestCluster, 'start'>;
+export interface Build extends Pick<typeof TestCluster, 'start'> {
+  /** Its highest feature level, at which it runs. */
+  readonly level: number;
+}
 
 const stepMs = 10;
 const faultAtMs = 3_000;
@@ -22,8 +25,9 @@ const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 export async function buildIn(root: string): Promise<Build> {
   const { createTestCluster } = await import(pathToFileURL(join(root, 'dist/src/testing/public.js')).href);
   const cluster = await createTestCluster({ nodes: 1, logger });
+  const { level } = cluster.node('a').status();
   await cluster.close();
-  return cluster.constructor;
+  return { start: (settings) => cluster.constructor.start(settings), level };
 }
 
 /** `seed` decides the elections, the time of each write and the arrivals. Requests cost no processor time. */
@@ -34,8 +38,8 @@ export async function run(build: Build, situation: Situation, seed: number): Pro
   const prepare = (simulated: SimulatedCluster): void => {
     simulated.writeMs = (nodeId) => diskMsOf(nodeId);
   };
-  const settings = { nodeIds, seed, sessionTtl: 10_000, networkDelay: networkDelayMs, level: 6, logger, prepare };
-  const cluster = await build.start({ ...settings, time: 'virtual' });
+  const settings = { nodeIds, seed, sessionTtl: 10_000, networkDelay: networkDelayMs, logger, prepare };
+  const cluster = await build.start({ ...settings, level: build.level, time: 'virtual' });
   const providers: readonly HoldfastProvider[] =
     clients === 0 ? nodeIds.map((id) => cluster.node(id)) : Array.from({ length: clients }, () => cluster.client());
   const kept = await cluster.settle(Promise.all(providers.map((provider, at) => provider.acquireLock(`kept/${at}`))));
