@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { WebLocks, type WebLocksSnapshot } from '../../src/facades/web-locks.ts';
+import { createTestCluster } from '../../src/testing/public.ts';
 import { errorOf, freshName, heldElsewhere, modesOf, unreached, useHarness, whenPending } from './facade-harness.ts';
 
 const harness = useHarness();
@@ -207,9 +208,10 @@ describe('query', () => {
     expect(pending.find(({ name }) => name === one)?.clientId).not.toBe(holders[0]?.clientId);
   });
 
-  it('shows one client id although a long wait has made the client open another session', async () => {
+  it('shows one client id although a long wait below level 7 has made the client open another session', async () => {
     const prefix = `${freshName()}/`;
-    const [client, other] = [harness().cluster.client('web'), harness().cluster.client()];
+    await using cluster = await createTestCluster({ level: 6 });
+    const [client, other] = [cluster.client('web'), cluster.client()];
     const locks = new WebLocks(client, { prefix });
     const leading = await other.acquireLock(`${prefix}leader`);
     const standby = client.createLock(`${prefix}leader`).use(() => undefined);
