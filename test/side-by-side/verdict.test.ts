@@ -1,8 +1,11 @@
 import { expect, it } from 'vitest';
+import { knownLevels } from '../../src/commands/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { run } from './run.ts';
 import { situationOf } from './situation.ts';
 import { type CallRecord, regressions } from './verdict.ts';
+
+const build = { start: TestCluster.start, level: knownLevels.max };
 
 /** A hundred calls of 50 ms, of which the first twenty meet the fault. The first `count` get the change. */
 const resultOf = (count = 0, change: Partial<CallRecord> = {}) => ({
@@ -41,9 +44,9 @@ it('two runs of one build give the same result, in which the fault shows', async
     faultMs: 3_000,
   } as const;
 
-  const result = await run(TestCluster, situation, 1);
+  const result = await run(build, situation, 1);
 
-  expect(await run(TestCluster, situation, 1)).toEqual(result);
+  expect(await run(build, situation, 1)).toEqual(result);
   expect(result.calls.at(-1)?.outcome).toBe('success');
   expect(result.calls.find(({ isDuringFault }) => isDuringFault)?.outcome).toMatch(/TIMEOUT|CANCELLED/);
 });
