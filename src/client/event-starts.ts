@@ -1,4 +1,8 @@
+import { type SessionRequest, withoutGuard } from '../commands/index.ts';
 import type { EventsGap, Query, QueryOutcome } from '../gateway/index.ts';
+
+/** A request of a session, or another change that can cause events of any lock or of none. */
+export type SentChange = SessionRequest | 'any lock' | 'no lock';
 
 interface Start {
   readonly prefix: string;
@@ -29,11 +33,11 @@ export class EventStarts {
     this.#starts.delete(id);
   }
 
-  /** A change may have reached a node. Readers with a prefix get only the events of locks. */
-  changeSent(concernsLocks: boolean): void {
+  /** A change may have reached a node. Readers with a prefix get only the events of the locks that have it. */
+  changeSent(change: SentChange): void {
     if (this.#starts.size === 0) return;
     for (const start of this.#starts.values()) {
-      if (start.state === 'ahead' && (concernsLocks || start.prefix === '')) start.state = 'overtaken';
+      if (start.state === 'ahead' && (start.prefix === '' || concerns(change, start.prefix))) start.state = 'overtaken';
     }
   }
 
@@ -49,4 +53,13 @@ export class EventStarts {
     const gap: EventsGap = { firstIndex: outcome.appliedIndex + 1, isStartLost: true };
     return { ...outcome, value: gap };
   }
+}
+
+function concerns(change: SentChange, prefix: string): boolean {
+  if (typeof change === 'string') return change === 'any lock';
+  const request = withoutGuard(change);
+  if (request.kind === 'acquire-all') return request.parts.some(({ name }) => name.startsWith(prefix));
+  return 'name' in request
+    ? request.name.startsWith(prefix)
+    : request.kind === 'cancel' || request.kind === 'end-session';
 }

@@ -81,7 +81,7 @@ export class RemoteAdministration {
     const message = clientMessageOf(request, id);
     const malformed = failureOfMalformed(message);
     if (malformed !== undefined) return this.#failSoon(done, malformed);
-    if (!connection.send(message)) return this.#failSoon(done, connection.failure);
+    if (!connection.send(message)) return this.#failSoon(done, { ...connection.failure, isUnsent: true });
     const timer = clock.after(replaceTimeoutMs, () =>
       this.#giveUp(id, 'the request is taking too long; see the status of the node'),
     );

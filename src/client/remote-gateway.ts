@@ -95,8 +95,6 @@ export class RemoteGateway implements Gateway {
   readonly #routeWatchers: (() => void)[] = [];
   /** The route and the leader of which the watchers know. */
   #knownRoute = '';
-  /** That of the latest view, for calls that are made while no node serves. */
-  #lastChangeIndex = 0;
   #ids = 0;
   #submissions = 0;
   /** From a change of node until all sessions are attached there. Requests and closes wait for that. */
@@ -172,8 +170,8 @@ export class RemoteGateway implements Gateway {
     return this.#connection.level;
   }
 
-  get lastChangeIndex(): number {
-    return this.view?.lastChangeIndex ?? this.#lastChangeIndex;
+  get lastChangeIndex(): number | undefined {
+    return this.view?.lastChangeIndex;
   }
 
   get isSealed(): boolean {
@@ -318,7 +316,7 @@ export class RemoteGateway implements Gateway {
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
-    this.#queries.changeSent(false);
+    this.#queries.changeSent('no lock');
     this.#administration.administer(request, done);
   }
 
@@ -344,7 +342,6 @@ export class RemoteGateway implements Gateway {
   }
 
   #reviewRoute(): void {
-    if (this.view !== undefined) this.#lastChangeIndex = this.view.lastChangeIndex ?? 0;
     const former = this.#knownRoute;
     this.#knownRoute = `${this.route} ${this.view?.leader}`;
     if (this.#knownRoute !== former) for (const changed of this.#routeWatchers) changed();
@@ -519,7 +516,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
-    this.#queries.changeSent(true);
+    this.#queries.changeSent(request);
     if (this.#isKnown(levelToSend(request))) this.#connection.send({ kind: 'submit', request });
   }
 
@@ -527,7 +524,7 @@ export class RemoteGateway implements Gateway {
     const { id, closesWith: kind } = session;
     if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel))) {
       session.isEndSent ||= this.isConnected;
-      this.#queries.changeSent(true);
+      this.#queries.changeSent('any lock');
       this.#connection.send({ kind, session: id });
     }
   }
@@ -538,7 +535,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {
-    this.#queries.changeSent(false);
+    this.#queries.changeSent('no lock');
     this.#connection.send({ kind: 'open', id, nonce, ttlMs, label });
   }
 

@@ -1,5 +1,6 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import {
+  continuationOf,
   defaultPageLimits,
   type Failure,
   longPollMs,
@@ -13,7 +14,7 @@ import {
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
-import { EventStarts } from './event-starts.ts';
+import { EventStarts, type SentChange } from './event-starts.ts';
 import { listAllPages } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
 import { PageGrowth } from './page-growth.ts';
@@ -107,9 +108,9 @@ export class RemoteQueries {
     return !this.#starts.isAnyOvertaken;
   }
 
-  /** Call it for each message that can cause events. `concernsLocks`: not only those of sessions and members. */
-  changeSent(concernsLocks: boolean): void {
-    if (this.#deps.connection.isConnected) this.#starts.changeSent(concernsLocks);
+  /** Call it for each message that can cause events. */
+  changeSent(change: SentChange): void {
+    if (this.#deps.connection.isConnected) this.#starts.changeSent(change);
   }
 
   /** Another node serves this client, and has received nothing yet. */
@@ -117,6 +118,8 @@ export class RemoteQueries {
     for (const id of this.#open.keys()) this.#starts.sending(id);
     const windows = Object.values(this.#windows);
     for (const [id, { isGivenUp }] of this.#open) if (isGivenUp) this.#remove(id);
+    for (const [id, { query }] of this.#open)
+      if (this.#isOfOtherCluster(query)) this.#answerWithGap(this.#remove(id)?.done);
     this.#budget = new ReadBudget(this.#deps.clock);
     this.#pages = new PageGrowth(this.#deps.clock);
     for (const window of windows) window.restart();
@@ -169,6 +172,7 @@ export class RemoteQueries {
     const failure = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (failure !== undefined) return clock.soon(() => done({ ok: false, failure }));
     if (signal?.aborted === true) return clock.soon(() => done({ ok: false, failure: withdrawnQuery }));
+    if (this.#isOfOtherCluster(query)) return this.#answerWithGap(done);
     const id = takeId();
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
     // stops by itself.
@@ -219,6 +223,20 @@ export class RemoteQueries {
     if (this.#open.get(id)?.window.isUnsent(id) !== true) return;
     const pending = this.#remove(id);
     this.#deps.clock.soon(() => pending?.done({ ok: false, failure: withdrawnQuery }));
+  }
+
+  /** The node would hold such a query for seconds, because it waits for events after a position that it has not reached. */
+  #isOfOtherCluster(query: Query): boolean {
+    const { isConnected, clusterId } = this.#deps.connection;
+    if (query.kind !== 'events' || query.after === undefined || !isConnected) return false;
+    const leftOff = { clusterId: query.after.clusterId, appliedIndex: query.after.index };
+    return continuationOf(leftOff, { clusterId, appliedIndex: 0 }) === 'other-cluster';
+  }
+
+  #answerWithGap(done: Done | undefined): void {
+    const { clock, connection } = this.#deps;
+    const outcome = { ok: true, value: { firstIndex: 1 }, clusterId: connection.clusterId, appliedIndex: 0 } as const;
+    clock.soon(() => done?.(outcome));
   }
 
   #windowFor(query: Query): SendWindow<Query> {

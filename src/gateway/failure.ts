@@ -9,6 +9,8 @@ export interface Failure {
   readonly text: string;
   /** If a client has found no node that serves it: what it knows of each endpoint. */
   readonly endpoints?: readonly EndpointFailure[];
+  /** A request of an administrator has not left the client, because no node serves it. */
+  readonly isUnsent?: true;
   /** The error that caused the failure, if it occurred in this process. */
   readonly cause?: Error;
 }

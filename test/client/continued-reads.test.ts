@@ -143,7 +143,7 @@ describe('in a restored cluster whose log has passed the position', () => {
 describe('a reader of events whose start is lost with its node', () => {
   it.each([
     ['fails if a later call has reached that node', 'EVENTS_LOST', true],
-    ['starts at the next node if nothing was sent after it', 'granted', false],
+    ['starts at the next node if only a call about another lock was sent after it', 'granted', false],
   ])('%s', async (_, expected, isCalledBefore) => {
     const { world, client, gateway } = await setUp(['a', 'b', 'c']);
     await world.settle(client.acquireLock('opens-the-session'));
@@ -152,6 +152,7 @@ describe('a reader of events whose start is lost with its node', () => {
     world.cluster.cutOneWay(former, 'client');
 
     const events = client.events({ prefix: 'x' });
+    if (!isCalledBefore) void client.acquireLock('unrelated').catch(() => undefined);
     if (!isCalledBefore) await world.until(() => (gateway.server?.nodeId ?? former) !== former, 10_000);
     await world.settle(client.acquireLock('x'));
 

@@ -24,6 +24,16 @@ describe('a change of the policy', () => {
     expect(await cluster.settle(deadAfterOf(busy))).toBe(100_000);
   });
 
+  it('succeeds after that many changes, if it is called while no node serves its client', async () => {
+    const cluster = await start({ networkDelay: 1 });
+    const busy = cluster.client('busy');
+    await makeManyChanges(cluster, busy);
+
+    await cluster.settle(cluster.client('new').setMemberPolicy({ deadAfter: 100_000 }));
+
+    expect(await cluster.settle(deadAfterOf(busy))).toBe(100_000);
+  });
+
   it('whose answer is lost resolves, and leaves a later one alone, also in a cluster with many former ones', async () => {
     const cluster = await start({ networkDelay: 10 });
     const [first, second] = [cluster.client('first'), cluster.client('second')];

@@ -12,6 +12,7 @@ import {
   type FailureCode,
   failureBehind,
   type Gateway,
+  isChangeRequest,
   type MemberRole,
   membersMax,
   type NodeStatus,
@@ -110,8 +111,8 @@ export class Administration {
   readonly #ended: AbortSignal;
   readonly #nextRoute: () => Promise<void>;
   readonly #newId: () => string;
-  /** The cluster that the call has its identity from, if that is a client's call. */
-  #clusterId: string | undefined;
+  /** Set once a request with an identity may have acted. Until then, each request has a new one, from the latest view. */
+  #begun: { readonly call: CallIdentity; readonly clusterId: string | undefined } | undefined;
   #mayHaveEffect = false;
 
   constructor({ gateway, clock, ended, nextRoute, newId }: AdministrationDeps) {
@@ -148,7 +149,7 @@ export class Administration {
   async replace(nodeId: string): Promise<void> {
     if (typeof nodeId !== 'string') throw wrongType('replace(nodeId): nodeId must be a string');
     if (!isNodeId(nodeId)) throw outOfRange('replace(nodeId): a node id has 1 to 64 characters of A-Z a-z 0-9 . _ -');
-    await this.#ask((done) => this.#gateway.administer({ kind: 'replace', nodeId }, done));
+    await this.#ask({ kind: 'replace', nodeId });
   }
 
   async raiseTokens(options: RaiseTokensOptions): Promise<void> {
@@ -227,7 +228,6 @@ export class Administration {
       throw wrongType('transferLeader(nodeId): expected a node id of 1 to 64 characters of A-Z a-z 0-9 . _ -');
     }
     const until = this.#clock.now() + leaderlessMsMax;
-    let call = this.#identity();
     let former: string | undefined;
     for (;;) {
       const { leader, term } = await status();
@@ -235,50 +235,43 @@ export class Administration {
       former ??= leader;
       if (leader !== undefined && (to === undefined ? leader !== former : leader === to)) return leader;
       if (this.#clock.now() >= until) throw notTransferred(leader);
-      const isOutdated = leader !== undefined && (await this.#askOnce({ kind: 'transfer', term, to, call }));
+      if (leader !== undefined) await this.#askOnce({ kind: 'transfer', term, to });
       await this.pause(againMs);
-      if (isOutdated) call = this.#identity();
     }
   }
 
-  /** Also resolves if the leader or the connection has changed, so that the outcome is unknown. True if the call needs a new identity. */
-  async #askOnce(request: AdminRequest): Promise<boolean> {
+  /** Also resolves if the leader or the connection has changed, so that the outcome is unknown. */
+  async #askOnce(request: AdminRequest): Promise<void> {
     try {
-      await this.#ask((done) => this.#gateway.administer(request, done));
+      await this.#ask(request);
     } catch (error) {
-      if (this.#needsNewIdentity(error)) return true;
-      if (!(error instanceof ConnectionError)) throw error;
+      if (!(error instanceof ConnectionError) && !this.#canBeginAgain(error)) throw error;
     }
-    return false;
   }
 
   /** Another administrator's change may have begun during an interruption. That must not end this one, so it waits for its turn. */
   async #change(request: ChangeRequest): Promise<void> {
     const until = this.#clock.now() + turnMsMax;
-    for (let call = this.#identity(); ; await this.pause(againMs)) {
+    for (;;) {
       try {
-        return await this.#repeat({ ...request, call });
+        return await this.#repeat(request);
       } catch (error) {
-        if (this.#clock.now() >= until) throw error;
-        if (this.#needsNewIdentity(error)) call = this.#identity();
-        else if (!(error instanceof OverloadedError) || !this.#mayHaveEffect) throw error;
+        const isPassing = this.#canBeginAgain(error) || (error instanceof OverloadedError && this.#mayHaveEffect);
+        if (!isPassing || this.#clock.now() >= until) throw error;
       }
+      await this.pause(againMs);
     }
   }
 
-  /** Whether this process had not heard of the latest changes. If all its requests were refused, the call can begin again. */
-  #needsNewIdentity(error: unknown): boolean {
-    return failureBehind(error)?.kind === 'outdated' && !this.#mayHaveEffect;
-  }
-
-  #identity(): CallIdentity {
-    this.#clusterId = this.#gateway.clusterId;
-    return { id: this.#newId(), since: this.#gateway.lastChangeIndex ?? 0 };
+  /** Whether the request was refused only because this process had not heard of the latest changes. */
+  #canBeginAgain(error: unknown): boolean {
+    return failureBehind(error)?.kind === 'outdated' && this.#begun === undefined;
   }
 
   /** Another cluster knows nothing of the call, and has other members. */
   #assertSameCluster(): void {
-    if (this.#clusterId === undefined || this.#clusterId === this.#gateway.clusterId) return;
+    const clusterId = this.#begun?.clusterId;
+    if (clusterId === undefined || clusterId === this.#gateway.clusterId) return;
     const text =
       'a new cluster has taken the place of the one that was to be changed: see "holdfast members", and try again';
     throw new WrongClusterError(text, { outcome: 'not-applied' });
@@ -290,7 +283,7 @@ export class Administration {
     for (;;) {
       const [startedAt, rerouted] = [this.#clock.now(), this.#nextRoute()];
       try {
-        return await this.#ask((done) => this.#gateway.administer(request, done));
+        return await this.#ask(request);
       } catch (error) {
         // A leader that worked on the request until it stepped down begins a new search.
         if (this.#clock.now() - startedAt > leaderlessMsMax / 2) failingSince = this.#clock.now();
@@ -301,12 +294,18 @@ export class Administration {
     }
   }
 
-  async #ask(run: (done: (outcome: AdminOutcome) => void) => void): Promise<void> {
+  async #ask(request: AdminRequest): Promise<void> {
     this.assertWanted();
     this.#assertSameCluster();
-    const outcome = await new Promise<AdminOutcome>((resolve) => run(resolve));
+    const { clusterId, lastChangeIndex: since = 0 } = this.#gateway;
+    const needsIdentity = request.kind === 'transfer' || isChangeRequest(request);
+    const call = needsIdentity ? (this.#begun?.call ?? { id: this.#newId(), since }) : undefined;
+    const sent = needsIdentity ? { ...request, call } : request;
+    const outcome = await new Promise<AdminOutcome>((resolve) => this.#gateway.administer(sent, resolve));
     const isHarmless = !outcome.ok && harmless.has(outcome.failure.code) && outcome.failure.kind !== 'partly-done';
     this.#mayHaveEffect ||= !isHarmless;
+    const mayHaveActed = !isHarmless && (outcome.ok || outcome.failure.isUnsent !== true);
+    if (call !== undefined && mayHaveActed) this.#begun ??= { call, clusterId };
     if (!outcome.ok) throw errorFor(outcome.failure, { outcome: isHarmless ? 'not-applied' : 'unknown' });
   }
 }

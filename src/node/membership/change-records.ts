@@ -90,6 +90,7 @@ export class ChangeRecords implements Duty {
 
   /** Asks for the record of a call, which `recordOf` then has, at once or soon. Call it until then, while `settle` is true. */
   begin({ id }: CallIdentity, request: ChangeRequest, members: readonly MemberId[]): void {
+    if (this.#isPaused) return;
     this.#write({ kind: 'begin-change', id, subjects: subjectsOf(request), request: textOf(request), members });
   }
 
@@ -126,8 +127,13 @@ export class ChangeRecords implements Duty {
       if (request === undefined || !isChangeRequest(request)) return false;
       return isReached(request, change.members, membership) && !this.#hasMoreToDo(change.id);
     });
-    for (const { id } of reached) this.#write({ kind: 'complete-change', id });
-    return reached.every(({ id }) => this.#ofTerm.get(id) !== undefined);
+    for (const { id } of this.#isPaused ? [] : reached) this.#write({ kind: 'complete-change', id });
+    return reached.every(({ id }) => this.#ofTerm.get(id)?.state === 'complete');
+  }
+
+  /** The leader knows that the call has nothing left to do, even if a member that it was to replace has come back. */
+  complete({ id }: CallIdentity): void {
+    this.#write({ kind: 'complete-change', id });
   }
 
   caughtUp(): void {
@@ -151,7 +157,7 @@ export class ChangeRecords implements Duty {
       return this.#ofTerm.apply(command, table().appliedIndex);
     }
     const proposed = this.#proposed[command.kind];
-    if (this.#isPaused || proposed.has(command.id)) return;
+    if (proposed.has(command.id)) return;
     proposed.add(command.id);
     propose(command, () => {
       proposed.delete(command.id);

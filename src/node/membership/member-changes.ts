@@ -198,7 +198,8 @@ export class MemberChanges implements Duty {
     const next = refusal ?? this.#nextOf(open, now);
     const isOver = record?.state === 'complete' || next === 'done';
     if (refusal !== undefined || (record !== undefined && isOver)) {
-      this.#endFirst(refusal);
+      if (record?.state === 'unfinished') this.#records.complete(open.call);
+      this.#endFirst(open.hasActed && refusal !== undefined ? { ...refusal, kind: 'partly-done' } : refusal);
       return this.#continue(now);
     }
     if (now - open.startedAt >= requestMsMax[open.request.kind]) {
