@@ -7,7 +7,7 @@ import { LockError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
-import { isDisconnect, whileConnected } from './fastify-disconnect.ts';
+import { checkCancelOnDisconnect, isDisconnect, whileConnected } from './disconnect.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
@@ -129,8 +129,7 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   if (typeof config === 'function')
     throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
   const { name, cancelOnDisconnect = false, ...options } = typeof config === 'string' ? { name: config } : config;
-  if (typeof cancelOnDisconnect !== 'boolean')
-    throw wrongType(`cancelOnDisconnect must be true or false, not ${typeof cancelOnDisconnect}`);
+  checkCancelOnDisconnect(cancelOnDisconnect);
   checkAcquireOptions(options);
   const nameOf = typeof name === 'function' ? name : filling(new NameTemplate(name));
   const { handler } = route;
@@ -161,8 +160,9 @@ async function acquire(
 ): Promise<LockHandle | undefined> {
   const wait = (given: AbortSignal | undefined): Promise<LockHandle> =>
     waits.run(given, (signal) => provider.acquireLock(nameOf(), { ...options, signal }));
+  const caller = { request: reply.request.raw, response: reply.raw };
   try {
-    return await (cancelOnDisconnect ? whileConnected(reply, options.signal, wait) : wait(options.signal));
+    return await (cancelOnDisconnect ? whileConnected(caller, options.signal, wait) : wait(options.signal));
   } catch (error) {
     if (isDisconnect(error) && reply.sent) return undefined;
     // The server has closed its idle connections already, and would wait for this one until its keep-alive ends.

@@ -29,7 +29,7 @@ async function service(http2: boolean, options: Omit<RouteLock, 'name'> = { canc
     if (url === '/late') await once(raw, 'close');
   });
   app.addHook('onSend', async (_, { statusCode }) => void seen.statuses.push(statusCode));
-  app.post('/*', { config: { lock: { name: 'x', ...options } } }, async () => {
+  app.all('/*', { config: { lock: { name: 'x', ...options } } }, async () => {
     seen.runs += 1;
     await work.opened;
     return 'done';
@@ -81,6 +81,21 @@ describe.each([false, true])('with http2: %s', (http2) => {
     expect([await waiters(), seen.runs]).toEqual([0, 0]);
   });
 });
+
+it.each(['stream', 'connection'])(
+  'cancelOnDisconnect ends the wait of HEAD over HTTP/2 when its %s closes',
+  async (part) => {
+    const { url, waiters } = await service(true);
+    const session = connect(url);
+    onTestFinished(() => session.destroy());
+    const stream = session.request({ ':method': 'HEAD', ':path': '/' }).on('error', () => {});
+    await expect.poll(waiters).toBe(1);
+
+    (part === 'stream' ? stream : session).destroy();
+
+    await expect.poll(waiters).toBe(0);
+  },
+);
 
 it('cancelOnDisconnect ends the waits of all pipelined requests of a connection', async () => {
   const { url, waiters } = await service(false);

@@ -9,10 +9,12 @@ import {
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
 import { warnOfUnknownOptions } from '../../platform/index.ts';
+import { checkCancelOnDisconnect } from '../disconnect.ts';
 import { NameTemplate } from '../name-template.ts';
 import { checkJob, ManualCalls, manualCallText } from '../scheduled-job.ts';
 import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';
+import { trackCallers } from './http-callers.ts';
 import { callUnderLock } from './locked-call.ts';
 import { consume } from './nest-results.ts';
 import { parameterNames } from './parameter-names.ts';
@@ -36,6 +38,15 @@ export const HOLDFAST: unique symbol = Symbol('HOLDFAST');
  */
 export const InjectHoldfast = (): ParameterDecorator & PropertyDecorator => Inject(HOLDFAST);
 
+/** Options of `WithLock`: those of `lock.use`, and one for HTTP. */
+export interface WithLockOptions extends ReentrantOptions {
+  /**
+   * Ends the wait for the lock if the method is called for an HTTP request whose client leaves before it has its answer. The
+   * method then does not run. One that has begun keeps its lock, and a call under another lock goes on. Default: false.
+   */
+  readonly cancelOnDisconnect?: boolean | undefined;
+}
+
 /**
  * Runs a method while it holds an exclusive lock. `:id` in the name is the parameter `id` of the method, or the field
  * `id` of an argument if no other argument can be meant; a function computes the name from all arguments. If the method
@@ -55,13 +66,14 @@ export const InjectHoldfast = (): ParameterDecorator & PropertyDecorator => Inje
  * @throws Synchronously: a TypeError or RangeError for invalid options.
  * @throws Rejects a call of the method if the lock is not granted or is lost, as {@link DistributedLock.use} does.
  */
-export function WithLock(name: string | ((...args: never[]) => string), options?: ReentrantOptions): MethodDecorator {
-  checkAcquireOptions(options);
+export function WithLock(name: string | ((...args: never[]) => string), options?: WithLockOptions): MethodDecorator {
+  const { acquire, cancelOnDisconnect } = checkLockOptions(options);
+  if (cancelOnDisconnect) trackCallers();
   return methodDecorator('WithLock', (method, target, key) => {
     const runtimeOf = injectRuntime(target, key);
     const nameFor = typeof name === 'function' ? callWith(name) : nameFrom(new NameTemplate(name), method, key);
     return async function (...args) {
-      const call = { runtime: runtimeOf(this), nameOf: () => nameFor(args), options };
+      const call = { runtime: runtimeOf(this), nameOf: () => nameFor(args), options: acquire, cancelOnDisconnect };
       return await callUnderLock(call, () => method.apply(this, args));
     };
   });
@@ -174,6 +186,20 @@ function injectRuntime(target: object, method: string): (instance: Injected) => 
     });
     return instance.holdfastRuntime;
   };
+}
+
+function checkLockOptions(options: WithLockOptions | undefined): {
+  readonly acquire: ReentrantOptions | undefined;
+  readonly cancelOnDisconnect: boolean;
+} {
+  if (typeof options !== 'object' || options === null || !('cancelOnDisconnect' in options)) {
+    checkAcquireOptions(options);
+    return { acquire: options, cancelOnDisconnect: false };
+  }
+  const { cancelOnDisconnect = false, ...acquire } = options;
+  checkCancelOnDisconnect(cancelOnDisconnect);
+  checkAcquireOptions(acquire);
+  return { acquire, cancelOnDisconnect };
 }
 
 const callWith =

@@ -2,9 +2,11 @@ import { BaseExceptionFilter } from '@nestjs/core';
 import type { LockHandle, ReentrantOptions } from '../../api/locks/index.ts';
 import { LockError, LockLostError } from '../../errors.ts';
 import { whenAborted } from '../../platform/index.ts';
+import { isDisconnect, whileConnected } from '../disconnect.ts';
 import type { LazyResult } from '../lazy-result.ts';
 import { neutralError, neutralized, statusOf } from '../neutral-error.ts';
 import { currentLock, runUnder } from './current-lock.ts';
+import { currentCaller } from './http-callers.ts';
 import { followNestResult, type NestResult } from './nest-results.ts';
 import type { HoldfastRuntime } from './runtime.ts';
 
@@ -13,6 +15,7 @@ export interface LockedCall {
   readonly runtime: HoldfastRuntime;
   readonly nameOf: () => string;
   readonly options: ReentrantOptions | undefined;
+  readonly cancelOnDisconnect: boolean;
 }
 
 /** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
@@ -26,6 +29,8 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
   const { runtime, nameOf, options } = call;
   const isNested = currentLock()?.isHeld === true;
   const waits = isNested ? runtime.nestedWaits : runtime.waits;
+  // Under another lock, work has begun.
+  const caller = call.cancelOnDisconnect && !isNested ? currentCaller() : undefined;
   const settled = new Promise<unknown>((resolve, reject) => {
     let hasBegun = false;
     let handedOut: NestResult | undefined;
@@ -45,11 +50,13 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       isLossTold = await holdFor(lazy, handle, runtime);
       return undefined;
     };
-    const used: Promise<unknown> = waits.run(options?.signal, async (signal) =>
-      runtime.provider
-        .createLock(nameOf())
-        .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle))),
-    );
+    const use = (given: AbortSignal | undefined): Promise<unknown> =>
+      waits.run(given, async (signal) =>
+        runtime.provider
+          .createLock(nameOf())
+          .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle))),
+      );
+    const used = caller === undefined ? use(options?.signal) : whileConnected(caller, options?.signal, use);
     const succeed = (value: unknown): void => {
       resolve(value);
       handedOut?.conclude?.(undefined);
@@ -91,7 +98,7 @@ const hidesMessages = 'getHttpErrorMessage' in BaseExceptionFilter.prototype;
 /** Lets Nest answer a request that did not get its lock with 503 or 400. For other errors it says no more than 500. */
 function withStatus(error: unknown, isNested: boolean): unknown {
   if (!(error instanceof LockError)) return error;
-  const status = statusOf(error);
+  const status = isDisconnect(error) ? 503 : statusOf(error);
   // The name of an inner lock comes from the application, not from the request.
   if (status === 500 || (isNested && status === 400)) return error;
   return hidesMessages

@@ -14,6 +14,7 @@ import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions
 import { type Logger as HoldfastLogger, warnOfUnknownOptions } from '../../platform/index.ts';
 import { openProvider } from '../open-provider.ts';
 import { HOLDFAST } from './decorators.ts';
+import { HttpCallersModule } from './http-callers.ts';
 import { HoldfastRuntime } from './runtime.ts';
 
 /** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`. */
@@ -65,7 +66,7 @@ Module({})(HoldfastModule);
 const moduleWith = (provider: Provider, imports: DynamicModule['imports'] = []): DynamicModule => ({
   module: HoldfastModule,
   global: true,
-  imports: [DiscoveryModule, ...imports],
+  imports: [DiscoveryModule, HttpCallersModule, ...imports],
   providers: [
     provider,
     {

@@ -1,0 +1,77 @@
+import type { EventEmitter } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
+import { CancelledError, wrongType } from '../errors.ts';
+import { reasonOf, whenAborted } from '../platform/index.ts';
+
+/** An HTTP request and its response, as Node.js has made them. */
+export interface HttpCaller {
+  readonly request: IncomingMessage | Http2ServerRequest;
+  readonly response: ServerResponse | Http2ServerResponse;
+  /** Whether a wait goes on once the request has its whole answer. */
+  readonly outlastsAnswer?: boolean;
+}
+
+const disconnected = new Error('the response has closed before the lock was granted');
+
+/** Throws a TypeError unless the option is a boolean. */
+export function checkCancelOnDisconnect(option: unknown): void {
+  if (typeof option !== 'boolean') throw wrongType(`cancelOnDisconnect must be true or false, not ${typeof option}`);
+}
+
+/** Whether a wait has ended because its response has closed. */
+export const isDisconnect = (error: unknown): boolean =>
+  error instanceof CancelledError && error.cause === disconnected;
+
+/**
+ * `wait` gets a signal that aborts with `given`, and when the response closes. The request would not do, nor its
+ * `signal`: it closes as soon as its body is read.
+ */
+export async function whileConnected<T>(
+  caller: HttpCaller,
+  given: AbortSignal | undefined,
+  wait: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  if (given?.aborted === true) return wait(given);
+  const { request, response, outlastsAnswer = false } = caller;
+  const stop = new AbortController();
+  const closed = (): void => {
+    // With HTTP/2, `writableEnded` is also true after a disconnect.
+    if (!(outlastsAnswer && response.finished)) stop.abort(disconnected);
+  };
+  // The client may have left during a hook. With HTTP/2, this socket stands for the stream.
+  if (request.socket?.destroyed === true) closed();
+  const forget = [
+    given && whenAborted(given, () => stop.abort(reasonOf(given))),
+    ...closingParts(caller).map((part) => whenClosed(part, closed)),
+  ];
+  try {
+    return await wait(stop.signal);
+  } finally {
+    for (const each of forget) each?.();
+  }
+}
+
+function closingParts({ request, response }: HttpCaller): readonly EventEmitter[] {
+  // With HTTP/2, the response to HEAD does not close before it is ended.
+  if ('stream' in response && request.httpVersionMajor === 2) return [response.stream];
+  // The response to a pipelined request has no socket until the earlier ones are sent, and so never closes.
+  return response.socket === null ? [response, request.socket] : [response];
+}
+
+const closeSignals = new WeakMap<EventEmitter, AbortSignal>();
+
+/** All waits share one listener, because Node.js warns of more than ten. Returns a function that removes the callback. */
+function whenClosed(part: EventEmitter, closed: () => void): (() => void) | undefined {
+  const signal = closeSignals.get(part) ?? watch(part);
+  if (!signal.aborted) return whenAborted(signal, closed);
+  closed();
+  return undefined;
+}
+
+function watch(part: EventEmitter): AbortSignal {
+  const controller = new AbortController();
+  part.once('close', () => controller.abort());
+  closeSignals.set(part, controller.signal);
+  return controller.signal;
+}
