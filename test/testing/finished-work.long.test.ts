@@ -183,3 +183,28 @@ it('use does not say not-applied if its function fails to get a second lock', as
 
   await expect(cluster.settle(used)).rejects.toMatchObject({ code: 'TIMEOUT', outcome: 'unknown' });
 });
+
+it.each(['use', 'singleFlight', 'oncePerTick'] as const)(
+  '%s does not say applied if its work gives up a second lock just as that is granted',
+  async (call) => {
+    const cluster = await start({ networkDelay: 1 });
+    const locks = cluster.client();
+    let outcomeOfStep: unknown;
+    const work = async (): Promise<void> => {
+      const stop = new AbortController();
+      void cluster.advance(1).then(() => stop.abort());
+      await locks.acquireLock('ledger', { signal: stop.signal }).catch((error: { readonly outcome: unknown }) => {
+        outcomeOfStep = error.outcome;
+        throw error;
+      });
+    };
+    const calls: Record<typeof call, () => Promise<unknown>> = {
+      use: () => locks.createLock('stock').use(work),
+      singleFlight: () => locks.singleFlight('stock', work),
+      oncePerTick: () => locks.oncePerTick('stock', Date.UTC(2030, 0), work, { at: 'end' }),
+    };
+
+    await expect(cluster.settle(calls[call]())).rejects.toMatchObject({ code: 'CANCELLED', outcome: 'unknown' });
+    expect(outcomeOfStep).toBe('applied');
+  },
+);
