@@ -379,8 +379,6 @@ export class SemaphoreLimitError extends LockError {
   readonly wanted: number;
   /** The current limit. */
   readonly actual: number;
-  /** @internal The semaphore that has this limit in the cluster. Undefined if partitions use its name. */
-  declare readonly semaphore?: string;
 
   constructor(message: string, init: LockErrorInit & { readonly wanted: number; readonly actual: number }) {
     super(message, init);

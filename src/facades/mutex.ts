@@ -137,6 +137,7 @@ export class Mutex {
     if (held === undefined) return Promise.resolve();
     // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
     if (held.isHeld || !held.signal.aborted) return held.release(options);
+    for (const hold of held.holds) hold.release(() => undefined);
     const text = 'a mutex was lost before its release';
     report(silentLogger, { logLevel: 'error', text, err: held.signal.reason, about: { lock: this.name } });
     return Promise.resolve();

@@ -6,7 +6,7 @@ export { answerMs } from './holds/grant-request.ts';
 export type { Hold, HoldListener } from './holds/hold.ts';
 export type { AcquireRequest } from './requests/acquire-request.ts';
 export { afterEffect } from './requests/after-effect.ts';
-export { errorForAnswer } from './requests/answer-errors.ts';
+export { errorForAnswer, semaphoreBehind } from './requests/answer-errors.ts';
 export {
   type ImmediateOutcome,
   type OperatorRequestBody,
@@ -23,5 +23,6 @@ export type {
 } from './requests/reply-handler.ts';
 export type { SessionLimits } from './requests/session-limits.ts';
 export { escapeControls } from './requests/termination-cause.ts';
+export type { KeptPlace } from './sending/send-queue.ts';
 export { heartbeatIntervalOf, marginOf, maxHoldMargin } from './session-liveness.ts';
 export { SessionPool, type SessionPoolOptions } from './session-pool.ts';

@@ -15,20 +15,21 @@ import { LeftoverWarning } from './acquire/leftover-warning.ts';
 import { WaitSurveys } from './acquire/wait-survey.ts';
 import { Countdowns } from './countdown.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
-import type { Grant } from './holds/grant.ts';
 import type { HoldView } from './holds/hold-view.ts';
 import { canRaiseTtl } from './losses/diagnosis.ts';
 import { LossLog } from './losses/loss-log.ts';
 import { OutageWatch } from './outage-watch.ts';
+import { OwnerHolds } from './owner-holds.ts';
 import { PendingReleases } from './pending-releases.ts';
-import { namesOf, reentryOf } from './requests/acquire-request.ts';
+import { namesOf } from './requests/acquire-request.ts';
 import { afterDeliveries } from './requests/after-deliveries.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
 import type { PendingCall, TerminationCause } from './requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from './requests/request-session.ts';
 import { defaultSessionLimits, type SessionLimits } from './requests/session-limits.ts';
+import { endedBy, enteredBy, requiredSession } from './required-session.ts';
 import { openCallsMax, RequestLimits } from './sending/request-limits.ts';
-import { SendQueue } from './sending/send-queue.ts';
+import { type KeptPlace, SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
 import { marginOf } from './session-liveness.ts';
 import { SessionTurnover } from './session-turnover.ts';
@@ -103,6 +104,7 @@ export class SessionPool implements OutageSource {
     const changes = new StateChanges(clock);
     if (gateway.inbox !== undefined) gateway.inbox.changes = changes;
     const releases = new PendingReleases(clock, ttlMs);
+    const owners = new OwnerHolds(logger);
     this.metrics = metrics;
     this.#turnover = new SessionTurnover({ clock, gateway, limits });
     this.#losses = new LossLog({ clock, changes, logger, label });
@@ -124,15 +126,15 @@ export class SessionPool implements OutageSource {
       changes,
       releases,
       sends,
+      owners,
       unreported: new UnreportedLosses(),
       losses: this.#losses,
       outage: () => this.outage,
       stoppedBy,
     };
     const again: AcquisitionDeps['again'] = (acquisition, clusterId) => this.#restart(acquisition, clusterId);
-    const isHolder = (owner: string): boolean => [...this.#known].some(({ grants }) => grants.isAnyHeldBy(owner));
-    const enteredBy = (body: RequestBody): Grant | undefined => this.#enteredBy(body);
-    this.#acquiring = { clock, gateway, changes, metrics, sends, surveys, isHolder, enteredBy, again };
+    const entered: AcquisitionDeps['enteredBy'] = (body) => enteredBy(this.#known, body);
+    this.#acquiring = { clock, gateway, changes, metrics, sends, surveys, owners, enteredBy: entered, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
       clock,
@@ -189,6 +191,11 @@ export class SessionPool implements OutageSource {
 
   get countdowns(): Countdowns {
     return this.#deps.countdowns;
+  }
+
+  /** Whether a grace period refuses further locks to work with this owner. */
+  refuses(owner: string | undefined): boolean {
+    return this.#isRetiring && !this.#deps.owners.isHolder(owner);
   }
 
   /** See `Gateway`. */
@@ -292,6 +299,11 @@ export class SessionPool implements OutageSource {
     return request;
   }
 
+  /** See `SendQueue.keepPlace`. */
+  keepPlace(body: RequestBody): KeptPlace {
+    return this.#sends.keepPlace(body);
+  }
+
   /** Logs a loss that a layer above has decided. */
   logLoss(name: string, cause: TerminationCause): void {
     this.#losses.add(name, cause);
@@ -328,17 +340,6 @@ export class SessionPool implements OutageSource {
     });
   }
 
-  /** A reentrant acquire must use the session that has the owner's hold, even if new requests use another one. */
-  #enteredBy(body: RequestBody): Grant | undefined {
-    const reentry = reentryOf(body);
-    if (reentry === undefined) return undefined;
-    for (const { isOpen, grants } of this.#known) {
-      const grant = isOpen ? grants.heldBy(reentry.owner, reentry.name) : undefined;
-      if (grant !== undefined) return grant;
-    }
-    return undefined;
-  }
-
   /** The requests of a lapsed session go back to the front of the queue, the newest first, so that they keep their order. */
   #restart(acquisition: Acquisition, clusterId: string | undefined): void {
     this.#askedIn.set(acquisition, clusterId);
@@ -368,20 +369,7 @@ export class SessionPool implements OutageSource {
   }
 
   #sessionFor(body: RequestBody): RequestSession | undefined {
-    return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#endedBy(body) ?? this.#usable();
-  }
-
-  /** The cluster refuses to end a session of the caller only if the request comes from that very session. */
-  #endedBy(body: RequestBody): Session | undefined {
-    if (body.kind !== 'end-session') return undefined;
-    return [...this.#known].find(({ id, isOpen }) => isOpen && id === body.target);
-  }
-
-  /** A reentrant acquire follows an open request that may give its owner the lock. In another session, it would wait for that owner. */
-  #entering(body: RequestBody): Session | undefined {
-    const reentry = reentryOf(body);
-    if (reentry === undefined) return undefined;
-    return [...this.#known].find((each) => this.#isFit(each) && each.ownerRequests.has(reentry.owner, reentry.name));
+    return requiredSession(this.#known, body, this.#isFit) ?? this.#usable();
   }
 
   /** Returns the session if it is open. Without one, it opens one. */
@@ -443,7 +431,7 @@ export class SessionPool implements OutageSource {
    * Those requests are withdrawn before. The newest goes first, because a withdrawal can let in those behind it.
    */
   #sendLast(open: readonly Session[]): void {
-    this.#sends.flush(({ body }) => this.#endedBy(body) ?? open.at(-1));
+    this.#sends.flush(({ body }) => endedBy(this.#known, body) ?? open.at(-1));
     const sticky = open.length > 1 ? open.flatMap(({ stickyRequests }) => stickyRequests) : [];
     for (const each of sticky.sort((one, other) => other.number - one.number)) each.leaveQueue();
   }
@@ -469,9 +457,8 @@ export class SessionPool implements OutageSource {
   }
 
   /** Whether the session can take further requests. */
-  #isFit(session: Session): boolean {
-    return session.isOpen && this.#turnover.hasRoom(session.requests) && !session.wasSuspendedTooLong;
-  }
+  readonly #isFit = (session: Session): boolean =>
+    session.isOpen && this.#turnover.hasRoom(session.requests) && !session.wasSuspendedTooLong;
 
   /** If a wait pins many answers below level 7, new requests move to another session. No call waits for its opening, or fails with it. */
   #prepareSuccessor(current: Session): void {

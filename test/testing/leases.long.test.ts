@@ -107,12 +107,15 @@ it('a call that was sent and given up is unknown, and its lease is not released'
   expect((await cluster.settle(other.list())).locks.map(({ name }) => name)).toEqual(['aborted', 'late', 'x']);
 });
 
-it('a release that an extension overtakes asks again, and ends both terms', async () => {
-  const { cluster, lease, term } = await leased();
+it('a release also ends the lease if another process extends it meanwhile', async () => {
+  const { cluster, other, lease, term } = await leased();
+  const twin = other.createLease('x', 'order');
+  await cluster.settle(twin.extend({ ttl }));
 
-  const [wasHeld, extended] = await cluster.settle(Promise.all([lease.release(), lease.extend({ ttl })]));
+  const [wasHeld, extended] = await cluster.settle(Promise.all([lease.release(), twin.extend({ ttl })]));
 
-  expect([wasHeld, term.remaining(), extended?.remaining()]).toEqual([true, 0, 0]);
+  expect([wasHeld, term.remaining(), extended?.fencingToken]).toEqual([true, 0, term.fencingToken]);
+  expect(await cluster.settle(other.verify(term))).toBe(false);
 });
 
 it('a lease checks its arguments, and accepts the largest ttl', async () => {
@@ -287,11 +290,13 @@ it('a test can make a lease get lost', async () => {
 it('a release that keeps losing against extensions says so', async () => {
   const cluster = await start({ time: 'virtual', networkDelay: 10 });
   const lease = cluster.client().createLease('x', 'order');
+  const twin = cluster.client('other').createLease('x', 'order');
   await cluster.settle(lease.tryAcquire({ ttl }));
+  await cluster.settle(twin.extend({ ttl }));
 
   const released = lease.release({ timeout: 500 }).catch((error) => error);
   for (let ms = 0; ms < 600; ms += 10) {
-    void codeOf(lease.extend({ ttl }));
+    void codeOf(twin.extend({ ttl }));
     await cluster.advance(10);
   }
 

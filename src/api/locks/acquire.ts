@@ -28,6 +28,7 @@ import {
   type Hold,
   maxHoldMargin,
   type NotGranted,
+  type PendingCall,
   type SessionPool,
   type WaitReport,
 } from '../../session/index.ts';
@@ -82,6 +83,7 @@ export interface AcquireTarget<H> {
   readonly handleOf: (hold: Hold, others: readonly Hold[]) => H;
   /** See `AcquireParams`. */
   readonly withdrawMs?: number | undefined;
+  readonly continuesWork?: AcquireParams['continuesWork'];
 }
 
 /** Acquires and waits as the options say. Wrong options throw synchronously. */
@@ -140,7 +142,7 @@ interface WaitPolicy {
 /** Every acquire runs this, so it copies nothing, and its objects always have the same properties. */
 function acquire<H>(
   { pool, logger, now, scope }: LockContext,
-  { name, parts, followed, shown, handleOf, withdrawMs }: AcquireTarget<H>,
+  { name, parts, followed, shown, handleOf, withdrawMs, continuesWork }: AcquireTarget<H>,
   { asked, waits, limitMs }: WaitPolicy,
 ): Promise<H | null> {
   const { signal, owner = scope.owner, reentrant, localHandOff, hold, guard, onQueued: listener } = asked;
@@ -157,7 +159,7 @@ function acquire<H>(
     ? { kind: 'acquire', name, mode: 'X', waits }
     : { kind: 'acquire-all', parts: parts ?? exclusive(name), waits, owner, reenters: reentrant, options };
   const isPatient = !asked.timeout && signal === undefined;
-  const params: AcquireParams = { request, guard, onQueued, limitMs, withdrawMs, isPatient };
+  const params: AcquireParams = { request, guard, onQueued, limitMs, withdrawMs, isPatient, continuesWork };
   // The cluster must answer for each of these itself: it compares owners, checks guards and counts the queue.
   const isOwn = owner !== undefined || guard !== undefined || hold?.queueLengthMax !== undefined;
   const subject = { shown, signal, now, pool, handleOf, followed, isShared: localHandOff && waits && !isOwn };
@@ -184,6 +186,18 @@ const grant = <H>(
           : acquireFollowing(subject, params, done, startedAt),
     ({ hold, others }) => subject.handleOf(hold, others),
   );
+
+/** Starts a steal or a take-over. Its request names no owner, so only this process knows that of the surrounding `withOwner`. */
+export function takeHold(
+  { pool, scope: { owner } }: LockContext,
+  params: AcquireParams,
+  done: (outcome: AcquireOutcome) => void,
+): PendingCall {
+  return pool.acquire({ ...params, continuesWork: () => !pool.refuses(owner) }, (outcome) => {
+    if (outcome.kind === 'granted') outcome.hold.workFor(owner);
+    done(outcome);
+  });
+}
 
 /** Throws a RangeError if this `maxHold` is too short for the session TTL. */
 export function checkHoldMs(ms: number, ttlMs: number): void {

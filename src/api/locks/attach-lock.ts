@@ -3,7 +3,7 @@ import { checkToken } from '../../fencing/token.ts';
 import { rethrow } from '../../platform/index.ts';
 import type { AcquireOutcome } from '../../session/index.ts';
 import { checkKeys, checkName } from '../arguments.ts';
-import { awaitGrant, type LockContext } from './acquire.ts';
+import { awaitGrant, type LockContext, takeHold } from './acquire.ts';
 import { type AcquireOptions, checkAcquireOptions, checkSecret } from './acquire-options.ts';
 import { handleOf, type PartHandle } from './composite.ts';
 import type { HoldTicket } from './handle.ts';
@@ -25,7 +25,7 @@ export async function attachHold(
   const params = { request, limitMs: timeout || pool.ttlMs };
   const handle = await awaitGrant(
     { shown, signal, now, pool, ends: attachOutcomeText },
-    (done: (outcome: AcquireOutcome) => void) => pool.acquire(params, done),
+    (done: (outcome: AcquireOutcome) => void) => takeHold(context, params, done),
     ({ hold }) => handleOf(hold, context),
   ).catch(rethrow);
   if (handle !== null) return handle;

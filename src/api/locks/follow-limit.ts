@@ -1,5 +1,12 @@
 import { SemaphoreLimitError } from '../../errors.ts';
-import type { AbandonReason, AcquireOutcome, AcquireParams, AcquireRequest, SessionPool } from '../../session/index.ts';
+import {
+  type AbandonReason,
+  type AcquireOutcome,
+  type AcquireParams,
+  type AcquireRequest,
+  type SessionPool,
+  semaphoreBehind,
+} from '../../session/index.ts';
 
 interface Following {
   readonly pool: SessionPool;
@@ -54,7 +61,8 @@ function withActualLimit(
   followed: readonly string[],
 ): AcquireRequest | SemaphoreLimitError | undefined {
   if (!(error instanceof SemaphoreLimitError) || request.kind !== 'acquire-all') return undefined;
-  const { semaphore, wanted, actual } = error;
+  const { wanted, actual } = error;
+  const semaphore = semaphoreBehind(error);
   const refused = request.parts.find(({ name }) => name === semaphore);
   if (refused === undefined || !followed.includes(refused.name)) return undefined;
   if (refused.permits > actual) {

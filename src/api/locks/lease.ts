@@ -8,7 +8,7 @@ import {
 } from '../../commands/index.ts';
 import { LockError, wrongType } from '../../errors.ts';
 import { type Clock, waitAtMost, whenAborted } from '../../platform/index.ts';
-import { errorForAnswer, outdated, type SessionPool } from '../../session/index.ts';
+import { errorForAnswer, type KeptPlace, outdated, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
 import { checkTimeout } from './acquire-options.ts';
 import { answerTo } from './immediate-request.ts';
@@ -51,6 +51,8 @@ interface Call {
   readonly timeoutMs: number;
   /** The cluster of its latest request. The process may use another one by the time it reads the answer. */
   sentTo?: string | undefined;
+  /** Keeps later calls about the lock behind this one, while it has further requests to send. */
+  place?: KeptPlace | undefined;
 }
 
 /** What the terms of one token share. */
@@ -137,11 +139,28 @@ export class DistributedLease {
    */
   async release(options: LeaseCallOptions = {}): Promise<boolean> {
     checkKeys(options, ['timeout', 'signal'], 'the release of a lease');
-    return await this.#deps.delayClose(this.#release(this.#callOf('release', options)));
+    const call = this.#callOf('release', options);
+    return await this.#deps.delayClose(this.#inOrder(call, () => this.#release(call)));
+  }
+
+  /** Runs a call that cannot send its last request at once. */
+  async #inOrder<T>(call: Call, run: () => Promise<T>): Promise<T> {
+    const place = this.#deps.pool.keepPlace(this.#question);
+    call.place = place;
+    try {
+      return await run();
+    } finally {
+      place.free();
+    }
+  }
+
+  /** Asks for the token, and changes nothing. */
+  get #question(): RequestBody {
+    return { kind: 'extend-lease', name: this.name, id: this.#id, ttlMs: 0 };
   }
 
   async #release(call: Call): Promise<boolean> {
-    let answer = await this.#ask({ kind: 'extend-lease', name: this.name, id: this.#id, ttlMs: 0 }, call);
+    let answer = await this.#ask(this.#question, call);
     // An extension can come in between. Only a call that still waits asks again.
     for (let overtaken = 0; answer.kind === 'leased'; overtaken += 1) {
       const remark = `, which ${overtaken} extensions have overtaken (stop extending it, and release it again),`;
@@ -168,13 +187,16 @@ export class DistributedLease {
    * Spares a release the raise of the level. The level that this process knows can be out of date, so the cluster is asked.
    * If that read fails, as without the permission for it, the usual requests follow and report their own errors.
    */
-  async #isUnleased({ signal, deadline }: Call): Promise<boolean> {
+  async #isUnleased({ signal, deadline, place }: Call): Promise<boolean> {
     if (signal?.aborted === true) return false;
-    const { clock, inspect } = this.#deps;
+    const { clock, inspect, levels } = this.#deps;
     const read = new AbortController();
     const timer = clock.after(deadline - clock.now(), () => read.abort());
     const forget = signal && whenAborted(signal, () => read.abort());
-    const lock = await inspect(read.signal).catch(() => undefined);
+    // An earlier call may be about to take the lease.
+    await Promise.race([place?.turn, new Promise((resolve) => whenAborted(read.signal, () => resolve(undefined)))]);
+    const isNeeded = !read.signal.aborted && !levels.has(leasesLevel);
+    const lock = isNeeded ? await inspect(read.signal).catch(() => undefined) : undefined;
     timer.cancel();
     forget?.();
     return lock?.holders.every(({ lease }) => lease !== true) === true;
@@ -189,7 +211,8 @@ export class DistributedLease {
   async #secure(kind: 'take-lease' | 'extend-lease', ttlMs: number, call: Call): Promise<LeaseTerm | null> {
     const { name } = this;
     const remainingMs = this.#deps.pool.countdowns.start(ttlMs);
-    const answer = await this.#ask({ kind, name, id: this.#id, ttlMs }, call);
+    const ask = (): Promise<Answer> => this.#ask({ kind, name, id: this.#id, ttlMs }, call);
+    const answer = await (this.#deps.levels.has(leasesLevel) ? ask() : this.#inOrder(call, ask));
     if (answer.kind !== 'leased') return null;
     const { token, extensions } = answer;
     const tenure = this.#tenureOf(token, call);
@@ -237,7 +260,7 @@ export class DistributedLease {
   /** A request can wait in this process while its fleet is founded again, at a lower level. It then begins anew. */
   async #ask(body: RequestBody, call: Call): Promise<Answer> {
     const { pool, levels } = this.#deps;
-    const { method, what, signal, timeoutMs } = call;
+    const { method, what, signal, timeoutMs, place } = call;
     const { clusterId } = pool;
     if (!levels.has(leasesLevel)) {
       if (method === 'release' && (await this.#isUnleased(call))) return answers.notHeld;
@@ -246,9 +269,18 @@ export class DistributedLease {
     const isOutdated = (): boolean => {
       // This is the moment at which the request leaves.
       call.sentTo = pool.clusterId;
-      return call.sentTo !== clusterId && !levels.has(leasesLevel);
+      if (call.sentTo !== clusterId && !levels.has(leasesLevel)) return true;
+      if (method !== 'release') place?.free();
+      return false;
     };
-    const request = { body, undone: `${what} was not confirmed`, limitMs: this.#leftMs(call), timeoutMs, isOutdated };
+    const request = {
+      body,
+      undone: `${what} was not confirmed`,
+      limitMs: this.#leftMs(call),
+      timeoutMs,
+      place,
+      isOutdated,
+    };
     const answer = await answerTo(pool, request, { signal, what });
     if (answer === outdated) return await this.#ask(body, call);
     const { kind } = answer;

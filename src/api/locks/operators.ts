@@ -9,7 +9,7 @@ import {
   type SessionPool,
 } from '../../session/index.ts';
 import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
-import { type AcquireTarget, awaitGrant, type LockContext } from './acquire.ts';
+import { type AcquireTarget, awaitGrant, type LockContext, takeHold } from './acquire.ts';
 import type { LockHandle } from './handle.ts';
 import { answerTo } from './immediate-request.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
@@ -147,7 +147,7 @@ export async function stealHold<H>(
   const params = { request, limitMs: pool.ttlMs };
   const handle = await awaitGrant(
     { shown, signal: checkSignal(options.signal), now, pool },
-    (done: (outcome: AcquireOutcome) => void) => pool.acquire(params, done),
+    (done: (outcome: AcquireOutcome) => void) => takeHold(context, params, done),
     ({ hold, others }) => handleOf(hold, others),
   ).catch(rethrow);
   if (handle !== null) return handle;

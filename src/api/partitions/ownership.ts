@@ -65,7 +65,7 @@ export class Ownership {
   }
 
   /** `own` of an earlier ownership can outlast its loss. This call waits until it has ended, or is overdue. */
-  run(index: number, own: Own): void {
+  run(index: number, own: Own, owner: string | undefined): void {
     const hold = this.#hold;
     const { working, clock } = this.#context;
     const { name, token: fencingToken } = hold;
@@ -91,6 +91,7 @@ export class Ownership {
       while (!hold.isHeld && !hold.isGone && this.#state === 'waiting') await sleep(clock, doubtCheckMs);
       if (hold.isGone || this.#state === 'over') return;
       this.#state = 'working';
+      hold.workFor(owner);
       const abandoned = new Promise<void>((resolve) => {
         this.#abandon = resolve;
       });

@@ -5,6 +5,7 @@ import { bindContext, outsideCallers, rethrow, whenAborted } from '../../platfor
 import { errorForAnswer } from '../../session/index.ts';
 import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
 import { CampaignLoop, mayPass } from '../election/index.ts';
+import type { LockContext } from '../locks/index.ts';
 import type { ListOptions, LockList } from '../queries/index.ts';
 import type { Own, Partition } from './ownership.ts';
 import { Retries, retryDelayMs } from './retries.ts';
@@ -36,7 +37,7 @@ export interface PartitionOwner {
 }
 
 /** The components that partitions use. */
-export interface PartitionsContext extends WorkerContext {
+export interface PartitionsContext extends WorkerContext, Pick<LockContext, 'scope'> {
   readonly list: (options: ListOptions) => Promise<LockList>;
 }
 
@@ -93,7 +94,8 @@ export class Partitions {
     if (typeof options.own !== 'function') throw wrongType('own must be a function');
     const [own, signal] = [bindContext(options.own), checkSignal(options.signal)];
     if (signal?.aborted === true) return Promise.resolve();
-    return outsideCallers(() => this.#run(own, signal)).catch(rethrow);
+    const { owner } = this.#context.scope;
+    return outsideCallers(() => this.#run(own, owner, signal)).catch(rethrow);
   }
 
   /**
@@ -139,12 +141,12 @@ export class Partitions {
     });
   }
 
-  #run(own: Own, signal: AbortSignal | undefined): Promise<void> {
+  #run(own: Own, owner: string | undefined, signal: AbortSignal | undefined): Promise<void> {
     const { name, count } = this;
     const context = this.#context;
     const parts = [membershipOf(name, count)];
     const request = { kind: 'acquire-all', parts, waits: true, owner: undefined, reenters: false } as const;
-    const task = { count, own, retries: new Retries() };
+    const task = { count, own, owner, retries: new Retries() };
     let worker: Worker | undefined;
     return new Promise((resolve, reject) => {
       const loop = new CampaignLoop({ request, again: true, retryDelayMs }, context, {

@@ -11,6 +11,8 @@ import { type Retries, retryDelayMs } from './retries.ts';
 export interface WorkerTask {
   readonly count: number;
   readonly own: Own;
+  /** That of the `withOwner` around the run, which `own` inherits. */
+  readonly owner: string | undefined;
   readonly retries: Retries;
 }
 
@@ -120,7 +122,7 @@ export class Slot {
       changed();
       ended();
     });
-    this.#ownership.run(this.index, task.own);
+    this.#ownership.run(this.index, task.own, task.owner);
     changed();
   }
 

@@ -19,6 +19,8 @@ export interface Call {
   readonly work: (handle: LockHandle) => Promise<unknown>;
   /** Runs a function in the async context of the call. */
   readonly inContext: <T>(run: () => T) => T;
+  /** That of the surrounding `withOwner`. */
+  readonly owner: string | undefined;
   readonly keepMs: number;
   readonly holdMsMax: number | undefined;
   readonly sharesErrors: boolean;

@@ -98,7 +98,7 @@ export class Flight {
       });
     let polling = poll();
     const forget = [
-      pool.whenRetiring(() => this.#reject(this.#waiting, new ShuttingDownError('this node or client is closing'))),
+      pool.whenRetiring(() => this.#refuseNewWork(this.#waiting)),
       // The read is refused with the reason.
       pool.whenStopped(() => {
         this.#isStopped = true;
@@ -152,7 +152,8 @@ export class Flight {
   /** In the context of the first caller, so that the span of the acquire belongs to its trace. */
   #acquire({ inContext, holdMsMax }: Call, attempt: Attempt): Promise<LockHandle> {
     const context = this.#context;
-    const target = { ...exclusiveTarget(this.#key, context), withdrawMs: cleanUpMs };
+    const continuesWork = (): boolean => [...this.#waiting].some(({ call }) => !context.pool.refuses(call.owner));
+    const target = { ...exclusiveTarget(this.#key, context), withdrawMs: cleanUpMs, continuesWork };
     const { signal } = attempt.stop;
     const onQueued = (): void => {
       if (attempt.stage === 'asking' && !signal.aborted) this.#becomeBusy();
@@ -165,6 +166,7 @@ export class Flight {
     attempt.stage = 'working';
     this.#waiting.delete(runner);
     runner.endWait();
+    for (const hold of handle.holds) hold.workFor(runner.call.owner);
     this.#becomeBusy();
     const lost = new Promise<Ending>((resolve) => handle.once('lost', (loss) => resolve({ error: afterEffect(loss) })));
     const ran = this.#run(runner.call, handle, attempt).then((ending) => {
@@ -257,7 +259,16 @@ export class Flight {
       const served = callers.filter((caller) => result.isKept || result.token > (caller.seen ?? 0));
       this.#resolve(served, result.value);
     }
+    // A call that comes during a grace period can still share a result that exists, or that work of this process is computing.
+    const stage = this.#attempt?.stage;
+    if (stage !== 'working' && stage !== 'ending') this.#refuseNewWork(callers);
     if (this.#isBusy) this.#becomeBusy();
+  }
+
+  /** During a grace period, only callers whose owners hold a lock may wait for the key. */
+  #refuseNewWork(callers: Iterable<Caller>): void {
+    const refused = [...callers].filter(({ call }) => this.#context.pool.refuses(call.owner));
+    if (refused.length > 0) this.#reject(refused, new ShuttingDownError('this node or client is closing'));
   }
 
   /** Reads beside the current attempt. After an error that may pass, the next poll does so again. */

@@ -70,7 +70,13 @@ export class Flights {
     const { signal } = checked;
     if (signal?.aborted === true) throw cancelledError({ signal, what: 'singleFlight', outcome: 'not-applied' });
     const inContext = bindContext(<R>(run: () => R): R => run());
-    const call: Call = { ...checked, inContext, work: (handle) => inContext(() => this.#selfWaits.run(handle, work)) };
+    const { owner } = this.#deps.scope;
+    const call: Call = {
+      ...checked,
+      owner,
+      inContext,
+      work: (handle) => inContext(() => this.#selfWaits.run(handle, work)),
+    };
     const endCall = this.#selfWaits.begin(key);
     // A flight outlives its first caller, so it must not keep the context of that one.
     const ending = await outsideCallers(() => this.#flightOf(key).join(call));
@@ -108,7 +114,7 @@ export class Flights {
   }
 }
 
-function checkOptions(options: SingleFlightOptions, ttlMs: number): Omit<Call, 'work' | 'inContext'> {
+function checkOptions(options: SingleFlightOptions, ttlMs: number): Omit<Call, 'work' | 'inContext' | 'owner'> {
   checkKeys(options, ['keepFor', 'timeout', 'signal', 'maxHold', 'shareErrors'], 'singleFlight');
   const { maxHold, shareErrors: sharesErrors = false } = options;
   const [timeoutMs, signal] = [checkTimeout(options.timeout), checkSignal(options.signal)];

@@ -6,7 +6,7 @@ import { GrantRequest } from '../holds/grant-request.ts';
 import type { Grants, GrantTerms, OpenRequest } from '../holds/grants.ts';
 import type { Hold } from '../holds/hold.ts';
 import { HoldView } from '../holds/hold-view.ts';
-import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf } from '../requests/acquire-request.ts';
+import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf, reentryOf } from '../requests/acquire-request.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
@@ -26,6 +26,8 @@ export interface AcquireParams {
   readonly withdrawMs?: number | undefined;
   /** See `Outgoing`. */
   readonly isPatient?: boolean | undefined;
+  /** For a request without an owner in the cluster: whether it serves work that may go on. It is asked during a grace period. */
+  readonly continuesWork?: (() => boolean) | undefined;
 }
 
 type Granted<H> = { readonly kind: 'granted'; readonly hold: H; readonly others: readonly H[] };
@@ -38,12 +40,10 @@ export interface AcquiringSession extends RequestSession {
   resumeParked(): void;
 }
 
-export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes' | 'sends'> {
+export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes' | 'sends' | 'owners'> {
   readonly surveys: WaitSurveys;
   /** Absent if the request stands for callers that are measured themselves. */
   readonly metrics: LockMetrics | undefined;
-  /** Whether this owner holds a lock in this process. */
-  readonly isHolder: (owner: string) => boolean;
   /** The hold of this process that the request would enter again. */
   readonly enteredBy: (request: AcquireRequest) => Grant | undefined;
   /** The request needs another session. It was sent in this cluster. */
@@ -102,6 +102,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     this.enters = deps.enteredBy(request);
     this.session = this.enters?.session;
     if (this.enters !== undefined) this.enters.entering = (this.enters.entering ?? new Set()).add(this);
+    else this.#warnIfLost();
   }
 
   get names(): readonly string[] {
@@ -116,9 +117,10 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.request.kind === 'acquire-all' && this.request.options?.sticky === true;
   }
 
-  override get continuesWork(): boolean {
+  get continuesWork(): boolean {
     const { request } = this;
-    return request.kind === 'acquire-all' && request.owner !== undefined && this.#deps.isHolder(request.owner);
+    const owner = request.kind === 'acquire-all' ? request.owner : undefined;
+    return this.#params.continuesWork?.() ?? this.#deps.owners.isHolder(owner);
   }
 
   get isPatient(): boolean | undefined {
@@ -280,6 +282,13 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   get #isGuardedByItsHold(): boolean {
     return this.enters !== undefined && this.#params.guard?.token === this.enters.token;
+  }
+
+  /** With the lost hold as its guard, the call is fenced. */
+  #warnIfLost(): void {
+    const reentry = reentryOf(this.request);
+    if (reentry === undefined || this.#params.guard?.name === reentry.name) return;
+    this.#deps.owners.warnIfLost(reentry.name, reentry.owner);
   }
 
   #missedError(hold: Grant): LockError {

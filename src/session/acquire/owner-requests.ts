@@ -1,5 +1,5 @@
 import { ChurnMap } from '../../commands/index.ts';
-import { keyOf } from '../holds/grants.ts';
+import { keyOf } from '../owner-holds.ts';
 import { type AcquireRequest, namesOf } from '../requests/acquire-request.ts';
 
 /** The requests of a session that may give an owner a lock, from their sending until their callers have the result. */

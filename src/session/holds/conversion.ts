@@ -158,6 +158,10 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
     return this.#grant.session;
   }
 
+  get continuesWork(): boolean {
+    return true;
+  }
+
   get isPatient(): boolean {
     return this.deadline === undefined;
   }

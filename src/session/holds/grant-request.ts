@@ -122,9 +122,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   /** Whether it belongs to work that holds a lock, and so may go on during a grace period. */
-  get continuesWork(): boolean {
-    return false;
-  }
+  abstract get continuesWork(): boolean;
 
   /** Whether it is yet to be sent. */
   get isUnsent(): boolean {

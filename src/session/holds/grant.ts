@@ -26,6 +26,8 @@ export interface GrantWatcher {
 /** One holder of a grant: a handle, a reentrant acquire or a local turn. */
 export interface GrantView extends GrantWatcher {
   readonly owner: string | undefined;
+  /** See `Hold.workFor`. */
+  readonly localOwner: string | undefined;
   readonly options: HoldOptions | undefined;
   lose(cause: TerminationCause, by: EndedBy): void;
   jeopardy(): void;

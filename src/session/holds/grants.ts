@@ -1,4 +1,5 @@
 import { ChurnMap, type HoldName, type HoldTerms, type RevokedHold } from '../../commands/index.ts';
+import { keyOf } from '../owner-holds.ts';
 import { type AcquireRequest, partsOf } from '../requests/acquire-request.ts';
 import type { OpenRequests } from '../requests/open-requests.ts';
 import type { RequestSession } from '../requests/request-session.ts';
@@ -28,8 +29,6 @@ export class Grants implements GrantRegistry {
   readonly #remembered: RememberedGrants;
   /** The open requests that can give a hold a limit or a delay, by `keyOf`. */
   readonly #open = new Map<string, Set<OpenRequest>>();
-  /** How many views each owner holds. */
-  readonly #heldByOwner = new ChurnMap<string, number>();
   #held = 0;
 
   constructor(
@@ -59,10 +58,6 @@ export class Grants implements GrantRegistry {
   heldBy(owner: string, name: string): Grant | undefined {
     const grant = this.#enterable.get(name);
     return grant?.owner === owner ? grant : undefined;
-  }
-
-  isAnyHeldBy(owner: string): boolean {
-    return this.#heldByOwner.has(owner);
   }
 
   /** Whether a take-over is open. Only its answer tells the terms of the hold, which its owner may have entered again already. */
@@ -127,13 +122,11 @@ export class Grants implements GrantRegistry {
     this.#requests.room.reserve(answers);
   }
 
-  count(grant: Grant, { owner }: GrantView, change: 1 | -1): void {
+  count(grant: Grant, { owner, localOwner }: GrantView, change: 1 | -1): void {
+    const { owners } = this.#session.deps;
     this.#held += change;
-    if (owner !== undefined) {
-      const held = (this.#heldByOwner.get(owner) ?? 0) + change;
-      if (held === 0) this.#heldByOwner.delete(owner);
-      else this.#heldByOwner.set(owner, held);
-    }
+    owners.count(owner, change);
+    owners.count(localOwner, change);
     if (grant.owner === undefined) return;
     if (change === 1 && grant.cause === undefined) this.#enterable.set(grant.name, grant);
     else if (grant.views.size === 0 && this.#enterable.get(grant.name) === grant) this.#enterable.delete(grant.name);
@@ -158,10 +151,6 @@ export class Grants implements GrantRegistry {
     return grant;
   }
 }
-
-/** A take-over does not know the owner. Names have no control characters. */
-export const keyOf = (name: string, owner: string | undefined): string =>
-  owner === undefined ? name : `${name}\n${owner}`;
 
 const noKeys: readonly string[] = [];
 

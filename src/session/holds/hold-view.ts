@@ -55,6 +55,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   /** When this process learned of the grant, on the monotonic clock. */
   readonly since: number;
   sharing: HoldSharing | undefined;
+  localOwner: string | undefined;
   readonly #deps: SessionDeps;
   readonly #acquiredAt: number;
   #state: State = held;
@@ -63,6 +64,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   #isInJeopardy = false;
   /** Whether the holder has called `release`, also if the hold turned out to be lost. */
   #isLetGo = false;
+  /** Set from a loss until the release, if its owner could have entered the hold again. */
+  #forgetLoss: (() => void) | undefined;
 
   /** Uses a reentry of the grant. Call it only while the session is certainly alive. */
   constructor(grant: Grant, { permits, owner, options }: Omit<GrantTerms, 'mode'>, turn = 1) {
@@ -142,6 +145,12 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     return (cause ?? (isOverdue ? session.explainSilence() : undefined))?.text;
   }
 
+  workFor(owner: string | undefined): void {
+    if (this.isGone) return;
+    this.localOwner = owner;
+    this.#deps.owners.count(owner, 1);
+  }
+
   listen(listener: HoldListener): void {
     this.#listener = listener;
     const { session } = this.grant;
@@ -170,6 +179,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.#isLetGo = true;
     changes.batch(() => {
       this.#check(uptimeEveryMsAtGrant);
+      this.#forgetLoss?.();
+      this.#forgetLoss = undefined;
       const { grant, loss, sharing } = this;
       if (this.isGone) return changes.defer(() => done(loss === undefined ? released : { kind: 'lost', error: loss }));
       const { isSure, checkedAt } = grant.session;
@@ -216,7 +227,11 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
     const error = new LockLostError(escapeControls(`${shownHold(this)} is lost: ${cause.text}${advice}`), details);
     this.#state = { kind: 'lost', error };
-    const { changes, metrics, losses } = this.#deps;
+    const { changes, metrics, losses, owners } = this.#deps;
+    const { owner } = this.grant;
+    // A process that has closed or failed is granted nothing any more.
+    const mayAskAgain = cause.reason !== 'closed' && cause.reason !== 'failed';
+    if (owner !== undefined && mayAskAgain) this.#forgetLoss = owners.noteLoss(this.name, owner);
     const listener = this.#listener;
     metrics.lost(this.mode, this.since, cause.reason);
     changes.defer(() => {

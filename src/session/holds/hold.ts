@@ -54,6 +54,11 @@ export interface Hold {
   afterDeliveries<T>(read: () => T): T;
   /** Why the hold was lost, or else why it is about to be. Undefined while its heartbeats are acknowledged in time. */
   explainLoss(): string | undefined;
+  /**
+   * Counts the hold for this owner too, so that its work gets further locks during a grace period. The cluster is not told, so
+   * it is neither reentered nor part of a deadlock. Call it at most once.
+   */
+  workFor(owner: string | undefined): void;
   /** Sets the listener. There is at most one: the handle. */
   listen(listener: HoldListener): void;
   /** Starts to report `contended`. If a request waits already, that is reported soon. */

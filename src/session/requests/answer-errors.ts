@@ -67,6 +67,12 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
   }
 };
 
+/** The semaphore whose limit in the cluster has caused this error. Undefined if partitions use its name. */
+export const semaphoreBehind = (error: SemaphoreLimitError): string | undefined => semaphores.get(error);
+
+/** Not a field of the error, because programs add their own fields to errors. */
+const semaphores = new WeakMap<SemaphoreLimitError, string>();
+
 const noRoomText =
   'the limit of answers per session is reached. Releases still work. The cluster keeps the answers to all calls after an ' +
   'unanswered one, so make fewer calls at once. Below feature level 7, it also keeps all after a call that waits for a lock: ' +
@@ -101,7 +107,8 @@ const limitErrorOf = (
   }
   const text = `semaphore ${JSON.stringify(name)} has ${limit} permits in all, and not ${wanted}`;
   const error = new SemaphoreLimitError(`${text}; see changeSemaphoreLimit`, { wanted, actual: limit });
-  return Object.defineProperty(error, 'semaphore', { value: name });
+  semaphores.set(error, name);
+  return error;
 };
 
 const deadlockText = (cycle: readonly CycleStep[]): string => {

@@ -2,7 +2,7 @@ import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.
 import type { LockError, LockOutcome } from '../../errors.ts';
 import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
 import { type Timer, withoutStack } from '../../platform/index.ts';
-import type { Sendable } from '../sending/send-queue.ts';
+import type { KeptPlace, Sendable } from '../sending/send-queue.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
 import type { RequestSession, SessionDeps } from './request-session.ts';
 
@@ -17,6 +17,7 @@ export interface ImmediateRequestParams {
   readonly timeoutMs?: number | undefined;
   /** See `Outgoing`. */
   readonly isPatient?: boolean | undefined;
+  readonly place?: KeptPlace | undefined;
   /** Is asked when the request is about to leave this process. If it is true, the request gets `outdated` instead. */
   readonly isOutdated?: (() => boolean) | undefined;
 }
@@ -49,6 +50,7 @@ export class ImmediateRequest implements ReplyHandler {
   readonly body: RequestBody;
   readonly deadline: number;
   readonly isPatient: boolean | undefined;
+  readonly place: KeptPlace | undefined;
   inFlight: Sendable['inFlight'];
   readonly #deps: SessionDeps;
   readonly #timer: Timer;
@@ -58,13 +60,14 @@ export class ImmediateRequest implements ReplyHandler {
 
   /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
-    { body, undone, limitMs, timeoutMs, isPatient, isOutdated }: ImmediateRequestParams,
+    { body, undone, limitMs, timeoutMs, isPatient, place, isOutdated }: ImmediateRequestParams,
     deps: SessionDeps,
     done: (outcome: ImmediateOutcome) => void,
   ) {
     const waitMs = limitMs ?? deps.ttlMs;
     this.body = body;
     this.isPatient = isPatient;
+    this.place = place;
     this.deadline = deps.clock.now() + waitMs;
     this.#deps = deps;
     this.#isOutdated = isOutdated;

@@ -48,6 +48,7 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
 
   /** Whether a request waits that this new one must not overtake. */
   isAnyAhead(request: OrderedRequest): boolean {
+    if (this.#queues.size === 0) return false;
     return (keysFollowedByHolder(request.body) ?? keysOf(request)).some((key) => this.#queues.has(key));
   }
 

@@ -1,4 +1,4 @@
-import { ChurnMap, type Linked, LinkedQueue } from '../../commands/index.ts';
+import { ChurnMap, type Linked, LinkedQueue, type RequestBody } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
@@ -33,10 +33,27 @@ export interface Outgoing<Session> extends Sendable, OrderedRequest {
   readonly isPatient?: boolean | undefined;
   /** It begins new work, which a process refuses during its grace period. */
   readonly beginsWork?: boolean;
+  /** The place that its call has kept. It leaves from there, instead of from the end. */
+  readonly place?: KeptPlace | undefined;
   /** Sends it. If its own session has ended, that fails it instead. */
   begin(session: Session): void;
   /** Fails a request without a session of its own. The outcome is unknown if it was sent in a session that has lapsed. */
   refuse?(errorOf: ErrorOf): void;
+}
+
+/** The place of a call in the order of requests. See `SendQueue.keepPlace`. */
+export interface KeptPlace {
+  /** Resolves when the earlier requests that it must not overtake have left. */
+  readonly turn: Promise<void>;
+  /** Lets later requests go on. Only the first call counts. */
+  free(): void;
+}
+
+/** What an entry has that keeps a place, and is never sent. */
+interface Placeholder<Session> {
+  /** The requests that have had their turn and wait for it, with the classes to which they return. */
+  readonly blocked: Map<Waiting<Session>, PriorityClass<Session>>;
+  readonly reachedFront: () => void;
 }
 
 type ErrorOf = (outcome: LockOutcome) => LockError | RangeError;
@@ -47,6 +64,7 @@ interface Waiting<Session> extends Linked<Waiting<Session>> {
   /** Undefined once it has too little time left to be sent. */
   priorityClass: PriorityClass<Session> | undefined;
   position: Position<Waiting<Session>>;
+  readonly placeholder: Placeholder<Session> | undefined;
 }
 
 /** The requests of one priority, which wait in one queue and share a window. */
@@ -88,6 +106,9 @@ export class SendQueue<Session> {
   readonly #writes: PriorityClass<Session>;
   readonly #work: PriorityClass<Session>;
   readonly #classes: readonly PriorityClass<Session>[];
+  /** Placeholders and the requests that they block. It never has a turn, so they hold up no others. */
+  readonly #blocked: PriorityClass<Session>;
+  readonly #places = new ChurnMap<KeptPlace, Waiting<Session>>();
   /** Clean-up that has nothing ahead of it any more. */
   readonly #freed = new Set<Waiting<Session>>();
   readonly #order = new RequestOrder<Waiting<Session>>();
@@ -108,6 +129,7 @@ export class SendQueue<Session> {
     this.#dependent = emptyClass();
     this.#writes = emptyClass();
     this.#work = emptyClass();
+    this.#blocked = emptyClass();
     this.#classes = [this.#urgent, this.#dependent, this.#writes, this.#work];
     deps.gateway.watchRoute?.(() => {
       this.times.rerouted(deps.clock.now());
@@ -166,9 +188,37 @@ export class SendQueue<Session> {
     this.wake();
   }
 
+  /**
+   * For a call that cannot send all its requests at once. Until the place is freed, later requests wait as they would behind
+   * one with this body.
+   */
+  keepPlace(body: RequestBody): KeptPlace {
+    let reachedFront = (): void => undefined;
+    const turn = new Promise<void>((resolve) => {
+      reachedFront = resolve;
+    });
+    const placeholder: Placeholder<Session> = { blocked: new Map(), reachedFront };
+    const waiting = this.#entryOf({ body, begin: () => undefined }, placeholder);
+    waiting.position = this.#order.add(waiting, waiting.request, 'push');
+    move(waiting, this.#blocked);
+    if (this.#order.firstFor(waiting) === waiting) reachedFront();
+    const free = (): void => {
+      if (!this.#places.delete(place)) return;
+      for (const [each, priorityClass] of [...placeholder.blocked].reverse()) {
+        if (each.priorityClass === this.#blocked) move(each, priorityClass, 'unshift');
+      }
+      this.#leaveClass(waiting);
+      this.wake();
+    };
+    const place = { turn, free };
+    this.#places.set(place, waiting);
+    return place;
+  }
+
   /** Whether a request waits that this one must not overtake. */
-  isAnyAhead(request: OrderedRequest): boolean {
-    return this.#all.size > 0 && this.#order.isAnyAhead(request);
+  isAnyAhead(request: OrderedRequest & Pick<Outgoing<Session>, 'place'>): boolean {
+    const kept = request.place && this.#places.get(request.place);
+    return kept === undefined ? this.#order.isAnyAhead(request) : this.#order.firstFor(kept) !== kept;
   }
 
   /** The request has its first answer from the cluster. */
@@ -282,17 +332,24 @@ export class SendQueue<Session> {
     return priority === 'write' ? this.#writes : this.#urgent;
   }
 
-  #enqueue(request: Outgoing<Session>, how: 'push' | 'unshift'): Waiting<Session> {
-    const [priorityClass, since] = [this.#classOf(request), this.#deps.clock.now()];
-    const waiting: Waiting<Session> = {
+  #entryOf(request: Outgoing<Session>, placeholder?: Placeholder<Session>): Waiting<Session> {
+    return {
       request,
-      since,
-      priorityClass,
+      since: this.#deps.clock.now(),
+      priorityClass: undefined,
       position: noPosition,
+      placeholder,
       ahead: undefined,
       behind: undefined,
     };
-    waiting.position = this.#order.add(waiting, request, how);
+  }
+
+  #enqueue(request: Outgoing<Session>, how: 'push' | 'unshift'): Waiting<Session> {
+    const [priorityClass, waiting] = [this.#classOf(request), this.#entryOf(request)];
+    const kept = request.place && this.#places.get(request.place);
+    waiting.priorityClass = priorityClass;
+    // It follows what its placeholder follows. Later requests wait for that one.
+    waiting.position = kept === undefined ? this.#order.add(waiting, request, how) : { ...kept.position, places: [] };
     waiting.priorityClass =
       priorityClass !== this.#work && this.#order.firstFor(waiting).priorityClass !== priorityClass
         ? this.#dependent
@@ -322,7 +379,12 @@ export class SendQueue<Session> {
     const turn = nextIn(priorityClass, now);
     if (turn === undefined) return false;
     const next = this.#order.firstFor(turn);
-    const { request } = next;
+    const { request, placeholder } = next;
+    if (placeholder !== undefined) {
+      placeholder.blocked.set(turn, priorityClass);
+      move(turn, this.#blocked);
+      return true;
+    }
     const leftMs = (request.deadline ?? Number.POSITIVE_INFINITY) - now;
     const patienceMs = now + leftMs - next.since;
     const displacesNewer =
@@ -344,7 +406,7 @@ export class SendQueue<Session> {
     if (next.priorityClass === undefined || turn.priorityClass === undefined) return true;
     if (session === undefined) return false;
     // A request with many others ahead of it takes turns with the rest of its class.
-    if (priorityClass !== this.#work && next !== turn) moveToEnd(turn, priorityClass);
+    if (priorityClass !== this.#work && next !== turn) move(turn, priorityClass);
     this.#takeOut(next);
     this.#send(request, session, priorityClass, next.since, now);
     return true;
@@ -361,9 +423,10 @@ export class SendQueue<Session> {
     if (waiting.priorityClass === undefined) return;
     leave(waiting);
     for (const next of this.#order.remove(waiting)) {
+      if (next.placeholder !== undefined && this.#order.firstFor(next) === next) next.placeholder.reachedFront();
       if (next.priorityClass !== this.#dependent || this.#order.firstFor(next) !== next) continue;
       if (next.request.isCleanUp === true) this.#freed.add(next);
-      else moveToEnd(next, this.#classOf(next.request));
+      else move(next, this.#classOf(next.request));
     }
   }
 
@@ -405,7 +468,8 @@ export class SendQueue<Session> {
     }
     while (waiting.priorityClass !== undefined) {
       const first = this.#order.firstFor(waiting);
-      const { request } = first;
+      const { request, placeholder } = first;
+      if (placeholder !== undefined) return;
       const own = request.session ?? this.#deps.sessionFor(request) ?? session;
       if (first.priorityClass === undefined || waiting.priorityClass === undefined) continue;
       this.remove(request);
@@ -433,10 +497,10 @@ function leave<S>(waiting: Waiting<S>): void {
   waiting.priorityClass = undefined;
 }
 
-function moveToEnd<S>(waiting: Waiting<S>, priorityClass: PriorityClass<S>): void {
+function move<S>(waiting: Waiting<S>, priorityClass: PriorityClass<S>, how: 'push' | 'unshift' = 'push'): void {
   leave(waiting);
   waiting.priorityClass = priorityClass;
-  priorityClass.waiting.push(waiting);
+  priorityClass.waiting[how](waiting);
 }
 
 const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };

@@ -81,3 +81,12 @@ it('followLimit must be a boolean', async () => {
   // @ts-expect-error
   expect(() => node.createSemaphore('s', 4, { followLimit: 'yes' })).toThrow('followLimit must be true or false');
 });
+
+it('the error for another limit takes a field `semaphore` of the program', async () => {
+  const node = (await start({ nodes: 1 })).node('a');
+  await node.acquireSemaphore('s', 4);
+
+  const named = node.acquireSemaphore('s', 8).catch((error: Error) => Object.assign(error, { semaphore: 'mine' }));
+
+  expect(await named).toMatchObject({ code: 'SEMAPHORE_LIMIT', semaphore: 'mine' });
+});

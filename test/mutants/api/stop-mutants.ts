@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const grace = { tests: ['test/testing/grace-period.long.test.ts'] };
+const pairs = { tests: ['test/testing/grace-pairs.long.test.ts'] };
 const finished = { tests: ['test/testing/finished-work.long.test.ts'] };
 const harmless = { tests: ['test/sim/losses/losses.long.test.ts'] };
 
@@ -25,10 +26,42 @@ export const stopMutants: readonly Mutant[] = [
   {
     id: 'grace-serves-former-holders',
     guard: 'a grace period refuses an owner that holds nothing any more',
-    in: 'Grants',
-    find: 'if (held === 0) this.#heldByOwner',
-    plant: 'if (held < 0) this.#heldByOwner',
+    in: 'OwnerHolds',
+    find: 'if (held === 0) this.#held.',
+    plant: 'if (held < 0) this.#held.',
     killer: grace,
+  },
+  {
+    id: 'grace-forgets-local-owners',
+    guard: 'a steal, a single flight and a partition count for their owner in a grace period',
+    in: 'HoldView',
+    find: 'if (this.isGone) return;\n    this.localOwner',
+    plant: 'if (!this.isGone) return;\n    this.localOwner',
+    killer: pairs,
+  },
+  {
+    id: 'grace-lets-any-caller-join-a-flight',
+    guard: 'in a grace period, only holders wait for the key of a single flight',
+    in: 'Flight',
+    find: 'this.#refuseNewWork(callers);',
+    plant: 'void callers;',
+    killer: pairs,
+  },
+  {
+    id: 'lease-release-gives-up-its-place',
+    guard: 'later calls stay behind both requests of the release of a lease',
+    in: 'DistributedLease',
+    find: "if (method !== 'release') place?.free();",
+    plant: 'place?.free();',
+    killer: { tests: ['test/testing/lease-order.long.test.ts'] },
+  },
+  {
+    id: 'take-overs-use-two-sessions',
+    guard: 'a delayed take-over cannot take the hold from a later one of its process',
+    in: 'takingOver',
+    find: 'each.grants.isTakingOver(body.name)',
+    plant: 'false',
+    killer: { tests: ['test/session/take-overs.test.ts'] },
   },
   {
     id: 'close-confirms-release',

@@ -301,8 +301,8 @@ const owners: readonly Mutant[] = [
     id: 'reenters-elsewhere',
     guard: 'a hold is reentered in the session that has it, even after a session rotation',
     in: 'SessionPool',
-    find: 'return this.#enteredBy(body)?.session ?? this.#entering(body) ?? this.#endedBy(body) ?? this.#usable();',
-    plant: 'return this.#usable() ?? this.#enteredBy(body)?.session;',
+    find: 'return requiredSession(this.#known, body, this.#isFit) ?? this.#usable();',
+    plant: 'return this.#usable() ?? requiredSession(this.#known, body, this.#isFit);',
     killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },
   {

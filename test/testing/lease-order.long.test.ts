@@ -1,0 +1,79 @@
+import { assert, describe, expect, it } from 'vitest';
+import { codeOf, start } from './start.ts';
+
+const ttl = 30_000;
+
+describe.each(['the client that took the lease', 'a new client'])('after an unawaited release in %s', (who) => {
+  async function releasing() {
+    const cluster = await start({ networkDelay: 1 });
+    const taker = cluster.client('taker');
+    const term = await cluster.settle(taker.createLease('cart', 'order-1').tryAcquire({ ttl }));
+    assert(term !== null);
+    const locks = who === 'a new client' ? cluster.client('new') : taker;
+    return { cluster, locks, term, released: locks.createLease('cart', 'order-1').release() };
+  }
+
+  it.each(['order-1', 'order-2'])('the id %s gets the lease, and keeps it', async (id) => {
+    const { cluster, locks, released } = await releasing();
+
+    const [wasHeld, next] = await cluster.settle(
+      Promise.all([released, locks.createLease('cart', id).tryAcquire({ ttl })]),
+    );
+
+    expect(wasHeld).toBe(true);
+    assert(next !== null);
+    expect(await cluster.settle(locks.verify(next))).toBe(true);
+  });
+
+  it('an extension and a second release find no lease', async () => {
+    const { cluster, locks, released } = await releasing();
+    const lease = locks.createLease('cart', 'order-1');
+
+    const results = await cluster.settle(Promise.all([released, lease.extend({ ttl }), lease.release()]));
+
+    expect(results).toEqual([true, null, false]);
+  });
+
+  it('an acquire finds the lock free', async () => {
+    const { cluster, locks } = await releasing();
+
+    expect(await cluster.settle(locks.tryAcquireLock('cart'))).not.toBeNull();
+  });
+
+  it('a write under the guard of the lease is fenced', async () => {
+    const { cluster, locks, term } = await releasing();
+
+    expect(await cluster.settle(codeOf(locks.createRegister('total').set('1', { guard: term })))).toBe('FENCED');
+  });
+
+  it('an acquire of another lock passes the calls that wait for the release', async () => {
+    const { cluster, locks } = await releasing();
+
+    const [behind, other] = await cluster.settle(Promise.all([locks.acquireLock('cart'), locks.acquireLock('other')]));
+
+    expect(other.fencingToken).toBeLessThan(behind.fencingToken);
+  });
+});
+
+it('a release ends the lease of an earlier call that still waits for the feature level', async () => {
+  const cluster = await start({ level: 5, networkDelay: 1 });
+  const locks = cluster.client();
+  const lease = locks.createLease('cart', 'order-1');
+
+  const [term, wasHeld] = await cluster.settle(Promise.all([lease.tryAcquire({ ttl }), lease.release()]));
+
+  expect([term === null, wasHeld]).toEqual([false, true]);
+  expect((await cluster.settle(locks.inspect('cart'))).holders).toEqual([]);
+});
+
+it('a release that is aborted lets the later calls go on', async () => {
+  const cluster = await start({ networkDelay: 1 });
+  const lease = cluster.client().createLease('cart', 'order-1');
+  await cluster.settle(lease.tryAcquire({ ttl }));
+  const stop = new AbortController();
+  const calls = Promise.all([codeOf(lease.release({ signal: stop.signal })), lease.extend({ ttl })]);
+
+  stop.abort();
+
+  expect(await cluster.settle(calls, 100)).toMatchObject(['CANCELLED', { name: 'cart' }]);
+});
