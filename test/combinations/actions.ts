@@ -52,12 +52,14 @@ export function act(world: ScenarioWorld, step: Action): void {
       return callLease(world, process, step);
     case 'attach': {
       const ticket = picked(world.tickets, step.pick);
-      return ticket && attach(world, process, ticket, { timeout: step.timeout });
+      return (
+        ticket && attach(world, process, ticket, { timeout: step.timeout, localOwner: ownerIn(process, step.owner) })
+      );
     }
     case 'force release':
       return forceRelease(world, process, namesOf(step.target)[0]);
     case 'steal':
-      return steal(world, process, namesOf(step.target)[0]);
+      return steal(world, process, namesOf(step.target)[0], ownerIn(process, step.owner));
     case 'request revoke':
       return requestRevoke(world, process, namesOf(step.target)[0]);
     case 'close session':
@@ -95,6 +97,8 @@ function ownOrAny<T extends { readonly process: Process }>(list: readonly T[], p
   return own.length > 0 ? own : list.filter((each) => each.process.canAct);
 }
 
+const ownerIn = ({ name }: Process, owner: string | undefined): string | undefined => owner && `${owner}@${name}`;
+
 const picked = <T>(list: readonly T[], pick: number): T | undefined => list.at(-1 - (pick % list.length));
 
 function convert(
@@ -131,14 +135,15 @@ function convert(
   if (hold.signal.aborted) call.dueIn(slackMs, 'late-loss');
 }
 
-function steal(world: ScenarioWorld, process: Process, name: string): void {
+function steal(world: ScenarioWorld, process: Process, name: string, localOwner: string | undefined): void {
   const { provider } = process;
   if (name === 's') return;
   world.leases.begin({ kind: 'force', name, id: undefined, from: world.now });
   makeCall(world, process, {
     kind: 'steal',
     names: [name],
-    text: `steals ${name}`,
+    terms: localOwner === undefined ? {} : { localOwner },
+    text: `steals ${name}${localOwner === undefined ? '' : ` for ${localOwner}`}`,
     limitMs: world.ttlMs,
     start: () => (name === 'rw' ? provider.stealWriteLock(name, operator) : provider.stealLock(name, operator)),
     resolved: (handle, call) => keep(world, call, handle),

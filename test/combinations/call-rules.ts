@@ -3,6 +3,7 @@ import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts
 import { mayShareErrorOf } from './flights.ts';
 import { mayBeForced } from './hold-rules.ts';
 import { checkSettled } from './leftovers.ts';
+import { partitionLocks } from './partitions.ts';
 import type { Process } from './process.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
 
@@ -37,8 +38,10 @@ export function makeCall<T>(world: ScenarioWorld, process: Process, script: Call
     checkFailure(world, call, failure, world.now >= dueAt - 1e-3);
     script.rejected?.(failure, call);
   };
+  const { localOwner } = call.terms;
+  const start = (): Promise<T> => script.start(call);
   world
-    .inContext(call.name, () => script.start(call))
+    .inContext(call.name, () => (localOwner === undefined ? start() : process.provider.withOwner(localOwner, start)))
     .then(
       (value) => {
         end(undefined);
@@ -63,7 +66,8 @@ export function abortCall(world: ScenarioWorld, call: Call): void {
 
 /** The process of this call is closing. It still serves the owners that hold locks. */
 export function expectRefusal(world: ScenarioWorld, call: Call): void {
-  call.continuesWork ||= mayOwnerHold(world, call);
+  // A worker of partitions is no step of other work.
+  call.continuesWork ||= call.kind !== 'partitions' && mayOwnerHold(world, call);
   if (!call.isRequest || call.hasWorked || call.continuesWork) return;
   // A flight reads first, which a client gives up after 10 s.
   if (call.kind === 'flight') return call.dueIn(10_000 + slackMs, 'late-close');
@@ -72,24 +76,27 @@ export function expectRefusal(world: ScenarioWorld, call: Call): void {
 }
 
 function mayOwnerHold({ holds, calls, probe }: ScenarioWorld, call: Call): boolean {
-  const { process, terms } = call;
-  if (terms.owner === undefined) return false;
-  // A ticket brings its owner along.
-  const isOwn = (other: Call): boolean =>
-    other !== call && other.process === process && (other.terms.owner === terms.owner || other.kind === 'attach');
+  const { process, asksFor: owner } = call;
+  if (owner === undefined) return false;
+  const isOwn = (other: Call): boolean => other !== call && other.holdsFor(process, owner);
   // A grant can be on its way to the caller, and a tick has its lock before its work begins.
-  const isGranted = (name: string): boolean =>
-    probe.views?.inspect(name)?.holders.some(({ owner, label }) => owner === terms.owner && label === process.host) ===
-    true;
-  if (calls.some((other) => isOwn(other) && other.isPending && !other.hasWorked && other.names.some(isGranted)))
-    return true;
+  const isGranted = ({ kind, names, terms }: Call): boolean => {
+    const locks = kind === 'partitions' ? partitionLocks : names;
+    const holders = locks.flatMap((name) => probe.views?.inspect(name)?.holders ?? []);
+    return holders.some((holder) => holder.owner === (terms.owner ?? null) && holder.label === process.host);
+  };
+  if (calls.some((other) => isOwn(other) && other.isPending && !other.hasWorked && isGranted(other))) return true;
   return holds.some((hold) => isOwn(hold.call) && !hold.isReleased && !hold.signal.aborted);
 }
 
-/** Whether the owner of the call has held a lock since before the call, and still does. */
-function isOwnerAtWork({ holds }: ScenarioWorld, { process, terms: { owner }, began }: Call): boolean {
-  const own = holds.filter((hold) => hold.process === process && hold.call.terms.owner === owner);
-  return owner !== undefined && own.some((hold) => hold.isInUse && hold.granted < began);
+/** The calls under whose locks the owner of this call has worked since before it, and still does. */
+export function workOfOwner(
+  { holds, partitions }: ScenarioWorld,
+  { process, asksFor: owner, began }: Call,
+): readonly Call[] {
+  if (owner === undefined) return [];
+  const working = holds.filter((hold) => hold.isInUse && hold.granted < began).map(({ call }) => call);
+  return [...working, ...partitions.owningSince(began)].filter((call) => call.holdsFor(process, owner));
 }
 
 /**
@@ -129,7 +136,7 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   if (outcome === 'not-applied' && call.hasWorked && ['use', 'tick', 'flight'].includes(call.kind)) {
     journal.violate('wrong-outcome', `the work of ${call.name} has run, but its ${code} says not-applied`);
   }
-  if (code === 'SHUTTING_DOWN' && ['acquire', 'try', 'use'].includes(call.kind) && isOwnerAtWork(world, call)) {
+  if (code === 'SHUTTING_DOWN' && call.isRequest && call.kind !== 'partitions' && workOfOwner(world, call).length > 0) {
     journal.violate('work-broken-off', `${call.name} is refused, although its owner holds a lock`);
   }
   if (code === 'DEADLOCK' && call.isRequest && !mayWaitForItself(world, call)) {

@@ -9,8 +9,8 @@ export interface CallPlan {
   readonly kind: Way | Exclude<Action['kind'], 'request' | 'abort'> | 'query' | 'read events';
   /** The locks that it concerns. */
   readonly names: readonly string[];
-  /** The options that it really has, with the full name of the owner. */
-  readonly terms?: Omit<Extras, 'owner'> & { readonly owner?: string };
+  /** The options that it really has, with the full name of the owner. The cluster is not told a `localOwner`. */
+  readonly terms?: Omit<Extras, 'owner'> & { readonly owner?: string; readonly localOwner?: string | undefined };
 }
 
 /** The fields of an error that the rules look at. */
@@ -86,6 +86,16 @@ export class Call {
   /** Whether it asks the cluster for a new hold. */
   get isRequest(): boolean {
     return requests.includes(this.kind);
+  }
+
+  /** The owner that decides whether it may go on in a grace period. That of a ticket is not known before the answer. */
+  get asksFor(): string | undefined {
+    return this.terms.localOwner ?? (this.kind === 'attach' ? undefined : this.terms.owner);
+  }
+
+  /** Whether its holds count for this owner in a grace period. */
+  holdsFor(process: Process, owner: string): boolean {
+    return process === this.process && (owner === this.terms.owner || owner === this.terms.localOwner);
   }
 
   /** Whether the cluster may still execute it after this moment. */

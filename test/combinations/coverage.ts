@@ -1,5 +1,6 @@
 import type { Coverage } from '../sim/coverage.ts';
 import { absenceEvents } from '../sim/disconnects/absence-checker.ts';
+import { withLocalOwner } from './grace-steps.ts';
 import { levels } from './scenario.ts';
 
 const each = (prefix: string, ...names: readonly (string | number)[]): string[] =>
@@ -77,6 +78,8 @@ export const coverage: Coverage = {
     'share is checked in a crash loop',
     'session closed by an operator',
     'further lock in a grace period',
+    ...each('in a grace period, work holds:', ...withLocalOwner, 'partitions'),
+    ...each('in a grace period, work takes:', ...withLocalOwner),
     'extension that a release overtakes',
     'release that meets a close',
     'release that its session leaves unconfirmed',

@@ -1,7 +1,7 @@
 import type { WebLock } from '../../src/facades/web-locks.ts';
 import { CompositeHandle, type LockHandle } from '../../src/index.ts';
 import { type Call, type Failure, slackMs } from './call.ts';
-import { isStickyUse, makeCall } from './call-rules.ts';
+import { isStickyUse, makeCall, workOfOwner } from './call-rules.ts';
 import { Hold } from './hold.ts';
 import { checkGrant, checkLoss, expectResult, poll } from './hold-rules.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
@@ -142,6 +142,10 @@ function receive(world: ScenarioWorld, call: Call, given: Given, onLost: LossRea
     journal.violate('grant-while-closing', `${call.name} is granted after the call of close`);
   }
   if (call.continuesWork && !call.terms.reentrant) journal.count('further lock in a grace period');
+  if (closingSince !== undefined && call.continuesWork) {
+    journal.count(`in a grace period, work takes: ${call.kind}`);
+    for (const { kind } of workOfOwner(world, call)) journal.count(`in a grace period, work holds: ${kind}`);
+  }
   journal.count('grant');
   if (call.process.thread !== undefined) journal.count('grant through a thread');
   journal.count(`grant: ${call.kind}`);

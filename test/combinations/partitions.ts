@@ -1,3 +1,4 @@
+import { partitionPrefixOf } from '../../src/commands/index.ts';
 import type { Partition } from '../../src/index.ts';
 import type { Journal } from '../sim/world/journal.ts';
 import { type Call, failureOf, WorkError } from './call.ts';
@@ -15,7 +16,11 @@ const partitionCount = 5;
 
 const indexes: readonly number[] = Array.from({ length: partitionCount }, (_, index) => index);
 
+export const partitionLocks: readonly string[] = indexes.map((index) => partitionPrefixOf('p') + index);
+
 interface Ownership {
+  /** See `Journal.moment`. */
+  readonly began: number;
   readonly call: Call;
   readonly partition: Partition;
   readonly stop: AbortSignal;
@@ -33,15 +38,17 @@ export class PartitionWorkers {
     this.#world = world;
   }
 
-  /** With `isBrief`, `own` returns at once, and with `fails` it throws. Otherwise it ends at `stop`. */
-  work(call: Call): Promise<void> {
+  /** With `isBrief`, `own` returns at once, and with `fails` it throws. Otherwise it ends at `stop`, after its `lastStep`. */
+  work(call: Call, lastStep: () => Promise<void> | undefined): Promise<void> {
     const { journal } = this.#world;
     const own = async (partition: Partition, stop: AbortSignal): Promise<void> => {
       const fails = failsOn(call, partition.index);
-      const ownership = { call, partition, stop, isOver: false };
+      const ownership = { began: journal.moment(), call, partition, stop, isOver: false };
       this.#begin(ownership);
       if (!call.terms.isBrief && !fails) await new Promise((resolve) => stop.addEventListener('abort', resolve));
       if (failureOf(stop.reason).code === 'LOCK_LOST') journal.count('partition is lost');
+      const step = stop.aborted ? lastStep() : undefined;
+      if (step !== undefined) await step;
       ownership.isOver = true;
       if (!fails) return;
       journal.count('own throws');
@@ -85,6 +92,12 @@ export class PartitionWorkers {
   noteHealthyWorkers(): void {
     const workers = this.#workers;
     if (this.isBalanced && workers.every(({ terms }) => !terms.isBrief && !terms.fails)) this.#healthy = workers;
+  }
+
+  /** The workers with an `own` that began before this moment, and still has its partition. */
+  owningSince(moment: number): readonly Call[] {
+    const owned = this.#ownerships.filter(({ isOver, partition }) => !isOver && !partition.signal.aborted);
+    return owned.filter(({ began }) => began < moment).map(({ call }) => call);
   }
 
   isOwner(process: Process): boolean {

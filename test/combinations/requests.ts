@@ -74,7 +74,10 @@ function termsOf(step: Request, process: Process): Call['terms'] {
   if (way === 'lead' || way === 'web lock' || way === 'partitions') delete terms.timeout;
   if (way === 'lead') delete terms.isBrief;
   if ((way === 'tick' || way === 'web lock') && !terms.isScoped) delete terms.owner;
-  if (way === 'flight' || way === 'partitions') delete terms.owner;
+  if (way === 'flight' || way === 'partitions') {
+    const { owner: localOwner, isScoped, ...others } = terms;
+    return isScoped && localOwner !== undefined ? { ...others, localOwner } : others;
+  }
   if (terms.owner === undefined) delete terms.isScoped;
   return terms;
 }
@@ -112,7 +115,7 @@ const ways: Readonly<Record<Way, (asking: Asking) => Promise<Outcome>>> = {
     }),
   tick,
   flight: ({ world, call, target, work }) => world.flights.fly(call, target, (handle) => work.run(call, handle)),
-  partitions: ({ world, call }) => world.partitions.work(call),
+  partitions: ({ world, call }) => world.partitions.work(call, () => lastStepOf(world, call)),
   mutex: async (asking) => {
     const { world, call, target, onLost } = asking;
     const mutex = new Mutex(call.process.provider, target);
@@ -126,6 +129,26 @@ const ways: Readonly<Record<Way, (asking: Asking) => Promise<Outcome>>> = {
       (lock) => (lock === null ? undefined : work.run(call, lock)),
     ),
 };
+
+/** In a process that closes, an `own` with an owner needs one more lock. */
+function lastStepOf(world: ScenarioWorld, { process, terms: { localOwner: owner } }: Call): Promise<void> | undefined {
+  if (owner === undefined || process.closingSince === undefined || !process.canAct) return undefined;
+  return new Promise((resolve) => {
+    makeCall(world, process, {
+      kind: 'try',
+      names: ['y'],
+      terms: { owner, timeout: 40, isBrief: true },
+      text: 'tries y in own',
+      limitMs: 40,
+      start: () => process.provider.tryAcquireLock('y', { owner, timeout: 40 }),
+      resolved: (handle, call) => {
+        if (handle !== null) keep(world, call, handle);
+        resolve();
+      },
+      rejected: () => resolve(),
+    });
+  });
+}
 
 const keeping =
   ({ world, call, onLost }: Asking) =>

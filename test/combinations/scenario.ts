@@ -6,6 +6,7 @@ import { oneOf } from './arbitraries.ts';
 import { withDisconnects } from './disconnect-steps.ts';
 import { stepsOf } from './episodes.ts';
 import { withFailures } from './failure-steps.ts';
+import { withGracePairs } from './grace-steps.ts';
 import { withLimitEpisodes, withTinyLimits } from './limit-steps.ts';
 import type { Place, Request, Scenario, Step } from './steps.ts';
 import { mixedThemes } from './themes.ts';
@@ -17,7 +18,7 @@ export function scenarioOf(seed: number): Scenario {
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
   const load = { isCrowded: isCrowdedSeed(seed), hasSmallBounds: hasSmallBounds(seed) };
   const drawn = withTinyLimits({ ...scenario, seed, ...load });
-  return withLimitEpisodes(withThreads(withFailures(withDisconnects(withClosingLeader(drawn)))));
+  return withGracePairs(withLimitEpisodes(withThreads(withFailures(withDisconnects(withClosingLeader(drawn))))));
 }
 
 /** What a shorter run can do without: steps by their number, and options of requests, as in `7.owner`. */

@@ -115,8 +115,17 @@ export type Action =
   | LeaseStep
   | { readonly kind: 'extend'; readonly role: Role; readonly pick: number; readonly ms: number }
   | { readonly kind: 'release' | 'abort' | 'downgrade' | 'try upgrade'; readonly role: Role; readonly pick: number }
-  | { readonly kind: 'upgrade' | 'attach'; readonly role: Role; readonly pick: number; readonly timeout?: number }
-  | { readonly kind: 'force release' | 'steal' | 'request revoke'; readonly role: Role; readonly target: Target }
+  | ({
+      readonly kind: 'upgrade' | 'attach';
+      readonly role: Role;
+      readonly pick: number;
+      readonly timeout?: number;
+    } & Scoped)
+  | ({
+      readonly kind: 'force release' | 'steal' | 'request revoke';
+      readonly role: Role;
+      readonly target: Target;
+    } & Scoped)
   | { readonly kind: 'close session'; readonly role: Role; readonly of: Role }
   | { readonly kind: 'close'; readonly role: Role; readonly gracePeriod: number }
   | { readonly kind: 'raise level'; readonly role: Role };
@@ -159,3 +168,6 @@ export type Wait =
 export type CrashLoopStep = { readonly kind: 'start worker' } | { readonly kind: 'crash worker' };
 
 export type Step = Action | Fault | Wait | CrashLoopStep | ReadEvents | { readonly kind: 'end reader' };
+
+/** A steal or an attach runs under `withOwner` with this owner. */
+type Scoped = { readonly owner?: 'ann' | 'bob' };

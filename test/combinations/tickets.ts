@@ -23,12 +23,18 @@ export function resolveTicket(world: ScenarioWorld, request: Call, { code, outco
   }
 }
 
-/** `isFinal`: the answer `NOT_HELD` means that there will never be a hold with this ticket. */
+interface AttachPlan {
+  readonly timeout?: number | undefined;
+  readonly localOwner?: string | undefined;
+  /** The answer `NOT_HELD` means that there will never be a hold with this ticket. */
+  readonly isFinal?: boolean;
+}
+
 export function attach(
   world: ScenarioWorld,
   process: Process,
   ticket: Ticket,
-  { timeout, isFinal = false }: { readonly timeout?: number | undefined; readonly isFinal?: boolean },
+  { timeout, localOwner, isFinal = false }: AttachPlan,
 ): void {
   const { journal } = world;
   const { name, secret, request } = ticket;
@@ -36,7 +42,7 @@ export function attach(
   const call = makeCall(world, process, {
     kind: 'attach',
     names: [name],
-    terms,
+    terms: { ...terms, ...(localOwner && { localOwner }) },
     limitMs: timeout || world.ttlMs,
     text: `attaches the ticket of ${request.name}${timeout === undefined ? '' : ` with timeout ${timeout}`}`,
     start: ({ signal }) => process.provider.attachLock({ name, secret }, { timeout, signal }),

@@ -13,6 +13,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   combinations: {
     seeds: [
       6, 10, 11, 15, 24, 25, 28, 31, 34, 36, 46, 55, 57, 59, 63, 73, 74, 79, 83, 90, 92, 99, 105, 111, 136, 145, 158,
+      14, 17, 48, 81, 112,
     ],
   },
   core: { seeds: [149, 249, 410, 486, 505] },
