@@ -273,7 +273,7 @@ export const nodeMutants: readonly Mutant[] = [
     guard: 'a queued acquire stays open until it is granted or cancelled',
     in: 'Session',
     find: "    if (answer.kind === 'queued') return this",
-    plant: "    this.#sequences.settle(sequence);\n    if (answer.kind === 'queued') return this",
+    plant: "    this.#requests.sequences.settle(sequence);\n    if (answer.kind === 'queued') return this",
     killer: { tests: ['test/session/session-turnover.long.test.ts'] },
   },
   {
