@@ -115,6 +115,8 @@ export class SimulatedCluster {
   foundsAfterMs = 0;
   /** When nodes that start count as overloaded or crowded. Default: like real nodes. */
   loadLimits: LoadLimits | undefined;
+  /** The permissions of clients at the nodes that start from now on. Default: everybody may do everything. */
+  access: ConstructorParameters<typeof LockService>[0]['access'];
   /** Whether a new cluster begins with a token that follows from the time. */
   hasTimedTokens = false;
   /** Nodes that start record these founders, and their cluster admits members by itself. */
@@ -203,7 +205,13 @@ export class SimulatedCluster {
       observer: this.observerOf(nodeId),
       checkMemo: this.checkMemo,
     });
-    const service = new LockService({ clock, logger, node: () => runtime, loadLimits: this.loadLimits });
+    const service = new LockService({
+      clock,
+      logger,
+      node: () => runtime,
+      loadLimits: this.loadLimits,
+      access: this.access,
+    });
     const process: SimulatedProcess = {
       nodeId,
       address,

@@ -74,7 +74,7 @@ function take(world: ScenarioWorld, step: Step): Promise<void> | undefined {
 }
 
 /** Records uncaught exceptions and process warnings, in place of printing them. Returns a function that ends this. */
-function watchProcess(journal: Journal, thrown: (error: unknown) => void): () => void {
+export function watchProcess(journal: Journal, thrown: (error: unknown) => void): () => void {
   const printers = process.listeners('warning');
   const warned = (warning: Error): void => {
     if (warning.message.startsWith('a mutex was lost')) journal.count('mutex warns of a loss');

@@ -73,7 +73,10 @@ export class ScenarioWorld extends ProviderWorld {
     const threads = new Threads(scenario);
     const sessions = new SessionWatch(tinyLimits?.process, () => this.journal);
     const probe = new ClusterProbe(threads, sessions);
-    const limits = { table: { ...defaultTableLimits, ...tinyLimits?.table } };
+    const limits = {
+      table: { ...defaultTableLimits, ...tinyLimits?.table },
+      ...(scenario.pages && { pages: scenario.pages }),
+    };
     // Without a network delay, a process that repeats a request without a rest would keep the run from ever ending.
     super(['a', 'b', 'c'], {
       seed,

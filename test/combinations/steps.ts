@@ -1,4 +1,5 @@
 import type { TableLimits } from '../../src/commands/index.ts';
+import type { PageLimits } from '../../src/gateway/index.ts';
 import type { SessionLimits } from '../../src/session/index.ts';
 
 /** A scenario has three processes with roles. The first takes most steps, so that its calls race with each other. */
@@ -24,6 +25,8 @@ export interface Scenario {
   readonly hasSmallBounds?: boolean;
   /** With them, the first process also waits for a lock during the whole run. */
   readonly tinyLimits?: TinyLimits;
+  /** Default: those of real nodes and clients. */
+  readonly pages?: PageLimits;
   readonly steps: readonly Step[];
 }
 

@@ -27,6 +27,8 @@ export interface SeedOptions {
   readonly ttlMs?: number | undefined;
   /** Plants the bug of the core whose name contains this text. */
   readonly mutant?: string | undefined;
+  /** Runs only this moment of the sweep, such as `lost-answer:3`. */
+  readonly moment?: string | undefined;
   /** Prints the whole journal. */
   readonly logs?: boolean | undefined;
 }
@@ -44,10 +46,11 @@ export interface SeedResult {
 
 /** The command that repeats a run. */
 export function commandFor(layer: string, seed: number, options: SeedOptions): string {
-  const { without, ignore, safetyMs, clients, sickness, role, mutant, ttlMs: ttl } = options;
+  const { without, ignore, safetyMs, clients, sickness, role, mutant, moment, ttlMs: ttl } = options;
   const flags = {
     layer,
     seed,
+    moment,
     sickness,
     role,
     ttl,
