@@ -47,6 +47,7 @@ event occurred, judge those counts if enough seeds ran, and exit with 1 after an
 --sickness   ${sicknessKinds.join(' ')} (sick)
 --role       who gets sick: ${sickRoles.join(' ')} (sick)
 --ttl        the TTL of all sessions, with which no lock may be lost (sick)
+--moment     runs only this interruption of a seed, as in lost-answer:3, or none (sweep)
 --mutant     plants the bug whose name contains this text, so that a seed must fail (core)
 --without    switches these off, separated by commas:
 ${layers.flatMap(({ name, faults }) => (faults.length > 0 ? `  ${name}: ${faults.join(' ')}` : [])).join('\n')}
@@ -75,6 +76,7 @@ const { values } = parseArgs({
     role: text,
     ttl: text,
     mutant: text,
+    moment: text,
   },
 });
 
@@ -94,6 +96,7 @@ export function readArguments(): Arguments {
   );
   if (layerName !== undefined && values.only !== undefined) refuse('choose the layer with --layer, not with --only');
   if (layerName !== 'core' && values.mutant !== undefined) refuse('--mutant needs --layer core');
+  if (layerName !== 'sweep' && values.moment !== undefined) refuse('--moment needs --layer sweep');
   const layer = layers.find(({ name }) => name === layerName);
   const wanted = (layerName ?? values.only)?.split(',').map((name) => choiceOf('only', name, names)) ?? names;
   const chosen = targets.filter(({ name, runFixed }) => wanted.includes(name) && (!isFixed || runFixed !== undefined));
@@ -121,6 +124,7 @@ export function readArguments(): Arguments {
       role: choiceOf('role', values.role, sickRoles),
       ttlMs: numberOf('ttl', 1),
       mutant: values.mutant,
+      moment: values.moment,
       logs: values.logs,
     },
   };

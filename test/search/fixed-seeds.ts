@@ -1,6 +1,7 @@
 import { fleetWorkloadEvents } from '../sim/fleet/counts.ts';
 import { nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
 import { queueEvents } from '../sim/world/dialling.ts';
+import { tableSeeds } from '../sweep/layer.ts';
 
 export interface FixedSeeds {
   readonly seeds: readonly number[];
@@ -10,6 +11,7 @@ export interface FixedSeeds {
 
 /** What `.ci/run` runs of each layer: seeds that add a counted event, as far as time allows. A test runs those of `storage`. */
 export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
+  sweep: { seeds: tableSeeds },
   combinations: {
     seeds: [
       6, 10, 11, 15, 24, 25, 28, 31, 34, 36, 46, 55, 57, 59, 63, 73, 74, 79, 83, 90, 92, 99, 105, 111, 136, 145, 158,

@@ -11,6 +11,7 @@ import { Counts, features } from '../storage/simulation/counts.ts';
 import { settingOf } from '../storage/simulation/setting.ts';
 import { Simulation } from '../storage/simulation/simulation.ts';
 import { type StoreLoader, storeLoader } from '../storage/simulation/store-code.ts';
+import { sweepLayer } from '../sweep/layer.ts';
 
 let loadStore: StoreLoader | undefined;
 
@@ -28,6 +29,7 @@ const storageLayer: Layer = {
 
 /** All that run seeds. */
 export const layers: readonly Layer[] = [
+  sweepLayer,
   combinationsLayer,
   coreLayer,
   nodesLayer,

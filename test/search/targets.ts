@@ -61,7 +61,8 @@ function layerTarget(layer: Layer): Target {
     }
     return { summary: `${found.seeds} seeds; ${verdict.text}`, tableOfCounts: tableOfCounts(coverage, found) };
   };
-  return { name, share: 1, run, runFixed: fixed && ((turn) => runFixed(layer, fixed, turn)) };
+  // A seed of the sweep is dozens of runs.
+  return { name, share: name === 'sweep' ? 3 : 1, run, runFixed: fixed && ((turn) => runFixed(layer, fixed, turn)) };
 }
 
 async function runFixed({ name, coverage }: Layer, fixed: FixedSeeds, turn: Turn): Promise<TargetResult> {
