@@ -16,6 +16,11 @@ export const exceptions = {
     page: 'backup.md',
     quote: 'If it is interrupted, its outcome is `unknown`.',
   },
+  losesStart: {
+    page: 'events.md',
+    quote:
+      'If a client loses its node before that has named the start, and has sent it a later request, the iterator fails with an `EventsLostError`.',
+  },
   ownsAgain: {
     page: 'partitions.md',
     quote: 'both signals abort with a `LockLostError`, and the worker joins again by itself.',
