@@ -73,12 +73,16 @@ function drawn(seed: number): readonly [Scenario, Conditions] {
   return [scenario, conditions];
 }
 
-function momentsOf({ continues, isPair }: Scenario, { seed, place }: Conditions, count: number): readonly Moment[] {
+function momentsOf(
+  { continues, isPair, isLimited }: Scenario,
+  { seed, place }: Conditions,
+  count: number,
+): readonly Moment[] {
   // An embedded node ends with its cluster.
   const kinds = continues === true && place === 'client' ? [...ofEveryCall, ...ofReads] : ofEveryCall;
   const all = kinds.flatMap((interruption) => Array.from({ length: count }, (_, at) => ({ interruption, at })));
-  if (isPair !== true || seed > scenarios.length) return all;
-  // CI has no time for all of them in pairs. So the interruptions take turns, and a grace period also precedes the inner call.
+  if ((isPair !== true && isLimited !== true) || seed > scenarios.length) return all;
+  // CI has no time for all of them here. So the interruptions take turns, and a grace period precedes the inner call of a pair.
   return all.filter(
     ({ interruption, at }) => interruption === (at === 0 ? 'grace period' : kinds[(seed + at) % kinds.length]),
   );
