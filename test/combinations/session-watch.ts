@@ -44,6 +44,8 @@ export class SessionWatch {
   readonly #refusedAt = new Map<string, number>();
   /** By host: the last moment at which one of its sessions may have been too full for a further call. */
   readonly #fullAt = new Map<string, number>();
+  /** When each host was first seen to know of level 7. */
+  readonly #knowsLevelSince = new Map<string, number>();
   #views: Table['views'] | undefined;
 
   constructor(limits: SessionLimits | undefined, journalOf: () => Journal) {
@@ -69,7 +71,7 @@ export class SessionWatch {
     const limit = /(holds|waiters|answers) per session/.exec(message)?.[0];
     if (limit === undefined) return false;
     if (this.hasRefused(host, limit, began)) return true;
-    this.#noteIfFull(host);
+    this.#noteIfFull(host, began);
     if (limit !== 'answers per session' || (this.#fullAt.get(host) ?? 0) < began) return false;
     this.#journal.count('process refuses: answers per session');
     return true;
@@ -236,10 +238,14 @@ export class SessionWatch {
     if (wait.outcome !== undefined && this.#disconnected.has(host)) wait.isMissed = true;
   }
 
-  #noteIfFull(host: string): void {
+  /** A process refuses a call at once, but tells its caller later. It may have learned of level 7 in between, so `since` counts. */
+  #noteIfFull(host: string, since: number = Number.POSITIVE_INFINITY): void {
     const { answersMax } = this.#limits;
+    const knewAt = this.#knowsLevelSince.get(host) ?? this.#journal.moment();
+    if (this.#levelOf(host) >= confirmLevel) this.#knowsLevelSince.set(host, knewAt);
+    const reserves = this.#levelOf(host) < confirmLevel || knewAt > since;
     const isFull = ({ stored, reserved }: SessionTraffic): boolean =>
-      stored >= answersMax || (this.#levelOf(host) < confirmLevel && stored + reserved >= 2 * answersMax);
+      stored >= answersMax || (reserves && stored + reserved >= 2 * answersMax);
     if (this.#sessionsOf(host).some(isFull)) this.#fullAt.set(host, this.#journal.moment());
   }
 
