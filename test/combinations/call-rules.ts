@@ -103,6 +103,15 @@ function graceOf({ ttlMs }: ScenarioWorld, { kind, names, terms }: Call): number
   return kind === 'tick' && (names.includes('y') || terms.timeout === 0) ? 2 * ttlMs + slackMs : slackMs;
 }
 
+/** With local hand-off, a caller joins the request of an earlier one. The refusal of that request can be on its way by then. */
+const mayShareRequestOf = (call: Call, earlier: Call): boolean =>
+  call.terms.localHandOff === true &&
+  earlier.terms.localHandOff === true &&
+  earlier.process === call.process &&
+  earlier.names[0] === call.names[0] &&
+  earlier.began < call.began &&
+  (earlier.ended ?? Number.POSITIVE_INFINITY) > call.began;
+
 /** Checks an error of the call, or one that it has passed to a callback. */
 export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure, isTimeUp: boolean): void {
   const { journal } = world;
@@ -117,7 +126,9 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   const mayStay = isStickyUse(call) && world.wasDisturbed && failure.message.includes('was not confirmed within');
   const isMissed = hasMissedItsHold(world, call, failure);
   if (isMissed) journal.count('reentry that misses its hold');
-  const isLimited = code === 'LIMIT_EXCEEDED' && world.sessions.explainsRefusal(call, failure.message);
+  const isRefused = (asker: Call): boolean =>
+    (asker === call || mayShareRequestOf(call, asker)) && world.sessions.explainsRefusal(asker, failure.message);
+  const isLimited = code === 'LIMIT_EXCEEDED' && world.calls.some(isRefused);
   if (
     !isMissed &&
     !isLimited &&
