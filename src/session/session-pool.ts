@@ -29,6 +29,7 @@ import type { RequestSession, SessionDeps } from './requests/request-session.ts'
 import { defaultSessionLimits, type SessionLimits } from './requests/session-limits.ts';
 import { endedBy, enteredBy, requiredSession } from './required-session.ts';
 import { openCallsMax, RequestLimits } from './sending/request-limits.ts';
+import type { LeaseBody } from './sending/request-order.ts';
 import { type KeptPlace, SendQueue } from './sending/send-queue.ts';
 import { Session } from './session.ts';
 import { marginOf } from './session-liveness.ts';
@@ -300,7 +301,7 @@ export class SessionPool implements OutageSource {
   }
 
   /** See `SendQueue.keepPlace`. */
-  keepPlace(body: RequestBody): KeptPlace {
+  keepPlace(body: LeaseBody): KeptPlace {
     return this.#sends.keepPlace(body);
   }
 

@@ -77,3 +77,31 @@ it('a release that is aborted lets the later calls go on', async () => {
 
   expect(await cluster.settle(calls, 100)).toMatchObject(['CANCELLED', { name: 'cart' }]);
 });
+
+it('an extension does not wait for the releases of many other ids one by one', async () => {
+  const cluster = await start({ networkDelay: 1 });
+  const locks = cluster.client();
+  const lease = locks.createLease('cart', 'holder');
+  await cluster.settle(lease.tryAcquire({ ttl }));
+  const releases = Array.from({ length: 2_000 }, (_, at) => locks.createLease('cart', `order-${at}`).release());
+
+  const term = await cluster.settle(lease.extend({ ttl, timeout: 500 }));
+
+  expect(term).not.toBeNull();
+  expect(await cluster.settle(Promise.all(releases))).not.toContain(true);
+});
+
+it('the release of a new client does not pass its earlier attempt with another id', async () => {
+  const cluster = await start({ networkDelay: 1 });
+  await cluster.settle(cluster.client('taker').createLease('cart', 'order-1').tryAcquire({ ttl }));
+  const locks = cluster.client('new');
+
+  const results = await cluster.settle(
+    Promise.all([
+      locks.createLease('cart', 'order-2').tryAcquire({ ttl }),
+      locks.createLease('cart', 'order-1').release(),
+    ]),
+  );
+
+  expect(results).toEqual([null, true]);
+});

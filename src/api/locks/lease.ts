@@ -145,7 +145,8 @@ export class DistributedLease {
 
   /** Runs a call that cannot send its last request at once. */
   async #inOrder<T>(call: Call, run: () => Promise<T>): Promise<T> {
-    const place = this.#deps.pool.keepPlace(this.#question);
+    const kind = call.method === 'tryAcquire' ? 'take-lease' : 'extend-lease';
+    const place = this.#deps.pool.keepPlace({ kind, name: this.name, id: this.#id, ttlMs: 0 });
     call.place = place;
     try {
       return await run();

@@ -16,6 +16,9 @@ export interface OrderedRequest {
   readonly enters?: HoldName | undefined;
 }
 
+/** The request that a placeholder stands for. */
+export type LeaseBody = RequestBody & { readonly kind: 'take-lease' | 'extend-lease' };
+
 /** Where a waiting request stands among the others. */
 export interface Position<T> {
   /** Lower for a request that comes earlier. */
@@ -41,19 +44,44 @@ export const noPosition: Position<never> = { rank: 0, places: [], follows: [] };
  * The exception is a holder's request, such as a release or a write. It follows only those about the same hold or register, and
  * those that concern all holds of its lock. So the release of a permit passes the acquires of other permits, but a later acquire
  * does not pass that release.
+ *
+ * A *placeholder* stands for the further requests of a call about a lease, and later requests for the lock follow it. But the
+ * extensions and releases of different ids do not wait for each other's: only one id holds the lease, so their order changes nothing.
  */
 export class RequestOrder<T extends { readonly position: Position<T> }> {
   readonly #queues = new ChurnMap<string, LinkedQueue<Place<T>>>();
   #added = 0;
+  #placeholders = 0;
 
   /** Whether a request waits that this new one must not overtake. */
   isAnyAhead(request: OrderedRequest): boolean {
     if (this.#queues.size === 0) return false;
-    return (keysFollowedByHolder(request.body) ?? keysOf(request)).some((key) => this.#queues.has(key));
+    return this.#keysFollowedBy(request.body, keysOf(request)).some((key) => this.#queues.has(key));
   }
 
   add(waiting: T, request: OrderedRequest, how: 'push' | 'unshift'): Position<T> {
     const keys = keysOf(request);
+    return this.#add(waiting, keys, this.#keysFollowedBy(request.body, keys), how);
+  }
+
+  addPlaceholder(waiting: T, body: LeaseBody): Position<T> {
+    const follows = this.#keysFollowedBy(body, keysOfBody(body));
+    const key = body.kind === 'take-lease' ? body.name : leaseKey(body.name);
+    this.#placeholders += 1;
+    return this.#add(waiting, [key, leaseIdKey(body)], follows, 'push');
+  }
+
+  /** Whether no request about the same lease waits ahead of this placeholder. */
+  isFirstOfLease({ position: { places } }: T): boolean {
+    const place = places.at(-1);
+    return place?.queue.head === place;
+  }
+
+  removePlaceholder(): void {
+    this.#placeholders -= 1;
+  }
+
+  #add(waiting: T, keys: readonly string[], follows: readonly string[], how: 'push' | 'unshift'): Position<T> {
     const places = keys.map((key) => {
       const queue = this.#queues.get(key) ?? new LinkedQueue<Place<T>>();
       if (queue.length === 0) this.#queues.set(key, queue);
@@ -63,7 +91,14 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
     });
     this.#added += 1;
     const rank = how === 'push' ? this.#added : -this.#added;
-    return { rank, places, follows: keysFollowedByHolder(request.body) ?? keys };
+    return { rank, places, follows };
+  }
+
+  #keysFollowedBy(body: RequestBody, keys: readonly string[]): readonly string[] {
+    if (body.kind === 'extend-lease' || body.kind === 'release-lease') return [body.name, leaseIdKey(body)];
+    const followed = keysFollowedByHolder(body);
+    if (followed !== undefined || this.#placeholders === 0) return followed ?? keys;
+    return [...keys, ...keys.filter((key) => !key.includes('\n')).map(leaseKey)];
   }
 
   /** Returns the requests that may have waited only for this one. */
@@ -98,7 +133,8 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
   #collectFollowers({ waiting, key, behind }: Place<T>, followers: T[]): void {
     const name = key.slice(0, key.indexOf('\n'));
     let place = waiting.position.places.find((each) => each.key === name)?.behind;
-    for (; place !== undefined && place.waiting !== behind?.waiting; place = place.behind)
+    const untilRank = behind?.waiting.position.rank ?? Number.POSITIVE_INFINITY;
+    for (; place !== undefined && place.waiting.position.rank < untilRank; place = place.behind)
       followers.push(place.waiting);
   }
 }
@@ -111,6 +147,7 @@ const holdKey = ({ name, token }: HoldName): string => `${name}\n${token}`;
 const anyHoldKey = (name: string): string => `${name}\n*`;
 /** The extension and the release of a lease do not name its token, which can be the guard of a write. */
 const leaseKey = (name: string): string => `${name}\nlease*`;
+const leaseIdKey = ({ name, id }: Pick<LeaseBody, 'name' | 'id'>): string => `\nlease ${name}\n${id}`;
 
 const isLockWide = (key: string): boolean => key.endsWith('*') && key.indexOf('\n') > 0;
 
@@ -127,8 +164,9 @@ function keysOfBody(body: RequestBody | WriteBody): string[] {
     case 'guarded':
       return [...keysOfBody(body.request), body.guard.name, holdKey(body.guard)];
     case 'acquire':
-    case 'take-lease':
       return [body.name];
+    case 'take-lease':
+      return [body.name, leaseIdKey(body)];
     case 'acquire-all': {
       const names = body.parts.map(({ name }) => name);
       return body.owner === undefined ? names : [...names, ownerKey(body.owner)];
@@ -137,7 +175,7 @@ function keysOfBody(body: RequestBody | WriteBody): string[] {
       return [registerKey(body.register), body.register];
     case 'extend-lease':
     case 'release-lease':
-      return [leaseKey(body.name), body.name];
+      return [leaseKey(body.name), body.name, leaseIdKey(body)];
     case 'steal':
     case 'take-over':
     case 'force-release':

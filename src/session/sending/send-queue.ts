@@ -1,11 +1,11 @@
-import { ChurnMap, type Linked, LinkedQueue, type RequestBody } from '../../commands/index.ts';
+import { ChurnMap, type Linked, LinkedQueue } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { StateChanges } from '../state-changes.ts';
 import { AnswerTimes } from './answer-times.ts';
 import { asksForHold, priorityOf } from './request-kinds.ts';
-import { noPosition, type OrderedRequest, type Position, RequestOrder } from './request-order.ts';
+import { type LeaseBody, noPosition, type OrderedRequest, type Position, RequestOrder } from './request-order.ts';
 import { RequestWindow, type Unanswered } from './request-window.ts';
 
 /** A request that can take room in a window. */
@@ -43,7 +43,7 @@ export interface Outgoing<Session> extends Sendable, OrderedRequest {
 
 /** The place of a call in the order of requests. See `SendQueue.keepPlace`. */
 export interface KeptPlace {
-  /** Resolves when the earlier requests that it must not overtake have left. */
+  /** Resolves when the earlier requests about the same lease have left. */
   readonly turn: Promise<void>;
   /** Lets later requests go on. Only the first call counts. */
   free(): void;
@@ -189,25 +189,26 @@ export class SendQueue<Session> {
   }
 
   /**
-   * For a call that cannot send all its requests at once. Until the place is freed, later requests wait as they would behind
-   * one with this body.
+   * For a call about a lease that cannot send all its requests at once. Until the place is freed, the later requests that depend
+   * on it wait.
    */
-  keepPlace(body: RequestBody): KeptPlace {
+  keepPlace(body: LeaseBody): KeptPlace {
     let reachedFront = (): void => undefined;
     const turn = new Promise<void>((resolve) => {
       reachedFront = resolve;
     });
     const placeholder: Placeholder<Session> = { blocked: new Map(), reachedFront };
     const waiting = this.#entryOf({ body, begin: () => undefined }, placeholder);
-    waiting.position = this.#order.add(waiting, waiting.request, 'push');
+    waiting.position = this.#order.addPlaceholder(waiting, body);
     move(waiting, this.#blocked);
-    if (this.#order.firstFor(waiting) === waiting) reachedFront();
+    if (this.#order.isFirstOfLease(waiting)) reachedFront();
     const free = (): void => {
       if (!this.#places.delete(place)) return;
       for (const [each, priorityClass] of [...placeholder.blocked].reverse()) {
         if (each.priorityClass === this.#blocked) move(each, priorityClass, 'unshift');
       }
       this.#leaveClass(waiting);
+      this.#order.removePlaceholder();
       this.wake();
     };
     const place = { turn, free };
@@ -423,7 +424,7 @@ export class SendQueue<Session> {
     if (waiting.priorityClass === undefined) return;
     leave(waiting);
     for (const next of this.#order.remove(waiting)) {
-      if (next.placeholder !== undefined && this.#order.firstFor(next) === next) next.placeholder.reachedFront();
+      if (next.placeholder !== undefined && this.#order.isFirstOfLease(next)) next.placeholder.reachedFront();
       if (next.priorityClass !== this.#dependent || this.#order.firstFor(next) !== next) continue;
       if (next.request.isCleanUp === true) this.#freed.add(next);
       else move(next, this.#classOf(next.request));
