@@ -55,11 +55,24 @@ export class EventStarts {
   }
 }
 
+/** What frees a lock can complete an `acquireAll` of other locks, or let a waiter pass that is blocked by one. */
+const freeingKinds: ReadonlySet<string> = new Set([
+  'release',
+  'abandon',
+  'downgrade',
+  'force-release',
+  'limit',
+  'release-lease',
+  'steal',
+  'take-over',
+  'cancel',
+  'end-session',
+]);
+
 function concerns(change: SentChange, prefix: string): boolean {
   if (typeof change === 'string') return change === 'any lock';
   const request = withoutGuard(change);
+  if (freeingKinds.has(request.kind)) return true;
   if (request.kind === 'acquire-all') return request.parts.some(({ name }) => name.startsWith(prefix));
-  return 'name' in request
-    ? request.name.startsWith(prefix)
-    : request.kind === 'cancel' || request.kind === 'end-session';
+  return 'name' in request && request.name.startsWith(prefix);
 }
