@@ -112,7 +112,9 @@ export class Administration {
   readonly #nextRoute: () => Promise<void>;
   readonly #newId: () => string;
   /** Set once a request with an identity may have acted. Until then, each request has a new one, from the latest view. */
-  #begun: { readonly call: CallIdentity; readonly clusterId: string | undefined } | undefined;
+  #begun: CallIdentity | undefined;
+  /** The cluster that a call with an identity means: the first that this process knew of. */
+  #clusterId: string | undefined;
   #mayHaveEffect = false;
 
   constructor({ gateway, clock, ended, nextRoute, newId }: AdministrationDeps) {
@@ -270,8 +272,7 @@ export class Administration {
 
   /** Another cluster knows nothing of the call, and has other members. */
   #assertSameCluster(): void {
-    const clusterId = this.#begun?.clusterId;
-    if (clusterId === undefined || clusterId === this.#gateway.clusterId) return;
+    if (this.#clusterId === undefined || this.#clusterId === this.#gateway.clusterId) return;
     const text =
       'a new cluster has taken the place of the one that was to be changed: see "holdfast members", and try again';
     throw new WrongClusterError(text, { outcome: 'not-applied' });
@@ -299,13 +300,14 @@ export class Administration {
     this.#assertSameCluster();
     const { clusterId, lastChangeIndex: since = 0 } = this.#gateway;
     const needsIdentity = request.kind === 'transfer' || isChangeRequest(request);
-    const call = needsIdentity ? (this.#begun?.call ?? { id: this.#newId(), since }) : undefined;
+    const call = needsIdentity ? (this.#begun ?? { id: this.#newId(), since }) : undefined;
+    if (needsIdentity) this.#clusterId ??= clusterId;
     const sent = needsIdentity ? { ...request, call } : request;
     const outcome = await new Promise<AdminOutcome>((resolve) => this.#gateway.administer(sent, resolve));
     const isHarmless = !outcome.ok && harmless.has(outcome.failure.code) && outcome.failure.kind !== 'partly-done';
     this.#mayHaveEffect ||= !isHarmless;
     const mayHaveActed = !isHarmless && (outcome.ok || outcome.failure.isUnsent !== true);
-    if (call !== undefined && mayHaveActed) this.#begun ??= { call, clusterId };
+    if (call !== undefined && mayHaveActed) this.#begun ??= call;
     if (!outcome.ok) throw errorFor(outcome.failure, { outcome: isHarmless ? 'not-applied' : 'unknown' });
   }
 }
