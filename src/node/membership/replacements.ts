@@ -32,6 +32,9 @@ const repeatMsMax = 60_000;
 
 const refused = (text: string): AdminOutcome => ({ ok: false, failure: { code: 'INVALID_ARGUMENT', text } });
 
+/** The replacement may go on without this node. */
+const interrupted = (text: string): AdminOutcome => ({ ok: false, failure: { code: 'CONNECTION', text } });
+
 const noBlankNode = (member: MemberId): AdminOutcome =>
   refused(`no blank node called ${nodeIdOf(member)} has asked to join: start it with an empty data directory first`);
 
@@ -122,8 +125,7 @@ export class Replacements {
         ({ id, contactAt }) => id === member && contactAt > requestedAt + heartbeatIntervalMs,
       );
       if (isHeard || member === self) done({ ok: true });
-      else if (role !== 'leader')
-        done({ ok: false, failure: { code: 'CONNECTION', text: refusalTexts['not-leader'] } });
+      else if (role !== 'leader') done(interrupted(refusalTexts['not-leader']));
       else if (now - requestedAt < this.#deps.thresholds.replacedSilentMs) this.#repeated.push(request);
       else done(noBlankNode(member));
     }
@@ -164,7 +166,7 @@ export class Replacements {
     this.#repeated = [];
     this.#asked.clear();
     this.#underWay = [];
-    for (const { done } of open) done(refused('this node has stopped: see "holdfast status" at another one'));
+    for (const { done } of open) done(interrupted('this node has stopped: see "holdfast status" at another one'));
   }
 
   /**
@@ -186,7 +188,7 @@ export class Replacements {
       if (isIn(member)) done({ ok: true });
       else if (wasRemoved) done(refused('the new node was removed before it could vote'));
       else if (leads) this.#underWay.push(replacement);
-      else done(refused('the leader changed; the new one goes on with the replacement: see "holdfast status"'));
+      else done(interrupted('the leader changed; the new one goes on with the replacement: see "holdfast status"'));
     }
   }
 }
