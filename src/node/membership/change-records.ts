@@ -133,7 +133,7 @@ export class ChangeRecords implements Duty {
 
   /** The leader knows that the call has nothing left to do, even if a member that it was to replace has come back. */
   complete({ id }: CallIdentity): void {
-    this.#write({ kind: 'complete-change', id });
+    if (!this.#isPaused) this.#write({ kind: 'complete-change', id });
   }
 
   caughtUp(): void {

@@ -125,7 +125,7 @@ export class MemberChanges implements Duty {
     const { call } = this.#open;
     const isRecorded = this.#records.recordOf(call) !== undefined && this.#records.refusalOf(call) === undefined;
     const isDone = end === 'stepped-down' && isRecorded && this.#nextOf(this.#open, this.#deps.clock.now()) === 'done';
-    if (isDone) this.#endFirst(undefined);
+    if (isDone && !this.#awaitsRecord(this.#open)) this.#endFirst(undefined);
     this.#end(failureAtEnd[end]);
   }
 
@@ -197,8 +197,8 @@ export class MemberChanges implements Duty {
     const [record, refusal] = [this.#records.recordOf(open.call), this.#records.refusalOf(open.call)];
     const next = refusal ?? this.#nextOf(open, now);
     const isOver = record?.state === 'complete' || next === 'done';
-    if (refusal !== undefined || (record !== undefined && isOver)) {
-      if (record?.state === 'unfinished') this.#records.complete(open.call);
+    if (isOver && record?.state === 'unfinished') this.#records.complete(open.call);
+    if (refusal !== undefined || (record !== undefined && isOver && !this.#awaitsRecord(open))) {
       this.#endFirst(open.hasActed && refusal !== undefined ? { ...refusal, kind: 'partly-done' } : refusal);
       return this.#continue(now);
     }
@@ -208,6 +208,7 @@ export class MemberChanges implements Duty {
         text: 'the change is taking too long: see "holdfast members", and try again',
       });
     }
+    if (record !== undefined && isOver) return;
     if (next === 'wait' || !proposals.isIdle || !areRecordsSettled) return;
     if (next !== 'done' && !health.knowsWhoIsSilent(now)) return;
     if (next !== 'done' && 'code' in next) return this.#end(next);
@@ -215,6 +216,15 @@ export class MemberChanges implements Duty {
     if ('settings' in next) return this.#write(open, next.settings);
     const proposed = proposals.propose(next, (answer) => this.#answered(open, next, answer, now));
     if (typeof proposed === 'object') this.#end(proposed);
+  }
+
+  /**
+   * An addition can be done because a member that seemed to have lost its disk has come back. The members do not show that to the
+   * next leader, so the caller is answered only when the record does.
+   */
+  #awaitsRecord({ call, request }: OpenRequest): boolean {
+    const record = this.#records.recordOf(call);
+    return request.kind === 'add' && record?.state === 'unfinished' && record.members.length > 0;
   }
 
   /** Also a change without any step needs its record, or a late copy of its request could find something to do. */
