@@ -66,7 +66,10 @@ export interface WithLockOptions extends ReentrantOptions {
  * @throws Synchronously: a TypeError or RangeError for invalid options.
  * @throws Rejects a call of the method if the lock is not granted or is lost, as {@link DistributedLock.use} does.
  */
-export function WithLock(name: string | ((...args: never[]) => string), options?: WithLockOptions): MethodDecorator {
+export function WithLock(
+  name: string | ((...args: never[]) => string),
+  options?: ReentrantOptions | WithLockOptions,
+): MethodDecorator {
   const { acquire, cancelOnDisconnect } = checkLockOptions(options);
   if (cancelOnDisconnect) trackCallers();
   return methodDecorator('WithLock', (method, target, key) => {
