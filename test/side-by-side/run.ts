@@ -8,8 +8,8 @@ import { calls, type Situation } from './situation.ts';
 import type { CallRecord, RunResult } from './verdict.ts';
 
 export interface Build extends Pick<typeof TestCluster, 'start'> {
-  /** Its highest feature level, at which it runs. */
-  readonly level: number;
+  /** The feature level at which it runs. Default: that of a new test cluster. */
+  readonly level?: number;
 }
 
 const stepMs = 10;
