@@ -24,6 +24,7 @@ export function makeCall<T>(world: ScenarioWorld, process: Process, script: Call
   const { limitMs } = script;
   const dueAt = world.now + (script.terms?.timeout ?? limitMs ?? Number.POSITIVE_INFINITY);
   world.calls.push(call);
+  world.sessions.callBegins(call);
   journal.note(`${call.name}: ${process.name} ${script.text}`);
   if (limitMs !== undefined) call.dueIn(limitMs + graceOf(world, call), 'late-timeout');
   if (process.closingSince !== undefined) expectRefusal(world, call);
@@ -109,6 +110,8 @@ const mayShareRequestOf = (call: Call, earlier: Call): boolean =>
   earlier.terms.localHandOff === true &&
   earlier.process === call.process &&
   earlier.names[0] === call.names[0] &&
+  !(earlier.hasWorked || earlier.isWorking) &&
+  (earlier.isPending || earlier.failure !== undefined) &&
   earlier.began < call.began &&
   (earlier.ended ?? Number.POSITIVE_INFINITY) > call.began;
 
@@ -126,9 +129,11 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   const mayStay = isStickyUse(call) && world.wasDisturbed && failure.message.includes('was not confirmed within');
   const isMissed = hasMissedItsHold(world, call, failure);
   if (isMissed) journal.count('reentry that misses its hold');
-  const isRefused = (asker: Call): boolean =>
-    (asker === call || mayShareRequestOf(call, asker)) && world.sessions.explainsRefusal(asker, failure.message);
-  const isLimited = code === 'LIMIT_EXCEEDED' && world.calls.some(isRefused);
+  const sharesRefusal = (earlier: Call): boolean =>
+    mayShareRequestOf(call, earlier) && world.sessions.hasTableRefused(earlier, failure.message);
+  const isLimited =
+    code === 'LIMIT_EXCEEDED' &&
+    (world.sessions.explainsRefusal(call, failure.message) || world.calls.some(sharesRefusal));
   if (
     !isMissed &&
     !isLimited &&

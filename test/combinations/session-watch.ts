@@ -44,8 +44,8 @@ export class SessionWatch {
   readonly #refusedAt = new Map<string, number>();
   /** By host: the last moment at which one of its sessions may have been too full for a further call. */
   readonly #fullAt = new Map<string, number>();
-  /** When each host was first seen to know of level 7. */
-  readonly #knowsLevelSince = new Map<string, number>();
+  /** The calls that began before their process knew of level 7. A process refuses a call at once, but tells its caller later. */
+  readonly #belowConfirmLevel = new WeakSet<Call>();
   #views: Table['views'] | undefined;
 
   constructor(limits: SessionLimits | undefined, journalOf: () => Journal) {
@@ -66,13 +66,22 @@ export class SessionWatch {
     return Math.max(0, ...counts);
   }
 
+  callBegins(call: Call): void {
+    if (this.#levelOf(call.process.host) < confirmLevel) this.#belowConfirmLevel.add(call);
+  }
+
+  /** Whether the table has refused a request of the call's process since the call began, for the limit that the message names. */
+  hasTableRefused({ process: { host }, began }: Call, message: string): boolean {
+    const limit = limitIn(message);
+    return limit !== undefined && this.hasRefused(host, limit, began);
+  }
+
   /** Whether the process of this call has reached the limit that the message of its `LIMIT_EXCEEDED` names. */
-  explainsRefusal({ process: { host }, began }: Call, message: string): boolean {
-    const limit = /(holds|waiters|answers) per session/.exec(message)?.[0];
-    if (limit === undefined) return false;
-    if (this.hasRefused(host, limit, began)) return true;
-    this.#noteIfFull(host, began);
-    if (limit !== 'answers per session' || (this.#fullAt.get(host) ?? 0) < began) return false;
+  explainsRefusal(call: Call, message: string): boolean {
+    if (this.hasTableRefused(call, message)) return true;
+    const { host } = call.process;
+    this.#noteIfFull(host, this.#belowConfirmLevel.has(call));
+    if (limitIn(message) !== 'answers per session' || (this.#fullAt.get(host) ?? 0) < call.began) return false;
     this.#journal.count('process refuses: answers per session');
     return true;
   }
@@ -238,12 +247,9 @@ export class SessionWatch {
     if (wait.outcome !== undefined && this.#disconnected.has(host)) wait.isMissed = true;
   }
 
-  /** A process refuses a call at once, but tells its caller later. It may have learned of level 7 in between, so `since` counts. */
-  #noteIfFull(host: string, since: number = Number.POSITIVE_INFINITY): void {
+  #noteIfFull(host: string, wasBelowLevel = false): void {
     const { answersMax } = this.#limits;
-    const knewAt = this.#knowsLevelSince.get(host) ?? this.#journal.moment();
-    if (this.#levelOf(host) >= confirmLevel) this.#knowsLevelSince.set(host, knewAt);
-    const reserves = this.#levelOf(host) < confirmLevel || knewAt > since;
+    const reserves = wasBelowLevel || this.#levelOf(host) < confirmLevel;
     const isFull = ({ stored, reserved }: SessionTraffic): boolean =>
       stored >= answersMax || (reserves && stored + reserved >= 2 * answersMax);
     if (this.#sessionsOf(host).some(isFull)) this.#fullAt.set(host, this.#journal.moment());
@@ -281,3 +287,5 @@ export function countPostponed(journal: Journal): () => void {
     AnswerRoom.prototype.fits = fits;
   };
 }
+
+const limitIn = (message: string): string | undefined => /(holds|waiters|answers) per session/.exec(message)?.[0];
