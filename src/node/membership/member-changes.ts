@@ -42,6 +42,8 @@ interface OpenRequest {
   /** Whether this leader has made a step for it. */
   hasActed: boolean;
   isWriting: boolean;
+  /** Its end is being recorded, so it makes no further step. */
+  isCompleting: boolean;
   /** The last proposal was refused for a reason that passes. */
   isPaused: boolean;
 }
@@ -141,7 +143,7 @@ export class MemberChanges implements Duty {
     const nodeIds = 'nodeIds' in request ? request.nodeIds : [];
     const members = membersOf(this.#deps.status().configuration);
     const named = members.flatMap(({ id }) => (nodeIds.includes(nodeIdOf(id)) ? [id] : []));
-    const progress = { hasActed: false, isWriting: false, isPaused: false };
+    const progress = { hasActed: false, isWriting: false, isCompleting: false, isPaused: false };
     this.#requests = [...this.#requests, { request, call, named, startedAt: now, done, ...progress }];
     if (this.#requests.length === 1) this.#continue(now);
   }
@@ -196,8 +198,9 @@ export class MemberChanges implements Duty {
     const areRecordsSettled = this.#records.settle();
     const [record, refusal] = [this.#records.recordOf(open.call), this.#records.refusalOf(open.call)];
     const next = refusal ?? this.#nextOf(open, now);
-    const isOver = record?.state === 'complete' || next === 'done';
-    if (isOver && record?.state === 'unfinished') this.#records.complete(open.call);
+    open.isCompleting ||= next === 'done' && record?.state === 'unfinished';
+    const isOver = record?.state === 'complete' || next === 'done' || open.isCompleting;
+    if (open.isCompleting && record?.state === 'unfinished') this.#records.complete(open.call);
     if (refusal !== undefined || (record !== undefined && isOver && !this.#awaitsRecord(open))) {
       this.#endFirst(open.hasActed && refusal !== undefined ? { ...refusal, kind: 'partly-done' } : refusal);
       return this.#continue(now);

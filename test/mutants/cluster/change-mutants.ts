@@ -24,8 +24,8 @@ export const changeMutants: readonly Mutant[] = [
     id: 'change-without-step-unrecorded',
     guard: 'a change that has nothing to do is recorded too',
     in: 'MemberChanges',
-    find: '(record !== undefined && isOver)',
-    plant: 'isOver',
+    find: 'record !== undefined && isOver && !this.#awaitsRecord(open)',
+    plant: 'isOver && !this.#awaitsRecord(open)',
     killer: repeated,
   },
   {
