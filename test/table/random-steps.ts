@@ -6,7 +6,7 @@ export type Step = Plan | 'checkpoint' | 'restart' | 'install';
 
 /** A command that is completed during the run, because it depends on the existing sessions and holds. */
 export interface Plan {
-  readonly kind: Command['kind'] | 'write' | 'again' | 'acquire-one';
+  readonly kind: Exclude<Command['kind'], 'begin-change' | 'complete-change'> | 'write' | 'again' | 'acquire-one';
   /** Random numbers that select sessions, names and options. */
   readonly picks: readonly [who: number, when: number, what: number, how: number];
   readonly stamp: number;

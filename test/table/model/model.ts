@@ -72,7 +72,7 @@ export class Model extends ModelOperators {
     else if (command.kind === 'founders') this.#found(command);
     else if (command.kind === 'result-over') this.results.expire(command);
     else if (command.kind === 'time-passed') this.logged.log(command, this.#limited());
-    else if (command.kind !== 'member-settings') this.#request(command);
+    else if ('sequence' in command) this.#request(command);
     // No command leaves a waiter that could be granted, such as an absent one whose owner has asked for more.
     this.grantNext([...this.known].filter((name) => this.canGrant(name)));
     this.results.removeUnused();
