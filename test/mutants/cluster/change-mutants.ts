@@ -18,7 +18,7 @@ export const changeMutants: readonly Mutant[] = [
     in: 'MemberProposals',
     find: "    if (!this.#records.settle()) return 'busy';\n",
     plant: '',
-    killer: repeated,
+    killer: { tests: ['test/node/membership/member-proposals.test.ts'] },
   },
   {
     id: 'change-without-step-unrecorded',
