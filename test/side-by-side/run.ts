@@ -39,7 +39,8 @@ export async function run(build: Build, situation: Situation, seed: number): Pro
     simulated.writeMs = (nodeId) => diskMsOf(nodeId);
   };
   const settings = { nodeIds, seed, sessionTtl: 10_000, networkDelay: networkDelayMs, logger, prepare };
-  const cluster = await build.start({ ...settings, level: build.level, time: 'virtual' });
+  const level = build.level === undefined ? {} : { level: build.level };
+  const cluster = await build.start({ ...settings, ...level, time: 'virtual' });
   const providers: readonly HoldfastProvider[] =
     clients === 0 ? nodeIds.map((id) => cluster.node(id)) : Array.from({ length: clients }, () => cluster.client());
   const kept = await cluster.settle(Promise.all(providers.map((provider, at) => provider.acquireLock(`kept/${at}`))));
