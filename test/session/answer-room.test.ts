@@ -156,17 +156,24 @@ describe.each([6, 7])('at feature level %i', (level) => {
       expect([late.summary, stored, holders('late')]).toEqual(['failed:LIMIT_EXCEEDED', { kind: 'not-held' }, []]);
     });
 
-    it('gets its grant if a copy finds room before its number is used up', () => {
+    it.each(['arrives', 'is lost'])('gets its grant if a copy finds room in time, and the answer %s', (answer) => {
       const world = standby(level);
       const deliverEarlier = delayNext(world, 'extend');
       world.job.hold.extend(600_000, () => undefined);
       world.extend(20);
       const deliver = delayNext(world, 'acquire-all');
       const late = world.ask('late');
+      const sequence = (world.a.gateway.submitted.at(-1)?.sequence ?? 0) + 1;
       world.extend(25);
       const deliverNoEffect = delayNext(world, 'begun');
+      const deliverCopy = (): void => {
+        world.a.gateway.losesAnswersTo = answer === 'is lost' ? sequence : undefined;
+        deliver();
+        world.pass();
+        world.a.gateway.losesAnswersTo = undefined;
+      };
 
-      for (const step of [deliver, deliverEarlier, () => world.extend(1), deliver, deliverNoEffect]) {
+      for (const step of [deliver, deliverEarlier, () => world.extend(1), deliverCopy, deliverNoEffect]) {
         step();
         world.pass();
       }
@@ -207,15 +214,17 @@ it('an acquire that is refused while releases wait for room does not wait behind
 });
 
 it('below feature level 4, asking whether the leader has ended a lost hold leaves room for releases', () => {
-  const { job, ask, pass, holders } = standby(3, { answersMax: 10, pinnedMax: 10 });
-  ask('lost', { options: { holdMsMax: 600_000, delayMs: 1_000 } });
-  const kept = ask('kept');
-  job.hold.release(() => undefined);
+  const { a, job, ask, extend, pass, holders } = standby(3, { answersMax: 20, pinnedMax: 20 });
+  const lost = ask('lost', { options: { holdMsMax: 100_000, delayMs: 1_000 } });
   ask('long');
+  extend(40);
+  const sent = a.gateway.submitted.length;
 
-  pass(595_000);
-  kept.hold.release(() => undefined);
+  pass(99_500);
+  const questions = a.gateway.submitted.slice(sent);
+  job.hold.release(() => undefined);
   pass();
 
-  expect([holders('lost').length, holders('kept')]).toEqual([1, []]);
+  expect([lost.hold.isHeld, questions]).toEqual([false, []]);
+  expect([holders('lost').length, holders('job')]).toEqual([1, []]);
 });
