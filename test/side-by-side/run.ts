@@ -8,8 +8,8 @@ import { calls, type Situation } from './situation.ts';
 import type { CallRecord, RunResult } from './verdict.ts';
 
 export interface Build extends Pick<typeof TestCluster, 'start'> {
-  /** The feature level at which it runs. Default: that of a new test cluster. */
-  readonly level?: number;
+  /** Its highest feature level, at which it runs. */
+  readonly level: number;
 }
 
 const stepMs = 10;
@@ -39,8 +39,7 @@ export async function run(build: Build, situation: Situation, seed: number): Pro
     simulated.writeMs = (nodeId) => diskMsOf(nodeId);
   };
   const settings = { nodeIds, seed, sessionTtl: 10_000, networkDelay: networkDelayMs, logger, prepare };
-  const level = build.level === undefined ? {} : { level: build.level };
-  const cluster = await build.start({ ...settings, ...level, time: 'virtual' });
+  const cluster = await build.start({ ...settings, level: build.level, time: 'virtual' });
   const providers: readonly HoldfastProvider[] =
     clients === 0 ? nodeIds.map((id) => cluster.node(id)) : Array.from({ length: clients }, () => cluster.client());
   const kept = await cluster.settle(Promise.all(providers.map((provider, at) => provider.acquireLock(`kept/${at}`))));

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
+import { confirmLevel } from '../../../src/commands/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
-import { run } from '../../side-by-side/run.ts';
+import { type Build, run } from '../../side-by-side/run.ts';
+
+const build: Build = { start: (settings) => TestCluster.start(settings), level: confirmLevel };
 
 it.each([
   { writeMs: [400, 400], callsPerSecond: 2_000, limit: 'timeout', limitMs: 2_000, kinds: ['own lock'] },
@@ -11,7 +14,7 @@ it.each([
   async (callers) => {
     const situation = { ...callers, clients: 1, networkDelayMs: 1, fault: 'none', faultMs: 0 } as const;
 
-    const { calls, lostLocks } = await run(TestCluster, situation, 1);
+    const { calls, lostLocks } = await run(build, situation, 1);
 
     expect([...new Set(calls.map(({ outcome }) => outcome)), lostLocks]).toEqual(['success', 0]);
   },
@@ -27,7 +30,7 @@ it('after a stall of all disks, the callers of a semaphore that still have time 
     faultMs: 3_000,
   } as const;
 
-  const { calls } = await run(TestCluster, situation, 1_073_984_592);
+  const { calls } = await run(build, situation, 1_073_984_592);
 
   // The calls of the stall's first half have no such time left.
   const stalled = calls.filter(({ isDuringFault }) => isDuringFault);
