@@ -91,6 +91,22 @@ it('an extension does not wait for the releases of many other ids one by one', a
   expect(await cluster.settle(Promise.all(releases))).not.toContain(true);
 });
 
+it('a burst of releases and attempts of other ids takes a few round trips, and does not hold up the holder', async () => {
+  const cluster = await start({ networkDelay: 1 });
+  const locks = cluster.client();
+  const lease = locks.createLease('cart', 'holder');
+  await cluster.settle(lease.tryAcquire({ ttl }));
+  const timeout = 500;
+  const others = Array.from({ length: 400 }, (_, at) => locks.createLease('cart', `order-${at}`));
+  const calls = others.flatMap((other) => [other.release({ timeout }), other.tryAcquire({ ttl, timeout })]);
+
+  const [term, wasHeld, ...results] = await cluster.settle(
+    Promise.all([lease.extend({ ttl, timeout }), lease.release({ timeout }), ...calls]),
+  );
+
+  expect([term === null, wasHeld, new Set(results)]).toEqual([false, true, new Set([false, null])]);
+});
+
 it('the release of a new client does not pass its earlier attempt with another id', async () => {
   const cluster = await start({ networkDelay: 1 });
   await cluster.settle(cluster.client('taker').createLease('cart', 'order-1').tryAcquire({ ttl }));

@@ -45,8 +45,9 @@ export const noPosition: Position<never> = { rank: 0, places: [], follows: [] };
  * those that concern all holds of its lock. So the release of a permit passes the acquires of other permits, but a later acquire
  * does not pass that release.
  *
- * A *placeholder* stands for the further requests of a call about a lease, and later requests for the lock follow it. But the
- * extensions and releases of different ids do not wait for each other's: only one id holds the lease, so their order changes nothing.
+ * A *placeholder* stands for the further requests of a call about a lease, and later requests for the lock follow it. An extension
+ * does not, unless it has the same id: nothing that another id does can change its result. The question with which a release
+ * begins is an extension too. So releases ask at the same time, and only that of the holder has to wait for its turn.
  */
 export class RequestOrder<T extends { readonly position: Position<T> }> {
   readonly #queues = new ChurnMap<string, LinkedQueue<Place<T>>>();
@@ -69,6 +70,16 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
     const key = body.kind === 'take-lease' ? body.name : leaseKey(body.name);
     this.#placeholders += 1;
     return this.#add(waiting, [key, leaseIdKey(body)], follows, 'push');
+  }
+
+  /** The position of a request that leaves from a placeholder. Later requests wait for that, so it needs no places. */
+  positionAt({ position: { rank } }: T, request: OrderedRequest): Position<T> {
+    return { rank, places: [], follows: this.#keysFollowedBy(request.body, keysOf(request)) };
+  }
+
+  /** Whether a request waits that one at this position must not overtake. */
+  isAnyAheadOf(position: Position<T>): boolean {
+    return this.#aheadOf({ position }) !== undefined;
   }
 
   /** Whether no request about the same lease waits ahead of this placeholder. */
@@ -95,7 +106,7 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
   }
 
   #keysFollowedBy(body: RequestBody, keys: readonly string[]): readonly string[] {
-    if (body.kind === 'extend-lease' || body.kind === 'release-lease') return [body.name, leaseIdKey(body)];
+    if (body.kind === 'release-lease') return [body.name, leaseIdKey(body)];
     const followed = keysFollowedByHolder(body);
     if (followed !== undefined || this.#placeholders === 0) return followed ?? keys;
     return [...keys, ...keys.filter((key) => !key.includes('\n')).map(leaseKey)];
@@ -121,7 +132,7 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
     return first;
   }
 
-  #aheadOf({ position }: T): T | undefined {
+  #aheadOf({ position }: { readonly position: Position<T> }): T | undefined {
     for (const key of position.follows) {
       const head = this.#queues.get(key)?.head?.waiting;
       if (head !== undefined && head.position.rank < position.rank) return head;
@@ -202,6 +213,8 @@ function keysFollowedByHolder(body: RequestBody): readonly string[] | undefined 
     case 'proclaim':
     case 'publish':
       return [holdKey(body), anyHoldKey(body.name)];
+    case 'extend-lease':
+      return [leaseIdKey(body), anyHoldKey(body.name)];
     case 'guarded': {
       const { guard, request } = body;
       if (request.kind !== 'write') return undefined;

@@ -219,7 +219,7 @@ export class SendQueue<Session> {
   /** Whether a request waits that this one must not overtake. */
   isAnyAhead(request: OrderedRequest & Pick<Outgoing<Session>, 'place'>): boolean {
     const kept = request.place && this.#places.get(request.place);
-    return kept === undefined ? this.#order.isAnyAhead(request) : this.#order.firstFor(kept) !== kept;
+    return kept === undefined ? this.#order.isAnyAhead(request) : this.#order.isAnyAheadOf(this.#order.positionAt(kept, request));
   }
 
   /** The request has its first answer from the cluster. */
@@ -349,8 +349,7 @@ export class SendQueue<Session> {
     const [priorityClass, waiting] = [this.#classOf(request), this.#entryOf(request)];
     const kept = request.place && this.#places.get(request.place);
     waiting.priorityClass = priorityClass;
-    // It follows what its placeholder follows. Later requests wait for that one.
-    waiting.position = kept === undefined ? this.#order.add(waiting, request, how) : { ...kept.position, places: [] };
+    waiting.position = kept === undefined ? this.#order.add(waiting, request, how) : this.#order.positionAt(kept, request);
     waiting.priorityClass =
       priorityClass !== this.#work && this.#order.firstFor(waiting).priorityClass !== priorityClass
         ? this.#dependent
