@@ -1,4 +1,5 @@
 import { firstLevel, foundersCells, type MemberSettings, type RecordedFounders } from '../commands/index.ts';
+import { sealRow } from './cluster/seal.ts';
 import type { RequestRecord } from './records.ts';
 import { registerRows } from './register-rows.ts';
 import { resultForm } from './result-rows.ts';
@@ -14,7 +15,6 @@ import {
   runForm,
   sessionForm,
 } from './rows.ts';
-import { sealRow } from './seal.ts';
 import type { TableState } from './state.ts';
 
 /** It has the logged time only after the first time record, and so never below level 6. */

@@ -2,7 +2,7 @@
  * The replicated lock table. It executes the commands of the log and produces the rows to store. It is deterministic.
  */
 
-export { AdminChanges, type RecordedChange } from './admin-changes.ts';
+export { AdminChanges, type RecordedChange } from './cluster/admin-changes.ts';
 export { type Serial, SerialMap } from './collections/serial-map.ts';
 export type { Steps } from './collections/steps.ts';
 export type { TableFacts } from './facts.ts';

@@ -19,7 +19,8 @@ import {
   type WriteBody,
 } from '../commands/index.ts';
 import { readyWaiter } from './absence.ts';
-import { adminChangesKey } from './admin-changes.ts';
+import { adminChangesKey } from './cluster/admin-changes.ts';
+import { restoreSeal } from './cluster/seal.ts';
 import {
   Lock,
   LockDelay,
@@ -36,7 +37,6 @@ import { restoreRegister } from './register-rows.ts';
 import { restoreResult } from './result-rows.ts';
 import { nameInKey, numbersIn } from './row-format/row-keys.ts';
 import { claimWidths, delayField, fingerprintField, rowLetters, rowsVersion } from './rows.ts';
-import { restoreSeal } from './seal.ts';
 import { newState, type TableState } from './state.ts';
 import { startDelay, startHoldLimit, startKeeping, startMaxHold } from './time-limit-starts.ts';
 

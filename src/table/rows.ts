@@ -9,7 +9,7 @@ import {
   parseBody,
   type RowCell,
 } from '../commands/index.ts';
-import type { NodeRun } from './node-runs.ts';
+import type { NodeRun } from './cluster/node-runs.ts';
 import type { Lock, LockDelay, LockRecord, RequestFingerprint, RequestRecord, Revocation, Session } from './records.ts';
 import type { RowForm, RowValue } from './row-format/changed-rows.ts';
 import { keyOf, nameInKey, nameKey } from './row-format/row-keys.ts';

@@ -12,8 +12,8 @@ import {
   type SessionRequest,
   type Started,
 } from '../commands/index.ts';
+import { classifyStart, isAtHome, supersede } from './cluster/node-runs.ts';
 import { invariant } from './invariant.ts';
-import { classifyStart, isAtHome, supersede } from './node-runs.ts';
 import { type LockRecord, type RequestFingerprint, RequestRecord, Session } from './records.ts';
 import { sessionLimitOf, type TableState } from './state.ts';
 

@@ -8,8 +8,9 @@ import {
   type SessionId,
   type TableLimits,
 } from '../commands/index.ts';
-import { AdminChanges } from './admin-changes.ts';
-import type { NodeRun } from './node-runs.ts';
+import { AdminChanges } from './cluster/admin-changes.ts';
+import type { NodeRun } from './cluster/node-runs.ts';
+import { noSeal, type Seal } from './cluster/seal.ts';
 import { OwnerIndex } from './owner-index.ts';
 import {
   type Lock,
@@ -31,7 +32,6 @@ import {
 import { type Result, type ResultRows, resultForm } from './result-rows.ts';
 import { ChangedRows, type RowTally } from './row-format/changed-rows.ts';
 import { claimForms, delayForm, limitForm, lossForm, requestForm, runForm, sessionForm } from './rows.ts';
-import { noSeal, type Seal } from './seal.ts';
 import { SiblingSessions } from './sibling-sessions.ts';
 import { TimeLimits } from './time-limits.ts';
 

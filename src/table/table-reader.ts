@@ -23,9 +23,9 @@ import {
   type WaiterView,
 } from '../commands/index.ts';
 import { nextInTurn, presenceOf } from './absence.ts';
+import type { NodeRun } from './cluster/node-runs.ts';
 import { firstNames, rangeOf } from './collections/name-paging.ts';
 import { allSteps, type Steps } from './collections/steps.ts';
-import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
 import { findHold, sessionLimitOf } from './state.ts';

@@ -16,8 +16,9 @@ import {
   type Started,
   type TableLimits,
 } from '../commands/index.ts';
-import type { AdminChanges } from './admin-changes.ts';
 import { canonicalRows, countersRow, foundersRow, levelRow, memberSettingsRow } from './canonical.ts';
+import type { AdminChanges } from './cluster/admin-changes.ts';
+import { type Seal, sealRow } from './cluster/seal.ts';
 import { allSteps, type Steps } from './collections/steps.ts';
 import { scanFacts, type TableFacts } from './facts.ts';
 import { invariant } from './invariant.ts';
@@ -28,7 +29,6 @@ import { Registers } from './registers.ts';
 import { Requests } from './requests.ts';
 import { Restoration } from './restore-backup.ts';
 import type { RowTuple } from './row-format/changed-rows.ts';
-import { type Seal, sealRow } from './seal.ts';
 import type { Ending } from './session-terminator.ts';
 import { Sessions } from './sessions.ts';
 import { newState, type TableState } from './state.ts';

@@ -219,7 +219,9 @@ export class SendQueue<Session> {
   /** Whether a request waits that this one must not overtake. */
   isAnyAhead(request: OrderedRequest & Pick<Outgoing<Session>, 'place'>): boolean {
     const kept = request.place && this.#places.get(request.place);
-    return kept === undefined ? this.#order.isAnyAhead(request) : this.#order.isAnyAheadOf(this.#order.positionAt(kept, request));
+    return kept === undefined
+      ? this.#order.isAnyAhead(request)
+      : this.#order.isAnyAheadOf(this.#order.positionAt(kept, request));
   }
 
   /** The request has its first answer from the cluster. */
@@ -349,7 +351,8 @@ export class SendQueue<Session> {
     const [priorityClass, waiting] = [this.#classOf(request), this.#entryOf(request)];
     const kept = request.place && this.#places.get(request.place);
     waiting.priorityClass = priorityClass;
-    waiting.position = kept === undefined ? this.#order.add(waiting, request, how) : this.#order.positionAt(kept, request);
+    waiting.position =
+      kept === undefined ? this.#order.add(waiting, request, how) : this.#order.positionAt(kept, request);
     waiting.priorityClass =
       priorityClass !== this.#work && this.#order.firstFor(waiting).priorityClass !== priorityClass
         ? this.#dependent

@@ -1,5 +1,5 @@
-import { clusterIdsField, FieldError, field } from '../commands/index.ts';
-import type { RowTuple } from './row-format/changed-rows.ts';
+import { clusterIdsField, FieldError, field } from '../../commands/index.ts';
+import type { RowTuple } from '../row-format/changed-rows.ts';
 
 /**
  * `none`: the cluster was never sealed. `sealed`: it waits for a restore, and opens no session. `restoring`: some parts

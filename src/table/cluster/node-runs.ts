@@ -1,4 +1,4 @@
-import type { OpenSession, Started } from '../commands/index.ts';
+import type { OpenSession, Started } from '../../commands/index.ts';
 
 /** The current process of a node, and earlier incarnations of its data directory that are no valid members. */
 export interface NodeRun {

@@ -6,8 +6,8 @@ import {
   changeField,
   FieldError,
   field,
-} from '../commands/index.ts';
-import type { RowTuple } from './row-format/changed-rows.ts';
+} from '../../commands/index.ts';
+import type { RowTuple } from '../row-format/changed-rows.ts';
 
 /** `stopped`: a later change of one of its subjects has begun before it was complete. */
 export type ChangeState = (typeof states)[number];
