@@ -26,6 +26,8 @@ export interface Position<T> {
   readonly places: readonly Place<T>[];
   /** It must not overtake a request that has one of these keys. */
   readonly follows: readonly string[];
+  /** The last request about a lease that it follows, if a placeholder was kept when it came. */
+  readonly lastLease?: T | undefined;
 }
 
 /** The place of a request among those with one key. */
@@ -93,6 +95,8 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
   }
 
   #add(waiting: T, keys: readonly string[], follows: readonly string[], how: 'push' | 'unshift'): Position<T> {
+    const leases = this.#placeholders > 0 && how === 'push' ? follows.find(isLeaseKey) : undefined;
+    const lastLease = leases === undefined ? undefined : this.#queues.get(leases)?.tail?.waiting;
     const places = keys.map((key) => {
       const queue = this.#queues.get(key) ?? new LinkedQueue<Place<T>>();
       if (queue.length === 0) this.#queues.set(key, queue);
@@ -102,7 +106,7 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
     });
     this.#added += 1;
     const rank = how === 'push' ? this.#added : -this.#added;
-    return { rank, places, follows };
+    return { rank, places, follows, lastLease };
   }
 
   #keysFollowedBy(body: RequestBody, keys: readonly string[]): readonly string[] {
@@ -159,6 +163,8 @@ const anyHoldKey = (name: string): string => `${name}\n*`;
 /** The extension and the release of a lease do not name its token, which can be the guard of a write. */
 const leaseKey = (name: string): string => `${name}\nlease*`;
 const leaseIdKey = ({ name, id }: Pick<LeaseBody, 'name' | 'id'>): string => `\nlease ${name}\n${id}`;
+
+const isLeaseKey = (key: string): boolean => key.endsWith('\nlease*') && isLockWide(key);
 
 const isLockWide = (key: string): boolean => key.endsWith('*') && key.indexOf('\n') > 0;
 

@@ -384,7 +384,10 @@ export class SendQueue<Session> {
     const next = this.#order.firstFor(turn);
     const { request, placeholder } = next;
     if (placeholder !== undefined) {
-      placeholder.blocked.set(turn, priorityClass);
+      // Behind the first of many placeholders, it would be woken and blocked again by each of them.
+      const { lastLease } = turn.position;
+      const last = lastLease?.priorityClass === this.#blocked ? lastLease.placeholder : undefined;
+      (last ?? placeholder).blocked.set(turn, priorityClass);
       move(turn, this.#blocked);
       return true;
     }

@@ -4,7 +4,7 @@ import type { RequestBody } from '../../../src/commands/index.ts';
 import { noPosition, type Position, RequestOrder } from '../../../src/session/sending/request-order.ts';
 
 const call = fc.record({
-  kind: fc.constantFrom('acquire', 'reentry', 'release', 'write', 'force', 'lease'),
+  kind: fc.constantFrom('acquire', 'reentry', 'release', 'write', 'force', 'lease', 'take'),
   name: fc.constantFrom('a', 'b*'),
   token: fc.constantFrom(1, 2),
   register: fc.constantFrom('r', 's'),
@@ -28,7 +28,8 @@ function requestOf({ kind, name, token, register }: Call) {
       request: { kind: 'write', register, value: '', expected: undefined },
     },
     force: { kind: 'force-release', name, token, actor: '', reason: '' },
-    lease: { kind: 'extend-lease', name, id: '', ttlMs: 1 },
+    lease: { kind: 'extend-lease', name, id: `${token}`, ttlMs: 1 },
+    take: { kind: 'take-lease', name, id: `${token}`, ttlMs: 1 },
   };
   return { body: bodies[kind], enters: kind === 'reentry' ? { name, token } : undefined };
 }
@@ -36,9 +37,11 @@ function requestOf({ kind, name, token, register }: Call) {
 function mustFollow(later: Call, earlier: Call): boolean {
   if (later.kind === 'write' && earlier.kind === 'write' && later.register === earlier.register) return true;
   if (later.name !== earlier.name) return false;
+  const isSameLease = (earlier.kind === 'lease' || earlier.kind === 'take') && earlier.token === later.token;
+  if (later.kind === 'lease') return isSameLease || earlier.kind === 'force';
   if ((later.kind !== 'release' && later.kind !== 'write') || earlier.kind === 'force') return true;
   if (earlier.kind === 'lease') return later.kind === 'write';
-  return earlier.kind !== 'acquire' && earlier.token === later.token;
+  return earlier.kind !== 'acquire' && earlier.kind !== 'take' && earlier.token === later.token;
 }
 
 it('a request waits exactly for those that it must follow, and is named when the last of them leaves', () => {
