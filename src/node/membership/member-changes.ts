@@ -198,7 +198,7 @@ export class MemberChanges implements Duty {
     const areRecordsSettled = this.#records.settle();
     const [record, refusal] = [this.#records.recordOf(open.call), this.#records.refusalOf(open.call)];
     const next = refusal ?? this.#nextOf(open, now);
-    open.isCompleting ||= next === 'done' && record?.state === 'unfinished';
+    open.isCompleting ||= next === 'done' && proposals.isIdle && record?.state === 'unfinished';
     const isOver = record?.state === 'complete' || next === 'done' || open.isCompleting;
     if (open.isCompleting && record?.state === 'unfinished') this.#records.complete(open.call);
     if (refusal !== undefined || (record !== undefined && isOver && !this.#awaitsRecord(open))) {
