@@ -19,7 +19,7 @@ export const exceptions = {
   losesStart: {
     page: 'events.md',
     quote:
-      'If a client loses its node before that has named the start, and has sent it a later request, the iterator fails with an `EventsLostError`.',
+      'If a client loses its node before that has named the start, and has sent it a later request that concerns the reader, the iterator fails with an `EventsLostError`.',
   },
   ownsAgain: {
     page: 'partitions.md',
