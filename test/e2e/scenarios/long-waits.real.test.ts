@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest';
 import type { HoldfastClient } from 'holdfast';
+import { expect, it } from 'vitest';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
