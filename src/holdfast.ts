@@ -11,6 +11,7 @@ import {
 import type { LockError } from './errors.ts';
 import { leaveCluster, type NodeStatus } from './gateway/index.ts';
 import { type Host, HostInbox, type HostListener, measuredNode } from './host/contract/index.ts';
+import type { Reopening } from './host/embedded/index.ts';
 import { type HostPlan, type Mode, modeOf, modes, notLoaded } from './host/modes/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
 import { fullPath, invariant, rethrow, warnOfSurplus } from './platform/index.ts';
@@ -140,12 +141,21 @@ async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
   warnOfSurplus('open', arguments, 1, 'pass all options in one object');
+  return await openWith(options, undefined);
+}
+
+/**
+ * `Holdfast.open` for `serve`, which may open the same data again.
+ *
+ * @internal
+ */
+export async function openWith(
+  options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
+  reopening: Reopening | undefined,
+): Promise<HoldfastNode | FleetProvider> {
   const mode = modeOf(options);
-  return await openProvider<HoldfastNode | FleetProvider>(
-    mode === 'embedded' ? HoldfastNode : FleetProvider,
-    mode,
-    options,
-  );
+  const Kind = mode === 'embedded' ? HoldfastNode : FleetProvider;
+  return await openProvider<HoldfastNode | FleetProvider>(Kind, mode, options, reopening);
 }
 
 async function connect(options: ConnectOptions): Promise<HoldfastClient> {
@@ -158,20 +168,21 @@ async function openProvider<P extends Provider>(
   Kind: new (deps: ProviderDeps) => P,
   mode: Mode,
   options: object,
+  reopening?: Reopening,
 ): Promise<P> {
   const plan = modes[mode](options);
   const { settings, label } = plan;
   return await opening({ signal: settings.signal, what: mode === 'client' ? 'connect' : 'open' }, async () => {
     const inbox = new HostInbox();
-    const host = await openHost(mode, plan, inbox).catch(rethrow);
+    const host = await openHost(mode, plan, inbox, reopening).catch(rethrow);
     return new Kind({ host, inbox, label, sessionLabel: settings.label, isShared: mode === 'shared', settings });
   });
 }
 
 /** With `thread: true`, the worker thread makes the same plan from the same options, and opens the host there. */
-async function openHost(mode: Mode, plan: HostPlan, listener: HostListener): Promise<Host> {
+async function openHost(mode: Mode, plan: HostPlan, listener: HostListener, reopening?: Reopening): Promise<Host> {
   const { thread } = plan.settings;
-  if (thread === undefined) return await plan.open(listener);
+  if (thread === undefined) return await plan.open(listener, reopening);
   const { ThreadHost } = await import('./host/thread/index.ts').catch(notLoaded);
   return await ThreadHost.open(mode, { ...plan.settings, thread }, listener);
 }

@@ -9,6 +9,7 @@ import { DiskSpace, unitByDf } from './directory/disk-space.ts';
 import { writeIdentity } from './directory/identity.ts';
 import { KnownFiles } from './directory/known-files.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
+import { OwnFiles, type Reopening } from './directory/own-files.ts';
 import { writeQuarantineReason } from './directory/quarantine.ts';
 import { StallWatch } from './directory/stall-watch.ts';
 import { assertContract, StorageError } from './errors.ts';
@@ -45,6 +46,8 @@ export interface LevelDbStoreOptions {
   readonly nodeId: string;
   /** The lock of `dataDir`, from `lockDataDir`. The store closes it at the end. Default: `open` locks the directory. */
   readonly lock?: DirectoryLock | undefined;
+  /** For a process that opens its directory again after a node has stopped. */
+  readonly reopening?: Reopening | undefined;
   /**
    * Writes the segments and the watermark without the pool of libuv. The store is done with it when it closes `lock`.
    * Default: the pool writes them.
@@ -238,11 +241,6 @@ export class LevelDbStore implements Store {
     this.#directory.start((error) => void report(error));
   }
 
-  /** Checks the directory once, also after the store has closed and its own threads have ended. Never rejects. */
-  findLoss(): Promise<Error | undefined> {
-    return this.#known.findLoss(poolFiles);
-  }
-
   quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = new StorageError('CORRUPT_STORAGE', reason);
@@ -262,7 +260,7 @@ export class LevelDbStore implements Store {
     const options = { nodeId, levelMax, random, recovery: this.#recovery, rows: take, lock: this.#options.lock };
     // Reading the data can take long, and the directory may be replaced meanwhile.
     if (options.lock !== undefined) await this.#known.identify();
-    const entered = await openDataDirectory(this.#layout, options);
+    const entered = await openDataDirectory(this.#layout, { ...options, previous: this.#options.reopening?.previous });
     // Queried at this point, so that the result is available when the first lock is requested.
     this.#space.free();
     // The open completed after its timeout. The caller has already received an error and may be gone.
@@ -279,9 +277,11 @@ export class LevelDbStore implements Store {
     }
     if (entered.kind === 'blank') {
       this.#blank = identity;
+      this.#reportFiles(identity);
       return { kind: 'blank', identity };
     }
     this.#member = this.#begin(entered.parts);
+    this.#reportFiles(identity);
     const isLevelTooLow = identity.log === undefined && !isMigrationDue(identity);
     if (isLevelTooLow) this.#reportUseOfPool('raise the feature level of the cluster, then start this node again');
     return { kind: 'member', identity, restored: entered.restored };
@@ -297,6 +297,7 @@ export class LevelDbStore implements Store {
     this.#wasFormedInThisRun = true;
     this.#options.onLogMove?.('expected');
     this.#member = this.#begin(parts);
+    this.#reportFiles(identity);
     if (this.#options.lock !== undefined) await this.#known.identify();
     return { identity, restored };
   }
@@ -310,6 +311,12 @@ export class LevelDbStore implements Store {
       failed: (error) => this.#fail(error),
     });
     return { parts, watermark, table: parts.table, nextTable: parts.table.place.number + 1 };
+  }
+
+  #reportFiles(identity: Identity): void {
+    const watermark = this.#member?.watermark;
+    const acknowledged = watermark && (() => watermark.mark);
+    this.#options.reopening?.opened(new OwnFiles({ layout: this.#layout, identity, known: this.#known, acknowledged }));
   }
 
   async #raise(member: OpenedMember, identity: Identity): Promise<void> {

@@ -4,8 +4,10 @@ import type { Restored } from '../raft/index.ts';
 import { type DirectoryLock, lockDirectory } from './directory/directory-lock.ts';
 import { readIdentity, writeIdentity } from './directory/identity.ts';
 import { type Layout, prepareDirectory, syncAncestors } from './directory/layout.ts';
+import type { OwnFiles } from './directory/own-files.ts';
 import { readQuarantineReason, writeQuarantineReason } from './directory/quarantine.ts';
 import { isDamage } from './leveldb/preflight.ts';
+import type { WatermarkRecord } from './log/watermark-file.ts';
 import { type OpenedFiles, type RecoveryOptions, recover, removePartialBootstrap } from './recovery.ts';
 import type { Identity, RowConsumer } from './store.ts';
 import { toStorageError } from './translate-error.ts';
@@ -33,6 +35,8 @@ interface StartOptions {
   readonly rows: RowConsumer;
   /** The lock of the directory, if the caller has it already. */
   readonly lock?: DirectoryLock | undefined;
+  /** See `Reopening`. */
+  readonly previous?: OwnFiles | undefined;
 }
 
 /** Locks the directory, increments its run number and verifies the data. If it throws, nothing stays open. */
@@ -40,17 +44,23 @@ export async function openDataDirectory(layout: Layout, options: StartOptions): 
   if (options.lock === undefined) await prepareDirectory(layout);
   const lock = options.lock ?? (await lockDirectory(layout));
   try {
-    const identity = await raiseRun(layout, options);
-    return await recoverOrQuarantine(layout, { identity, lock, recovery: options.recovery, rows: options.rows });
+    await removeHalfWritten(layout);
+    const found = await readIdentity(layout, options);
+    const acknowledged = await options.previous?.admit(found);
+    const identity = await raiseRun(layout, found, options);
+    const { recovery, rows } = options;
+    return await recoverOrQuarantine(layout, { identity, lock, recovery, rows, acknowledged });
   } catch (error) {
     await lock.close();
     throw toStorageError(error, layout.root);
   }
 }
 
-async function raiseRun(layout: Layout, { nodeId, levelMax, random }: StartOptions): Promise<Identity> {
-  await removeHalfWritten(layout);
-  const found = await readIdentity(layout, { nodeId, levelMax });
+async function raiseRun(
+  layout: Layout,
+  found: Identity | undefined,
+  { nodeId, random }: StartOptions,
+): Promise<Identity> {
   if (found === undefined) await syncAncestors(layout.root);
   const before = found ?? { clusterId: undefined, nodeId, incarnation: random(), run: 0 };
   const identity = { ...before, run: before.run + 1 };
@@ -70,9 +80,10 @@ async function recoverOrQuarantine(
   given: Pick<StartOptions, 'recovery' | 'rows'> & {
     readonly identity: Identity;
     readonly lock: DirectoryLock;
+    readonly acknowledged: WatermarkRecord | undefined;
   },
 ): Promise<OpenedDirectory> {
-  const { identity, lock, recovery, rows } = given;
+  const { identity, lock, recovery, rows, acknowledged } = given;
   const { clusterId } = identity;
   const verdict = await readQuarantineReason(layout);
   if (verdict !== undefined) return { kind: 'quarantined', identity, lock, reason: verdict };
@@ -81,7 +92,7 @@ async function recoverOrQuarantine(
       await removePartialBootstrap(layout);
       return { kind: 'blank', identity, lock };
     }
-    const found = await recover(layout, { ...identity, clusterId }, { ...recovery, rows });
+    const found = await recover(layout, { ...identity, clusterId }, { ...recovery, rows, acknowledged });
     return { kind: 'member', lock, ...found };
   } catch (error) {
     if (!isDamage(error)) throw error;

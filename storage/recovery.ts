@@ -40,11 +40,13 @@ const firstTable = 1;
  * Opens the data of a member. Each file is verified before LevelDB opens it, so that damaged data is not overwritten.
  * Then the records are verified and compared with the watermark. Throws `CORRUPT_STORAGE` at the first error. A log
  * that passes is moved into segments, if the feature level allows that.
+ *
+ * `acknowledged`: a later mark than that in the files, if the process remembers one.
  */
 export async function recover(
   layout: Layout,
   identity: Identity & { readonly clusterId: string },
-  options: RecoveryOptions & { readonly rows: RowConsumer },
+  options: RecoveryOptions & { readonly rows: RowConsumer; readonly acknowledged?: WatermarkRecord | undefined },
 ): Promise<{ readonly identity: Identity; readonly parts: OpenedFiles; readonly restored: Restored }> {
   const tag = directoryTagOf(identity.clusterId, identity.incarnation);
   const opened: { close(): Promise<void> }[] = [];
@@ -59,6 +61,7 @@ export async function recover(
     opened.push(found);
     const { bounds, hardState, entries } = found;
     compareWithMark(foundMark, found, entries);
+    if (options.acknowledged !== undefined) compareWithMark(options.acknowledged, found, entries);
     const { table: number } = bounds;
     const tornTable = await preflightDatabase(layout, layout.table(number), options.progress);
     const take: RowConsumer = (rows) => {

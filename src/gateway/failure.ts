@@ -34,6 +34,8 @@ export type FailureKind =
   /** The node that has got a request for the leader does not lead any more. */
   | 'leader-changed'
   | (typeof changeFailureKinds)[number]
+  /** The data directory does not hold what a process of a fleet had just found there. */
+  | 'directory-changed'
   /** This node takes no new locks, because its disk is almost full. */
   | 'disk-low'
   /** Requests wait, because the disk of the leader is almost full. */

@@ -1,6 +1,9 @@
 /** The device and inode of a file, or why they are unknown. */
 export type FileId = string | Error;
 
+/** An id is written as `device:inode`. */
+export const inodeOf = (id: string): string => id.slice(id.indexOf(':') + 1);
+
 /** Identifies each of these files, without opening it. */
 export type FileIdReader = (paths: readonly string[]) => Promise<readonly FileId[]>;
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { StorageError } from '../errors.ts';
 import { codeOf } from '../translate-error.ts';
-import type { FileId, FileIdReader } from './file-ids.ts';
+import { type FileId, type FileIdReader, inodeOf } from './file-ids.ts';
 import { type Layout, layoutOf } from './layout.ts';
 
 /** See `Files`. */
@@ -15,12 +15,32 @@ interface KnownFile {
   id?: string;
 }
 
-const whileRunning = 'while its node ran';
-const ifOnlyLock = 'If only that file was touched, a restart is enough';
+/** The part of a file's id that must stay the same. */
+type KeyOf = (id: string) => string;
 
-/** Whether this is the message of a loss that concerns the data, and not just the lock file. */
-export const saysDataIsLost = (message: string): boolean =>
-  message.includes(whileRunning) && !message.includes(ifOnlyLock);
+interface Finding {
+  readonly path: string;
+  readonly state: 'gone' | 'another file';
+  readonly cause?: unknown;
+}
+
+const lockFileOf = ({ lock }: Layout): string => join(lock, 'LOCK');
+
+/** A file of a data directory is gone, or is another one. */
+export class DirectoryLoss extends StorageError {
+  /** `lock`: only the lock file, which has no content. */
+  readonly lost: 'lock' | 'data';
+
+  constructor(layout: Layout, { path, state, cause }: Finding) {
+    const isLock = path === lockFileOf(layout);
+    const how = state === 'gone' ? 'deleted or moved' : 'replaced';
+    const finding = `the data directory ${layout.root} was ${how} while its node ran (${path} is ${state})`;
+    const advice = 'keep it where no deployment or clean-up touches it, and see "A disk is lost" in docs/backup.md';
+    const relief = isLock ? '. If only that file was touched, a restart is enough' : '';
+    super('BACKEND', `${finding}: ${advice}${relief}`, cause);
+    this.lost = isLock ? 'lock' : 'data';
+  }
+}
 
 /**
  * Tells whether a data directory is still the same, by files that no node ever replaces. The inode of the directory would
@@ -40,7 +60,7 @@ export class KnownFiles {
   constructor(dataDir: string, files: FileIds, currentSegment: () => string | undefined = () => undefined) {
     this.#currentSegment = currentSegment;
     this.#layout = layoutOf(dataDir);
-    this.#lockFile = join(this.#layout.lock, 'LOCK');
+    this.#lockFile = lockFileOf(this.#layout);
     this.#files = files;
   }
 
@@ -58,15 +78,29 @@ export class KnownFiles {
     await this.findLoss();
   }
 
-  /** Compares each file with the first answer for it, and names the last one that differs. Never rejects. */
-  async findLoss(files: FileIds = this.#files): Promise<StorageError | undefined> {
+  /** Compares each file with the first answer for it. Names the lock file only if no other differs. Never rejects. */
+  findLoss(): Promise<DirectoryLoss | undefined> {
+    return this.#compare([...this.#known.values()], this.#files, (id) => id);
+  }
+
+  /**
+   * The same for a node that has stopped, and so has no lock. Its files may be on a volume that was mounted again since, as
+   * another device.
+   */
+  findLossOfData(files: FileIds): Promise<DirectoryLoss | undefined> {
+    const data = [...this.#known.values()].filter(({ path }) => path !== this.#lockFile);
+    return this.#compare(data, files, inodeOf);
+  }
+
+  async #compare(fixed: readonly KnownFile[], files: FileIds, keyOf: KeyOf): Promise<DirectoryLoss | undefined> {
     const segment = this.#followSegment();
-    const known = [...this.#known.values(), ...(segment === undefined ? [] : [segment])];
+    const known = [...fixed, ...(segment === undefined ? [] : [segment])];
     // A file thread that has ended reports that itself.
     const ids = await files.fileIds(known.map(({ path }) => path)).catch(() => []);
     // The node itself removes a segment that it has finished meanwhile.
     if (segment !== undefined && segment.path !== this.#currentSegment()) known.pop();
-    return known.flatMap((file, at) => this.#lossOf(file, ids[at]) ?? []).at(-1);
+    const losses = known.flatMap((file, at) => this.#lossOf(file, ids[at], keyOf) ?? []);
+    return losses.findLast(({ lost }) => lost === 'data') ?? losses[0];
   }
 
   /** The watermarks follow the log only after a while. Until then, the current segment is all that differs from a copy. */
@@ -77,19 +111,15 @@ export class KnownFiles {
     return this.#segment;
   }
 
-  #lossOf(file: KnownFile, id: FileId | undefined): StorageError | undefined {
+  #lossOf(file: KnownFile, id: FileId | undefined, keyOf: KeyOf): DirectoryLoss | undefined {
+    const { path } = file;
     if (typeof id === 'string') {
       file.id ??= id;
-      return id === file.id ? undefined : this.#loss('replaced', file.path, 'another file');
+      return keyOf(id) === keyOf(file.id)
+        ? undefined
+        : new DirectoryLoss(this.#layout, { path, state: 'another file' });
     }
     const isGone = codeOf(id) === 'ENOENT' || codeOf(id) === 'ENOTDIR';
-    return isGone ? this.#loss('deleted or moved', file.path, 'gone', id) : undefined;
-  }
-
-  #loss(how: string, path: string, state: string, cause?: unknown): StorageError {
-    const finding = `the data directory ${this.#layout.root} was ${how} ${whileRunning} (${path} is ${state})`;
-    const advice = 'keep it where no deployment or clean-up touches it, and see "A disk is lost" in docs/backup.md';
-    const relief = path === this.#lockFile ? `. ${ifOnlyLock}` : '';
-    return new StorageError('BACKEND', `${finding}: ${advice}${relief}`, cause);
+    return isGone ? new DirectoryLoss(this.#layout, { path, state: 'gone', cause: id }) : undefined;
   }
 }

@@ -35,6 +35,11 @@ export class Watermark {
     this.#written = mark;
   }
 
+  /** How far the log is known to be durable. The file may be behind this. */
+  get mark(): WatermarkRecord {
+    return this.#mark;
+  }
+
   /**
    * The log is durable up to `last`. The file is updated within the interval, or earlier after `entriesMax` entries.
    */

@@ -1,9 +1,8 @@
 import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type LoggerOptions, pino, stdSerializers, stdTimeFunctions } from 'pino';
-import type { FleetProvider } from '../../api/provider/index.ts';
 import { shellPath } from '../../config/index.ts';
-import { Holdfast, HoldfastNode } from '../../holdfast.ts';
+import { HoldfastNode } from '../../holdfast.ts';
 import { dedicateProcess } from '../../host/embedded/index.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
 import { stopSignals } from '../common/stop-signals.ts';
@@ -15,17 +14,12 @@ import { exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit
 import { printError } from '../output/output.ts';
 import { endProcess } from '../output/process-end.ts';
 import { askHealth, healthUrl } from './health-request.ts';
+import { NodeOpener, type ServedProcess } from './node-opener.ts';
 import { ServeReport } from './report.ts';
-import { nodeOptions, type ServeSettings, type UiSettings } from './settings.ts';
+import type { ServeSettings, UiSettings } from './settings.ts';
 import { startErrorText } from './start-error.ts';
 import { SystemdNotifier } from './systemd-notifier.ts';
 import { type NodeLog, TerminalLog } from './terminal-log.ts';
-
-/**
- * How long a starting node waits for a leader before it exits. After a power failure, the first node may have to wait
- * long for the others, so it must not give up within seconds.
- */
-const readyTimeoutMs = 3_600_000;
 
 /**
  * Without `--close-timeout`, a node may take this many milliseconds to send very many clients away, before it closes. With the
@@ -112,8 +106,6 @@ function withNewCauses(error: Error): string {
   return text;
 }
 
-type ServedProcess = HoldfastNode | FleetProvider;
-
 interface ServeOutput {
   /** Writes to standard output. */
   readonly logger: NodeLog;
@@ -124,61 +116,107 @@ interface ServeOutput {
 }
 
 async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<number> {
-  const { logger, printMessage } = outputs;
+  const { logger } = outputs;
   using _dedicated = dedicateProcess();
   const signals = new StopSignals(logger);
-  const { nodeId, ui, drain, leaveOnStop } = settings;
   let running: ServedProcess | undefined;
   // On a terminal the signal means that the terminal is closed, and ends the process.
   if (!process.stdin.isTTY && !stopSignals().includes('SIGHUP')) process.on('SIGHUP', () => void running?.reload());
-  if (settings.join === 'auto' && leaveOnStop) {
+  if (settings.join === 'auto' && settings.leaveOnStop) {
     throw usageFailure(
       '--leave-on-stop: cannot be used with --join auto, where founders stay and all others leave by themselves',
     );
   }
-  const node = await Promise.race([open(settings, logger), signals.first]).catch((error: unknown) =>
-    refused(error, settings, outputs),
-  );
-  if (typeof node === 'number') return node;
-  // The node has not joined the cluster yet, so there is no leadership to transfer. Its disk is in the same state as
-  // after a crash.
-  if (node === undefined) return 0;
-  running = node;
-  const closeDashboard = await openDashboard(node, ui, logger);
-  const report =
-    outputs.isTerminal && node instanceof HoldfastNode
-      ? new ServeReport(node, settings, (text) => logger.info({}, text))
-      : undefined;
-  if (report === undefined) logger.info({ status: await node.status() }, `node ${nodeId} is ready`);
+  const opener = new NodeOpener(settings, logger);
   const systemd = new SystemdNotifier({
     environment: process.env,
     isHealthy: () => isAlive(settings),
     warn: (err, message) => logger.warn({ err }, message),
   });
+  for (let isFirst = true; ; isFirst = false) {
+    const node = await Promise.race([opener.open(), signals.first]).catch((error: unknown) =>
+      refused(error, settings, outputs),
+    );
+    if (typeof node === 'number') return node;
+    // The node has not joined the cluster yet, so there is no leadership to transfer. Its disk is in the same state as
+    // after a crash.
+    if (node === undefined) return 0;
+    running = node;
+    const closeViews = await openViews(node, settings, outputs);
+    if (isFirst) announceReady(systemd);
+    const failure = await Promise.race([signals.first, node.whenFailed()]);
+    if (failure === undefined) return await stop({ node, closeViews }, systemd, settings, outputs);
+    if (!opener.mayReopenAfter(failure)) return await failed({ node, closeViews }, failure, settings, outputs);
+    running = undefined;
+    await closeViews();
+    await node.close();
+  }
+}
+
+/** A node that has been ready. */
+interface Running {
+  readonly node: ServedProcess;
+  readonly closeViews: () => Promise<void>;
+}
+
+/** Opens the dashboard, and says that the node is ready. Returns a function that ends the dashboard and the terminal's report. */
+async function openViews(
+  node: ServedProcess,
+  settings: ServeSettings,
+  { logger, isTerminal }: ServeOutput,
+): Promise<Running['closeViews']> {
+  const closeDashboard = await openDashboard(node, settings.ui, logger);
+  const report =
+    isTerminal && node instanceof HoldfastNode
+      ? new ServeReport(node, settings, (text) => logger.info({}, text))
+      : undefined;
+  if (report === undefined) logger.info({ status: await node.status() }, `node ${settings.nodeId} is ready`);
+  return () => {
+    report?.close();
+    return closeDashboard();
+  };
+}
+
+function announceReady(systemd: SystemdNotifier): void {
   void systemd.ready();
   // PM2 with `wait_ready`, and any other program that has forked this one, waits for this message.
   process.send?.('ready', undefined, undefined, () => undefined);
-  const drained = signals.first.then(async () => {
-    void systemd.stopping();
-    await serveOn(node, { nodeId, drain }, logger);
-    return undefined;
-  });
-  const failure = await Promise.race([drained, node.whenFailed()]);
-  report?.close();
-  if (failure !== undefined) {
-    if (!outputs.isTerminal) logger.fatal({ err: failure }, `node ${nodeId} has failed`);
-    printMessage(messageFor(failure));
-    await closeDashboard();
-    await node.close();
-    return codeForNode(failure);
-  }
+}
+
+/** Closes the node after a stop signal, and returns the exit code. */
+async function stop(
+  running: Running,
+  systemd: SystemdNotifier,
+  settings: ServeSettings,
+  outputs: ServeOutput,
+): Promise<number> {
+  const { node, closeViews } = running;
+  const { logger } = outputs;
+  const { nodeId, leaveOnStop } = settings;
+  void systemd.stopping();
+  const failure = await Promise.race([serveOn(node, settings, logger), node.whenFailed()]);
+  if (failure !== undefined) return await failed(running, failure, settings, outputs);
   logger.info({}, `node ${nodeId} hands over and closes; a second signal ends it at once`);
-  await closeDashboard();
+  await closeViews();
   if (mayStopSlowly(settings)) await node.dismissLargeCrowd(dismissalMsMax);
   await (node instanceof HoldfastNode ? node.close({ leave: leaveOnStop }) : node.close());
   await systemd.close();
   logger.info({}, `node ${nodeId} is closed`);
   return 0;
+}
+
+/** Reports why the node has stopped by itself, closes it, and returns the exit code. */
+async function failed(
+  { node, closeViews }: Running,
+  failure: Error,
+  { nodeId }: ServeSettings,
+  { logger, printMessage, isTerminal }: ServeOutput,
+): Promise<number> {
+  if (!isTerminal) logger.fatal({ err: failure }, `node ${nodeId} has failed`);
+  printMessage(messageFor(failure));
+  await closeViews();
+  await node.close();
+  return codeForNode(failure);
 }
 
 /**
@@ -194,11 +232,6 @@ async function serveOn(
   logger.info({}, `node ${nodeId} keeps serving for ${ms} ms, and /readyz answers 503`);
   node.drain();
   await pause(ms);
-}
-
-/** Opens a node, or a process that hosts one when the cluster needs it. */
-async function open(settings: ServeSettings, logger: NodeLog): Promise<ServedProcess> {
-  return Holdfast.open({ ...nodeOptions(settings), logger, readyTimeout: readyTimeoutMs });
 }
 
 /** Time limit for the node's answer to its own health check. */

@@ -1,6 +1,5 @@
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { errorFor, type Failure } from '../../gateway/index.ts';
-import { asError, failureOf } from '../../node/index.ts';
 import {
   systemClock as clock,
   keepProcessAlive,
@@ -12,20 +11,13 @@ import {
 import { connectClient } from '../../transport/index.ts';
 import { type HostListener, measuredFleetProcess } from '../contract/index.ts';
 import type { CheckedNode, Health } from '../embedded/index.ts';
-import {
-  healthOf,
-  lockFor,
-  memberDataIn,
-  NodeHost,
-  realPathOf,
-  resetDataDir,
-  saysDataIsLost,
-} from '../embedded/index.ts';
+import { healthOf } from '../embedded/index.ts';
 import { SwitchingHost } from '../remote/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
-import { foundingIsForbidden, JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
+import { foundingIsForbidden, JoiningProcess } from './joining-process.ts';
 import type { JoiningSettings } from './joining-settings.ts';
+import { OwnDirectory } from './own-directory.ts';
 import { StatusProbes } from './status-probes.ts';
 
 /** Founders wait some seconds for members of an existing cluster, so a first start is slow only after this. Milliseconds. */
@@ -60,7 +52,7 @@ export class JoiningHost extends SwitchingHost {
       discover: discovererOf(settings.discover, { clock, logger }),
       probe: (address, done) => this.#probes.ask(address, done),
     });
-    const dataDir = realPathOf(own.dataDir);
+    const directory = new OwnDirectory(settings);
     this.#joining = new JoiningProcess({
       nodeId,
       isFounder: Object.hasOwn(founders, nodeId),
@@ -70,9 +62,9 @@ export class JoiningHost extends SwitchingHost {
       logger,
       connection: this.connection,
       search,
-      readData: (done) => void dataDir.then(memberDataIn).then(done, () => done('unreadable')),
-      start: starterOf(settings, dataDir),
-      setAside: (done) => void setAside(own, dataDir).then(done),
+      readData: directory.read,
+      start: directory.start,
+      setAside: directory.setAside,
     });
     this.#health = healthOf(own, {
       node: () => this.#checked(),
@@ -188,80 +180,6 @@ export class JoiningHost extends SwitchingHost {
       this.#joining.start(finish);
     });
   }
-}
-
-async function setAside({ logger }: JoiningSettings['own'], dataDir: Promise<string>): Promise<void> {
-  try {
-    await resetDataDir(await dataDir);
-  } catch (err) {
-    logger.error({ err }, 'the data of the former member could not be moved aside');
-  }
-}
-
-const foundAfterLoss: Failure = {
-  code: 'QUARANTINED',
-  text: 'other data have appeared in place of those that this process has lost. They are moved aside once the cluster serves it. If they are its own latest data, restart the process',
-};
-
-/** After a node has lost its data, the next one must be blank. On an earlier copy, it would have forgotten votes and entries. */
-function starterOf(settings: JoiningSettings, dataDir: Promise<string>): JoiningProcessDeps['start'] {
-  let mustBeBlank = false;
-  let failedNode: NodeHost | undefined;
-  let checkAtFailure: Promise<void> | undefined;
-  // A restore can fail a write before the regular check has found it, and can go on until the next start.
-  const checkFiles = async (): Promise<void> => {
-    const loss = await failedNode?.findLoss();
-    mustBeBlank ||= loss !== undefined && saysDataIsLost(loss.message);
-  };
-  return (how, failed, done) => {
-    const founds = how.kind === 'found';
-    const members = founds ? settings.founders : { ...settings.founders, ...how.members };
-    // The node runs before its port is bound, and can fail then. The process can stop it only once it has got it.
-    let handedOver: NodeHost | undefined;
-    const failedLater = (failure: Failure): void => {
-      mustBeBlank ||= saysDataIsLost(failure.text);
-      if (handedOver === undefined) return;
-      failedNode = handedOver;
-      checkAtFailure = checkFiles();
-      failed(failure);
-    };
-    const start = async (): Promise<NodeHost | undefined> => {
-      // The health port belongs to the process, and outlives its nodes.
-      const forNode = { ...settings.node({ founds, members }), dataDir: await dataDir, healthListen: undefined };
-      const lock = await lockFor(forNode);
-      await Promise.all([checkAtFailure, checkFiles()]);
-      if (mustBeBlank && (await memberDataIn(forNode.dataDir).catch(() => 'unreadable')) !== 'none') {
-        await lock.close();
-        return undefined;
-      }
-      return await NodeHost.start(forNode, lock, { failed: failedLater, metrics: () => undefined });
-    };
-    start().then(
-      (node) => {
-        if (node === undefined) return done({ ok: false, failure: foundAfterLoss });
-        failedNode = undefined;
-        // Only a member notices that its data are replaced.
-        whenMember(node, () => {
-          mustBeBlank = false;
-        });
-        done({ ok: true, node });
-        handedOver = node;
-        if (node.stoppedBy !== undefined) failedLater(node.stoppedBy);
-      },
-      (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
-    );
-  };
-}
-
-/** Calls `done` once the node belongs to a cluster, unless the node has stopped by then. */
-function whenMember(node: NodeHost, done: () => void): void {
-  const check = (): void => {
-    if (node.stoppedBy !== undefined || node.runtime.status().clusterId === undefined) return;
-    endWatch();
-    done();
-  };
-  const endWatch = node.serving.watchStatus(check);
-  check();
 }
 
 const ifDisksAreLost =

@@ -13,7 +13,8 @@ import type { CheckedNode } from '../embedded/index.ts';
 import { ClusterFollower } from './cluster-follower.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { LocalNode, StartNode } from './local-node.ts';
-import { type OwnData, replacedBy, successorOfData } from './own-data.ts';
+import { MissingFiles } from './missing-files.ts';
+import { type OwnData, otherData, replacedBy, successorOfData } from './own-data.ts';
 import { PlaceRequest } from './place-request.ts';
 import { RivalWatch } from './rival-watch.ts';
 
@@ -27,7 +28,8 @@ export interface JoiningProcessDeps {
   readonly logger: Logger;
   readonly connection: FleetConnection;
   readonly search: ClusterSearch;
-  readonly readData: (done: (data: OwnData) => void) => void;
+  /** `lacksOwnFiles`: an earlier node of this process was a member, and the directory does not hold its files now. */
+  readonly readData: (done: (data: OwnData, lacksOwnFiles?: boolean) => void) => void;
   /** `failed` is called if the node stops by itself later. */
   readonly start: (
     how: StartNode,
@@ -81,6 +83,7 @@ interface Hosting {
  *
  * - A member starts its node again, unless another cluster has taken the place of its own. A founder without data starts one
  *   that founds a cluster with the other founders, but only while no cluster is found, and never with `founded`.
+ * - A member whose files are missing waits for them, and never starts on others.
  * - Any other process uses the cluster as a client, and hosts a node if the leader has a place for it.
  */
 export class JoiningProcess {
@@ -88,6 +91,7 @@ export class JoiningProcess {
   readonly #place: PlaceRequest;
   readonly #rivals: RivalWatch;
   readonly #follower: ClusterFollower;
+  readonly #files: MissingFiles;
   #hosting: Hosting | undefined;
   /** How many nodes this process has started. */
   #starts = 0;
@@ -119,6 +123,7 @@ export class JoiningProcess {
     this.#deps = deps;
     this.#place = new PlaceRequest(deps);
     this.#rivals = new RivalWatch(deps);
+    this.#files = new MissingFiles(deps.clock);
     this.#follower = new ClusterFollower(deps, () => this.#hosting?.node?.runtime.isReady === true);
   }
 
@@ -236,10 +241,23 @@ export class JoiningProcess {
   }
 
   #readData(): void {
-    this.#deps.readData((data) => {
-      this.#data = data;
-      this.#act();
+    this.#deps.readData((data, lacksOwnFiles) => this.#found(data, lacksOwnFiles));
+  }
+
+  /** A cluster that serves this process does not depend on its files, so it looks for them only while it waits. */
+  #lookForFiles(): void {
+    const isNeeded = this.#files.areAwaited || !this.#follower.isServed;
+    if (!isNeeded || this.#data === undefined || !this.#files.beginLook()) return;
+    this.#deps.readData((data, lacksOwnFiles) => {
+      // Otherwise the process has begun to change the directory, and reads it again afterwards.
+      if (this.#hosting === undefined && this.#data !== undefined) this.#found(data, lacksOwnFiles);
     });
+  }
+
+  #found(data: OwnData, lacksOwnFiles = false): void {
+    this.#data = data;
+    this.#files.looked(lacksOwnFiles);
+    this.#act();
   }
 
   #act(): void {
@@ -278,6 +296,7 @@ export class JoiningProcess {
     const { role, clusterId, members } = node.status();
     this.#deps.search.remember(members.map(({ address }) => address));
     if (clusterId !== undefined) this.#data = { clusterId };
+    this.#files.looked(false);
     this.#isMissed = false;
     this.#failure = undefined;
     this.#failurePause.reset();
@@ -301,8 +320,10 @@ export class JoiningProcess {
   #considerHosting(): void {
     const { clock, random } = this.#deps;
     const { cluster, lastSearch, members } = this.#follower;
+    this.#lookForFiles();
     if (this.#data === undefined || clock.now() < this.#hostAt) return;
     if (this.#data !== 'none') return this.#considerReturning(this.#data);
+    if (this.#files.areAwaited) return;
     // A blank directory is quarantined, too, if it is an old copy.
     if (this.#isDamaged) return this.#follower.isServed ? this.#replaceData() : undefined;
     if (cluster === undefined) {
@@ -319,7 +340,12 @@ export class JoiningProcess {
       this.#membersThen = members.length;
       this.#askAt = Math.min(this.#askAt, clock.now() + jittered(random, firstAskMs, 0));
     }
-    if (clock.now() >= this.#askAt) this.#ask(members.length, () => this.#host(this.#joining));
+    if (clock.now() >= this.#askAt) this.#ask(members.length, () => this.#hostBlank());
+  }
+
+  /** The leader has a place for this process. Its files may have returned while it asked. */
+  #hostBlank(): void {
+    if (this.#data === 'none') this.#host(this.#joining);
   }
 
   /** This process was a member. */
@@ -327,6 +353,7 @@ export class JoiningProcess {
     const { search } = this.#deps;
     const { cluster, lastSearch, isServed } = this.#follower;
     const isOurs = data === 'unreadable' || data.clusterId === cluster?.clusterId;
+    if (this.#files.areMissing) return this.#refuseData(isServed && isOurs);
     if (isServed && isOurs) return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
     if (this.#isDamaged || lastSearch === undefined) return;
     const successor = successorOfData(data, lastSearch.related, search.founders, this.#rivals.own);
@@ -334,13 +361,26 @@ export class JoiningProcess {
     this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
   }
 
+  /** Other data lie in place of the files of this process. They may be an earlier copy. */
+  #refuseData(canReplace: boolean): void {
+    this.#report(otherData);
+    if (!canReplace) return;
+    this.#hostAt = this.#deps.clock.now() + this.#failurePause.next();
+    this.#replaceData();
+  }
+
   /** The cluster goes on, so it can send this process all data again. */
   #replaceData(): void {
     this.#data = undefined;
-    this.#deps.setAside(() => {
+    this.#setAside(() => {
       this.#isDamaged = false;
       this.#readData();
     });
+  }
+
+  #setAside(done: () => void): void {
+    this.#files.giveUp();
+    this.#deps.setAside(done);
   }
 
   /** A node that is not admitted asks for a place again, and one that would found a cluster joins the one that exists. */
@@ -401,20 +441,21 @@ export class JoiningProcess {
       hosting.started();
       if (outcome.ok && !this.#isClosed) this.#compare(hosting, outcome.node);
       if (outcome.ok || this.#isClosed) return;
-      // Another process of this node has not ended yet.
-      if (outcome.failure.code !== 'DATA_DIR_IN_USE') this.#refused(outcome.failure);
+      // A directory that is in use belongs to another process of this node, which has not ended yet.
+      const { code, kind } = outcome.failure;
+      if (code !== 'DATA_DIR_IN_USE' && kind !== 'directory-changed') this.#refused(outcome.failure);
       failed(outcome.failure);
     });
   }
 
   /** The process goes on as a client, and tries again later. */
   #failed(hosting: Hosting, failure: Failure): void {
-    const { clock, setAside } = this.#deps;
+    const { clock } = this.#deps;
     this.#report(failure);
     this.#hostAt = clock.now() + this.#failurePause.next();
     this.#servedAt = Number.NEGATIVE_INFINITY;
     this.#isDamaged = failure.code === 'QUARANTINED';
-    this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? setAside(done) : done()));
+    this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? this.#setAside(done) : done()));
   }
 
   /** Each reason is logged once. */

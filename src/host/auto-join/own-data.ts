@@ -1,7 +1,21 @@
+import type { Failure } from '../../gateway/index.ts';
 import { type FleetCluster, precedes } from './fleet-cluster.ts';
 
 /** The cluster whose data this process has. `unreadable`: it has data, but their cluster is unknown. */
 export type OwnData = { readonly clusterId: string } | 'unreadable' | 'none';
+
+/** Why a process hosts no node while other data lie in place of its own files. */
+export const otherData: Failure = {
+  code: 'QUARANTINED',
+  text: 'the data directory was replaced while this process ran. Put its own files back; otherwise the other data are moved aside once the cluster serves it. If they are its own latest data, restart the process',
+};
+
+/** A node has not started, because the directory no longer holds what the process had found there. */
+export const directoryChanged: Failure = {
+  code: 'NOT_READY',
+  kind: 'directory-changed',
+  text: 'the data directory has changed while a node was about to start: this process looks at it again',
+};
 
 /**
  * The cluster that has taken the place of this one; undefined if its nodes may run.

@@ -1,6 +1,13 @@
 /** Runs a node in this process: opens its store, ports and trace file, and closes them again. */
 
-export { type MemberData, memberDataIn, realPathOf, saysDataIsLost } from '../../../storage/index.ts';
+export {
+  DirectoryLoss,
+  type MemberData,
+  memberDataIn,
+  type OwnFiles,
+  type Reopening,
+  realPathOf,
+} from '../../../storage/index.ts';
 export type { AutoJoinNode, ControlledNode } from './controlled-node.ts';
 export { type CheckedNode, type Health, healthOf } from './health.ts';
 export { dedicateProcess } from './host-checkup.ts';

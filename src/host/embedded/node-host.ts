@@ -1,5 +1,12 @@
 import { createServer } from 'node:net';
-import { chainOf, type DirectoryLock, LevelDbStore, realPathOf, ThreadFiles } from '../../../storage/index.ts';
+import {
+  chainOf,
+  type DirectoryLock,
+  LevelDbStore,
+  type Reopening,
+  realPathOf,
+  ThreadFiles,
+} from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import {
@@ -13,6 +20,7 @@ import {
 import {
   type ApplyTrace,
   defaultNodeLimits,
+  failureOf,
   type NodeLimits,
   Runtime,
   type StartOutcome,
@@ -53,6 +61,8 @@ const nowhere = '127.0.0.1:0';
 interface NodeOwner extends Pick<HostListener, 'failed' | 'metrics'> {
   /** Closes what else must be closed before the directory is unlocked. */
   readonly closePorts?: () => Promise<void> | undefined;
+  /** Set if it may start another node in the same directory. */
+  readonly reopening?: Reopening | undefined;
 }
 
 interface HostParts {
@@ -119,6 +129,7 @@ export class NodeHost implements Host {
       nodeId,
       levelMax: knownLevels.max,
       lock: { close: () => this.#unlock(parts) },
+      reopening: owner.reopening,
       files: parts.files,
       onLogMove: settings.application?.onLogMove,
       after: (ms, fire) => clock.after(ms, fire),
@@ -165,9 +176,17 @@ export class NodeHost implements Host {
    * Opens all resources and, with `waitForLeader`, waits until the node can serve. After a failure everything is closed
    * again. The directory is locked first, so that a node that waits for it disturbs no other process.
    */
-  static async open(given: NodeSettings, listener: HostListener): Promise<NodeHost> {
-    const settings = { ...given, dataDir: await realPathOf(given.dataDir) };
-    const host = await NodeHost.start(settings, await lockFor(settings, settings.signal), listener);
+  static async open(given: NodeSettings, listener: HostListener, reopening?: Reopening): Promise<NodeHost> {
+    const settings = { ...given, dataDir: reopening?.previous?.dataDir ?? (await realPathOf(given.dataDir)) };
+    // Locking would make a new directory in place of one that is away. If the disk does not tell, the store says why.
+    const loss = await reopening?.previous?.findLoss().catch(() => undefined);
+    if (loss !== undefined) throw errorFor(failureOf(loss));
+    const owner: NodeOwner = {
+      failed: (failure) => listener.failed(failure),
+      metrics: (format, type) => listener.metrics(format, type),
+      reopening,
+    };
+    const host = await NodeHost.start(settings, await lockFor(settings, settings.signal), owner);
     try {
       await (settings.waitForLeader ? host.#ready() : host.#notFailed());
     } catch (error) {
@@ -270,11 +289,6 @@ export class NodeHost implements Host {
   /** Like `shutDown`, for owners that also run in virtual time, and so cannot wait for a promise. */
   stop(leftMs: number, done: () => void): void {
     void this.shutDown(leftMs).then(done);
-  }
-
-  /** See `LevelDbStore`. */
-  findLoss(): Promise<Error | undefined> {
-    return this.#store.findLoss();
   }
 
   #onFailed(failure: Failure): void {

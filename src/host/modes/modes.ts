@@ -11,6 +11,7 @@ import {
 } from '../../settings.ts';
 import { checkJoiningOptions } from '../auto-join/joining-settings.ts';
 import type { Host, HostListener } from '../contract/index.ts';
+import type { Reopening } from '../embedded/index.ts';
 
 /** `Holdfast.open` in one of its three forms, or `Holdfast.connect`. */
 export type Mode = 'embedded' | 'shared' | 'joining' | 'client';
@@ -25,8 +26,11 @@ export interface HostPlan {
    * opens long before its cluster raises the feature level.
    */
   readonly awaitsLogMove: boolean;
-  /** Opens the host in this thread, so the settings must have no `thread`. After a rejection nothing stays open. */
-  open(listener: HostListener): Promise<Host>;
+  /**
+   * Opens the host in this thread, so the settings must have no `thread`. After a rejection nothing stays open. Only an embedded
+   * node takes `reopening`.
+   */
+  open(listener: HostListener, reopening?: Reopening): Promise<Host>;
 }
 
 /**
@@ -37,9 +41,9 @@ export interface HostPlan {
 export const modes: Readonly<Record<Mode, (options: object, application?: Application) => HostPlan>> = {
   embedded: (options, application) => {
     const settings = { ...checkNodeOptions(options as HoldfastOptions), application };
-    return planOfNode(settings, { awaitsLogMove: settings.waitForLeader }, async (listener) => {
+    return planOfNode(settings, { awaitsLogMove: settings.waitForLeader }, async (listener, reopening) => {
       const { NodeHost } = await import('../embedded/index.ts').catch(notLoaded);
-      return await NodeHost.open(settings, listener);
+      return await NodeHost.open(settings, listener, reopening);
     });
   },
 
@@ -90,9 +94,9 @@ function planOfNode(
   { awaitsLogMove }: Pick<HostPlan, 'awaitsLogMove'>,
   openHost: HostPlan['open'],
 ): HostPlan {
-  const open: HostPlan['open'] = async (listener) => {
+  const open: HostPlan['open'] = async (listener, reopening) => {
     await verifyTls(settings.tls?.certificates, settings.logger);
-    return await openHost(listener);
+    return await openHost(listener, reopening);
   };
   return { settings, label: settings.nodeId, awaitsLogMove, open };
 }

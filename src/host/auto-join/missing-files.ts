@@ -1,0 +1,55 @@
+import type { Clock } from '../../platform/index.ts';
+
+/**
+ * How long a process waits for its files before it starts a blank node, in milliseconds. A longer time delays the replacement of a
+ * lost disk. With a shorter one, a remount of all disks can end in a new cluster.
+ */
+const waitMs = 15_000;
+
+/** How often it looks for them, in milliseconds. */
+const lookMs = 1_000;
+
+/**
+ * Knows whether the files of a process's last member are missing from its directory, and since when.
+ *
+ * A folder that was renamed or unmounted looks like a deleted one, but may return. A blank node would make a new directory in its
+ * place, and could found a new cluster. So the process first waits for its files, and it goes on looking for them afterwards.
+ */
+export class MissingFiles {
+  readonly #clock: Clock;
+  /** Undefined while they are there. */
+  #awaitedUntil: number | undefined;
+  #lookAt = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get areMissing(): boolean {
+    return this.#awaitedUntil !== undefined;
+  }
+
+  /** Whether it is too early for a blank node. */
+  get areAwaited(): boolean {
+    return this.#clock.now() < (this.#awaitedUntil ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** The result of a look at the directory. */
+  looked(areMissing: boolean): void {
+    const now = this.#clock.now();
+    this.#awaitedUntil = areMissing ? (this.#awaitedUntil ?? now + waitMs) : undefined;
+    this.#lookAt = now + lookMs;
+  }
+
+  /** Whether the process should look now. If so, it must report the result to `looked`. */
+  beginLook(): boolean {
+    if (!this.areMissing || this.#clock.now() < this.#lookAt) return false;
+    this.#lookAt = Number.POSITIVE_INFINITY;
+    return true;
+  }
+
+  /** The process has emptied the directory itself, so nothing will return. */
+  giveUp(): void {
+    this.#awaitedUntil = Number.NEGATIVE_INFINITY;
+  }
+}

@@ -1,0 +1,96 @@
+import type { Failure } from '../../gateway/index.ts';
+import { asError, failureOf } from '../../node/index.ts';
+import { lockFor, memberDataIn, NodeHost, type OwnFiles, realPathOf, resetDataDir } from '../embedded/index.ts';
+import type { JoiningProcessDeps } from './joining-process.ts';
+import type { JoiningSettings } from './joining-settings.ts';
+import type { StartNode } from './local-node.ts';
+import { directoryChanged, type OwnData } from './own-data.ts';
+
+/**
+ * The data directory of a process in a fleet, and the nodes that start in it.
+ *
+ * Once a node has been a member, each later one starts either on the same files or blank. On an earlier copy, it would have
+ * forgotten votes and entries. The process chooses between the two by `read`, and `start` fails if that is out of date.
+ */
+export class OwnDirectory {
+  readonly #settings: JoiningSettings;
+  readonly #path: Promise<string>;
+  /** Those of the last node that was a member. */
+  #files: OwnFiles | undefined;
+  #wasBlank = true;
+
+  constructor(settings: JoiningSettings) {
+    this.#settings = settings;
+    this.#path = realPathOf(settings.own.dataDir);
+  }
+
+  readonly read: JoiningProcessDeps['readData'] = (done) => {
+    void this.#read().then(({ data, lacksOwnFiles }) => {
+      this.#wasBlank = data === 'none';
+      done(data, lacksOwnFiles);
+    });
+  };
+
+  readonly start: JoiningProcessDeps['start'] = (how, failed, done) => {
+    // The node runs before its port is bound, and can fail then. The process can stop it only once it has got it.
+    let isHandedOver = false;
+    this.#start(how, (failure) => isHandedOver && failed(failure)).then(
+      (node) => {
+        if (node === undefined) return done({ ok: false, failure: directoryChanged });
+        done({ ok: true, node });
+        isHandedOver = true;
+        if (node.stoppedBy !== undefined) failed(node.stoppedBy);
+      },
+      (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
+    );
+  };
+
+  readonly setAside: JoiningProcessDeps['setAside'] = (done) => {
+    const { logger } = this.#settings.own;
+    void this.#path
+      .then(resetDataDir)
+      .catch((err: unknown) => logger.error({ err }, 'the data of the former member could not be moved aside'))
+      .then(done);
+  };
+
+  /** If the files return between the two looks, the first one makes the process look again. */
+  async #read(): Promise<{ readonly data: OwnData; readonly lacksOwnFiles: boolean }> {
+    const lackedThem = await this.#lacksOwnFiles();
+    const data = await this.#data();
+    return { data, lacksOwnFiles: lackedThem || (await this.#lacksOwnFiles()) };
+  }
+
+  async #data(): Promise<OwnData> {
+    return await memberDataIn(await this.#path).catch(() => 'unreadable' as const);
+  }
+
+  /** If the disk does not tell, the next start says why. */
+  async #lacksOwnFiles(): Promise<boolean> {
+    return (await this.#files?.findLoss().catch(() => undefined)) !== undefined;
+  }
+
+  /** Undefined if the directory has changed since it was read. */
+  async #start(how: StartNode, failed: (failure: Failure) => void): Promise<NodeHost | undefined> {
+    const mustBeBlank = this.#files !== undefined && this.#wasBlank;
+    const previous = mustBeBlank ? undefined : this.#files;
+    // Locking would make a new directory in place of one that is away.
+    if (previous !== undefined && (await this.#lacksOwnFiles())) return undefined;
+    const founds = how.kind === 'found';
+    const members = founds ? this.#settings.founders : { ...this.#settings.founders, ...how.members };
+    // The health port belongs to the process, and outlives its nodes.
+    const settings = {
+      ...this.#settings.node({ founds, members }),
+      dataDir: await this.#path,
+      healthListen: undefined,
+    };
+    const lock = await lockFor(settings);
+    if (mustBeBlank && (await this.#data()) !== 'none') {
+      await lock.close();
+      return undefined;
+    }
+    const opened = (files: OwnFiles): void => {
+      if (files.isMember) this.#files = files;
+    };
+    return await NodeHost.start(settings, lock, { failed, metrics: () => undefined, reopening: { previous, opened } });
+  }
+}
