@@ -137,7 +137,7 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   const isMissed = hasMissedItsHold(world, call, failure);
   if (isMissed) journal.count('reentry that misses its hold');
   const sharesRefusal = (earlier: Call): boolean =>
-    mayShareRequestOf(call, earlier) && world.sessions.hasTableRefused(earlier, failure.message);
+    mayShareRequestOf(call, earlier) && world.sessions.hasRefusedLockOf(earlier, failure.message);
   const isLimited =
     code === 'LIMIT_EXCEEDED' &&
     (world.sessions.explainsRefusal(call, failure.message) || world.calls.some(sharesRefusal));

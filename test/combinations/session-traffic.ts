@@ -1,4 +1,4 @@
-import type { Answer, Sequence, SessionRequest } from '../../src/commands/index.ts';
+import { type Answer, type Sequence, type SessionRequest, withoutGuard } from '../../src/commands/index.ts';
 import { answersToEndHold } from '../../src/session/requests/session-limits.ts';
 
 /** What a process has sent and received in one session, as seen at its gateway. */
@@ -6,6 +6,8 @@ export class SessionTraffic {
   readonly host: string;
   /** The requests without a final answer. */
   readonly open: Map<Sequence, SessionRequest> = new Map();
+  /** The locks that each acquire has asked for, also after its answer. */
+  readonly askedFor: Map<Sequence, readonly string[]> = new Map();
   last: Sequence = 0;
   isOver = false;
   #mark: Sequence = 0;
@@ -36,6 +38,13 @@ export class SessionTraffic {
 
   submitted(request: SessionRequest): void {
     this.open.set(request.sequence, request);
+    const plain = withoutGuard(request);
+    if (plain.kind === 'acquire') this.askedFor.set(request.sequence, [plain.name]);
+    if (plain.kind === 'acquire-all')
+      this.askedFor.set(
+        request.sequence,
+        plain.parts.map(({ name }) => name),
+      );
     this.last = Math.max(this.last, request.sequence);
     this.#mark = Math.max(this.#mark, request.mark);
     if (request.kind === 'confirm') for (const sequence of request.waiting) this.#named.set(sequence, false);

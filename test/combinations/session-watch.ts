@@ -42,6 +42,8 @@ export class SessionWatch {
   readonly #disconnected = new Set<string>();
   /** By host and name of a limit: the last `Journal.moment` at which the table refused a request for it. */
   readonly #refusedAt = new Map<string, number>();
+  /** The same for acquires, by host, name of a limit and lock. */
+  readonly #acquireRefusedAt = new Map<string, number>();
   /** By host: the last moment at which one of its sessions may have been too full for a further call. */
   readonly #fullAt = new Map<string, number>();
   /** The calls that began before their process knew of level 7. A process refuses a call at once, but tells its caller later. */
@@ -70,18 +72,19 @@ export class SessionWatch {
     if (this.#levelOf(call.process.host) < confirmLevel) this.#belowConfirmLevel.add(call);
   }
 
-  /** Whether the table has refused a request of the call's process since the call began, for the limit that the message names. */
-  hasTableRefused({ process: { host }, began }: Call, message: string): boolean {
-    const limit = limitIn(message);
-    return limit !== undefined && this.hasRefused(host, limit, began);
+  /** Whether the table has refused the call's process the call's lock since the call began, for the limit that the message names. */
+  hasRefusedLockOf({ process: { host }, names: [lock], began }: Call, message: string): boolean {
+    return (this.#acquireRefusedAt.get(`${host} ${limitIn(message)} ${lock}`) ?? 0) > began;
   }
 
   /** Whether the process of this call has reached the limit that the message of its `LIMIT_EXCEEDED` names. */
   explainsRefusal(call: Call, message: string): boolean {
-    if (this.hasTableRefused(call, message)) return true;
     const { host } = call.process;
-    this.#noteIfFull(host, this.#belowConfirmLevel.has(call));
-    if (limitIn(message) !== 'answers per session' || (this.#fullAt.get(host) ?? 0) < call.began) return false;
+    const limit = limitIn(message);
+    if (limit !== undefined && this.hasRefused(host, limit, call.began)) return true;
+    const wasFull = (this.#fullAt.get(host) ?? 0) > call.began;
+    if (limit !== 'answers per session' || !(wasFull || this.#isFull(host, this.#belowConfirmLevel.has(call))))
+      return false;
     this.#journal.count('process refuses: answers per session');
     return true;
   }
@@ -184,7 +187,10 @@ export class SessionWatch {
     const wait = this.#waits.get(key);
     if (answer.kind === 'limit-exceeded') {
       this.#journal.count(`table refuses: ${answer.limit}`);
-      this.#refusedAt.set(`${traffic.host} ${answer.limit}`, this.#journal.moment());
+      const moment = this.#journal.moment();
+      this.#refusedAt.set(`${traffic.host} ${answer.limit}`, moment);
+      for (const lock of traffic.askedFor.get(sequence) ?? [])
+        this.#acquireRefusedAt.set(`${traffic.host} ${answer.limit} ${lock}`, moment);
     }
     if (!traffic.open.has(sequence)) return;
     if (answer.kind === 'queued') this.#waits.set(key, wait ?? { session, sequence, isPassed: false });
@@ -247,12 +253,16 @@ export class SessionWatch {
     if (wait.outcome !== undefined && this.#disconnected.has(host)) wait.isMissed = true;
   }
 
-  #noteIfFull(host: string, wasBelowLevel = false): void {
+  #noteIfFull(host: string): void {
+    if (this.#isFull(host)) this.#fullAt.set(host, this.#journal.moment());
+  }
+
+  #isFull(host: string, wasBelowLevel = false): boolean {
     const { answersMax } = this.#limits;
     const reserves = wasBelowLevel || this.#levelOf(host) < confirmLevel;
     const isFull = ({ stored, reserved }: SessionTraffic): boolean =>
       stored >= answersMax || (reserves && stored + reserved >= 2 * answersMax);
-    if (this.#sessionsOf(host).some(isFull)) this.#fullAt.set(host, this.#journal.moment());
+    return this.#sessionsOf(host).some(isFull);
   }
 
   /** Below level 7, a process also leaves a session early, so only the others show that it does so before a limit. */
