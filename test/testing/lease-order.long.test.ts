@@ -1,4 +1,5 @@
-import { assert, describe, expect, it } from 'vitest';
+import { assert, describe, expect, it, vi } from 'vitest';
+import { RequestOrder } from '../../src/session/sending/request-order.ts';
 import { codeOf, start } from './start.ts';
 
 const ttl = 30_000;
@@ -105,6 +106,23 @@ it('a burst of releases and attempts of other ids takes a few round trips, and d
   );
 
   expect([term === null, wasHeld, new Set(results)]).toEqual([false, true, new Set([false, null])]);
+});
+
+it.each([
+  ['knows the feature level', true],
+  ['is new', false],
+])('the work for a burst of releases and attempts grows in proportion, if the client %s', async (_, isWarm) => {
+  const cluster = await start({ networkDelay: 1 });
+  await cluster.settle(cluster.client('holder').createLease('cart', 'holder').tryAcquire({ ttl }));
+  const locks = cluster.client();
+  if (isWarm) await cluster.settle(locks.createLease('warm', 'up').tryAcquire({ ttl }));
+  using turns = vi.spyOn(RequestOrder.prototype, 'firstFor');
+  const leases = Array.from({ length: 200 }, (_, at) => locks.createLease('cart', `order-${at}`));
+
+  await cluster.settle(Promise.all(leases.flatMap((lease) => [lease.release(), lease.tryAcquire({ ttl })])));
+
+  expect(turns.mock.calls.length).toBeGreaterThan(0);
+  expect(turns.mock.calls.length).toBeLessThan(10 * leases.length);
 });
 
 it('the release of a new client does not pass its earlier attempt with another id', async () => {

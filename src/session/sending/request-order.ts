@@ -75,8 +75,8 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
   }
 
   /** The position of a request that leaves from a placeholder. Later requests wait for that, so it needs no places. */
-  positionAt({ position: { rank } }: T, request: OrderedRequest): Position<T> {
-    return { rank, places: [], follows: this.#keysFollowedBy(request.body, keysOf(request)) };
+  positionAt({ position: { rank, lastLease } }: T, request: OrderedRequest): Position<T> {
+    return { rank, places: [], follows: this.#keysFollowedBy(request.body, keysOf(request)), lastLease };
   }
 
   /** Whether a request waits that one at this position must not overtake. */
