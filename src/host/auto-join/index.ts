@@ -9,5 +9,5 @@ export { JoiningHost } from './joining-host.ts';
 export { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
 export { checkJoiningOptions, type JoiningSettings } from './joining-settings.ts';
 export type { LocalNode, StartNode } from './local-node.ts';
-export type { OwnData } from './own-data.ts';
+export { directoryChanged, type OwnData, otherData } from './own-data.ts';
 export { StatusProbes } from './status-probes.ts';

@@ -2,6 +2,7 @@ import type { CoreStatus, Entry } from '../../../raft/index.ts';
 import type { Presence, SessionId, TableEvent } from '../../../src/commands/index.ts';
 import type { Table } from '../../../src/table/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
+import type { MemoryDisk } from '../../../storage/index.ts';
 import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
 
 export const absenceEvents = [
@@ -51,19 +52,20 @@ const turnMax = { ms: 1_500, heartbeats: 4 };
  * It also checks the converse: under a working leader, a disconnected waiter soon loses its turn.
  */
 export class AbsenceChecker {
-  readonly #cluster: SimulatedCluster;
   readonly #reports: AbsenceReports;
   /** By cluster id. */
   readonly #histories = new Map<string | undefined, History>();
+  /** By node: the disk that it has opened, which a fault may have taken from its place since. */
+  readonly #disks = new Map<string, MemoryDisk | undefined>();
 
   /** Watches the nodes that start from now on. `observerOf` must be set already, and return a new observer for each. */
   constructor(cluster: SimulatedCluster, reports: AbsenceReports) {
     const [start, observerOf] = [cluster.start.bind(cluster), cluster.observerOf];
-    this.#cluster = cluster;
     this.#reports = reports;
     cluster.observerOf = (nodeId) => {
       const observer = observerOf(nodeId);
       if (observer === undefined) throw new Error(`${nodeId} has no observer`);
+      this.#disks.set(nodeId, cluster.disks.get(nodeId));
       const applied = observer.applied.bind(observer);
       observer.applied = (entry, events, table, losses) => {
         applied(entry, events, table, losses);
@@ -100,7 +102,7 @@ export class AbsenceChecker {
   }
 
   #historyAt(nodeId: string): History {
-    const clusterId = this.#cluster.disks.get(nodeId)?.image.identity?.clusterId;
+    const clusterId = this.#disks.get(nodeId)?.image.identity?.clusterId;
     const history = this.#histories.get(clusterId) ?? { last: { index: 0, term: 0 }, marks: new Map(), loggedIndex: 0 };
     this.#histories.set(clusterId, history);
     return history;

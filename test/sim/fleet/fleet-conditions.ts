@@ -47,6 +47,7 @@ const independentShares = {
   connections: 0.2,
   'leader-transfers': 0.2,
   'slow-accepts': 0.3,
+  folders: 0.35,
 };
 
 /** Switching these off changes no other condition. */

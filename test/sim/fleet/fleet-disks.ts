@@ -1,6 +1,9 @@
 import { type MemberId, memberId, nodeIdOf } from '../../../raft/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
-import type { MemoryImage } from '../../../storage/index.ts';
+import { MemoryDisk, type MemoryImage } from '../../../storage/index.ts';
+
+/** A copy of a member's folder, which lies in its place. No node may start on it. */
+export class EarlierCopy extends MemoryDisk {}
 
 /** The disks of a fleet, one for each name, and what is on them. */
 export class FleetDisks {
@@ -16,9 +19,13 @@ export class FleetDisks {
     return this.#cluster.disks.get(name)?.image;
   }
 
-  /** Undefined if the disk is empty or blank. */
+  /** Undefined if the disk is empty or blank, or holds an `EarlierCopy`. */
   clusterOf(name: string): string | undefined {
-    return this.imageOf(name)?.identity?.clusterId;
+    return this.hasCopy(name) ? undefined : this.imageOf(name)?.identity?.clusterId;
+  }
+
+  hasCopy(name: string): boolean {
+    return this.#cluster.disks.get(name) instanceof EarlierCopy;
   }
 
   /** Undefined if the disk is empty. */

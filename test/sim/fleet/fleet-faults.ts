@@ -15,6 +15,7 @@ import type { ClusterHistory } from './cluster-history.ts';
 import { DiskFaults } from './disk-faults.ts';
 import type { FleetConditions } from './fleet-conditions.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
+import { FolderFaults } from './folder-faults.ts';
 import { namesOnMachineOf, replaceByForce } from './machines.ts';
 import { processesMax } from './platform.ts';
 
@@ -52,6 +53,7 @@ export class FleetFaults {
     fleet.faults.endAt = fleet.now + conditions.faultsMs;
     fleet.keptWrites = () => writes.int(0, 2);
     followPlan(fleet, plan);
+    new FolderFaults(fleet);
     disconnectWaiters(fleet, 5_000);
     if (fleet.has('founded')) this.#forbidFounding(fleet.stream('founded'));
     if (fleet.has('lies'))

@@ -3,20 +3,25 @@ import { FleetConnection } from '../../../src/client/index.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
 import {
   ClusterSearch,
+  directoryChanged,
   JoiningProcess,
+  type JoiningProcessDeps,
   type LocalNode,
-  type OwnData,
+  otherData,
   type StartNode,
   StatusProbes,
 } from '../../../src/host/auto-join/index.ts';
 import { leaderlessness } from '../../../src/host/embedded/index.ts';
 import { workingWriteMsMax } from '../../../src/node/index.ts';
-import { silentLogger } from '../../../src/platform/index.ts';
+import { type Logger, silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';
+import type { MemoryDisk } from '../../../storage/index.ts';
 import { Journal } from '../world/journal.ts';
 import { dialOf } from './fleet-dial.ts';
+import { EarlierCopy } from './fleet-disks.ts';
 import type { LockUser } from './lock-worker.ts';
+import { SimulatedDirectory } from './simulated-directory.ts';
 
 export interface FleetProcessOptions {
   readonly name: string;
@@ -49,10 +54,13 @@ export class FleetProcess implements LockUser {
   readonly clock: NodeClock;
   readonly connection: FleetConnection;
   readonly pool: SessionPool;
+  readonly directory: SimulatedDirectory;
   readonly #joining: JoiningProcess;
   readonly #cluster: SimulatedCluster;
   readonly #wallErrorMs: number;
   #failed: (failure: Failure) => void = () => {};
+  /** The folder on which its last node has started. */
+  #disk: MemoryDisk | undefined;
   isAlive = true;
   /** It has got the signal to stop. */
   isStopping = false;
@@ -66,7 +74,8 @@ export class FleetProcess implements LockUser {
     this.#cluster = cluster;
     this.#wallErrorMs = options.wallErrorMs ?? 0;
     this.clock = new NodeClock(cluster.time);
-    const { clock } = this;
+    this.directory = new SimulatedDirectory(name, cluster, journal);
+    const { clock, directory } = this;
     const { random } = cluster;
     const dial = dialOf(cluster, name, clock);
     const common = { clock, random, logger: silentLogger, label: name, insecure: true, tls: undefined, dial };
@@ -83,14 +92,13 @@ export class FleetProcess implements LockUser {
       mayFound,
       clock,
       random,
-      logger: journal.loggerOf(name),
+      logger: this.#loggerOf(journal),
       search,
       connection: this.connection,
-      readData: (done) => clock.soon(() => done(this.#data)),
+      readData: (done) => clock.soon(() => directory.read(done)),
       start: (how, failed, done) => this.#start(how, founders, failed, done),
       setAside: (done) => {
-        journal.count('data set aside', name);
-        cluster.disks.get(name)?.wipe();
+        directory.setAside();
         clock.soon(done);
       },
     });
@@ -123,6 +131,11 @@ export class FleetProcess implements LockUser {
   /** Whether its data belong to a former cluster, so that somebody has to empty its disk. */
   get hasFormerData(): boolean {
     return this.#joining.outage?.code === 'WRONG_CLUSTER';
+  }
+
+  /** Whether its node runs, and has opened this folder. */
+  runsOn(disk: MemoryDisk): boolean {
+    return this.#disk === disk && this.#cluster.isAlive(this.name);
   }
 
   /** The node of this process has stopped by itself. */
@@ -163,18 +176,25 @@ export class FleetProcess implements LockUser {
     this.endedAt = this.#cluster.time.now;
     this.clock.kill();
     if (this.#cluster.isAlive(this.name)) this.#cluster.kill(this.name, keptWrites);
+    this.directory.abandon();
   }
 
-  get #data(): OwnData {
-    const clusterId = this.#cluster.disks.get(this.name)?.image.identity?.clusterId;
-    return clusterId === undefined ? 'none' : { clusterId };
+  /** The process logs an error whenever its `outage` has changed. */
+  #loggerOf(journal: Journal): Logger {
+    const logger = journal.loggerOf(this.name);
+    const error: Logger['error'] = (context, text) => {
+      const hasCopy = this.#cluster.disks.get(this.name) instanceof EarlierCopy;
+      if (hasCopy && this.#joining.outage === otherData) journal.count('copies refused', this.name);
+      logger.error(context, text);
+    };
+    return { ...logger, error };
   }
 
   #start(
     how: StartNode,
     founders: Readonly<Record<string, string>>,
     failed: (failure: Failure) => void,
-    done: (outcome: { readonly ok: true; readonly node: LocalNode }) => void,
+    done: Parameters<JoiningProcessDeps['start']>[2],
   ): void {
     const { name } = this;
     const cluster = this.#cluster;
@@ -184,7 +204,9 @@ export class FleetProcess implements LockUser {
     else cluster.joining.add(name);
     const members = how.kind === 'found' ? founders : { ...founders, ...how.members };
     cluster.membersFor = () => members;
-    const runtime = cluster.start(name);
+    if (!this.directory.open()) return void this.clock.soon(() => done({ ok: false, failure: directoryChanged }));
+    this.#disk = cluster.disks.get(name);
+    const runtime = cluster.runtime(name);
     const process = cluster.processes.get(name);
     if (process === undefined) throw new Error(`no node ${name}`);
     process.clock.stepWall(this.#wallErrorMs);
@@ -196,7 +218,11 @@ export class FleetProcess implements LockUser {
       },
       status: () => runtime.status(),
       figures: () => undefined,
-      stop: (leftMs, stopped) => cluster.stop(name, leftMs, () => this.clock.soon(stopped)),
+      stop: (leftMs, stopped) => 
+        cluster.stop(name, leftMs, () => {
+          this.directory.closed();
+          this.clock.soon(stopped);
+        }),
     };
     this.clock.soon(() => done({ ok: true, node }));
   }

@@ -241,7 +241,8 @@ export class FleetSimulation extends World {
     const lines = this.names.map((name) => {
       const process = this.processes.get(name);
       const member = this.disks.memberOf(name);
-      const disk = member === undefined ? 'empty' : `${shortId(member)} of ${this.disks.clusterOf(name)?.slice(0, 4)}`;
+      const origin = this.disks.hasCopy(name) ? 'as a copy' : `of ${this.disks.clusterOf(name)?.slice(0, 4)}`;
+      const disk = member === undefined ? 'empty' : `${shortId(member)} ${origin}`;
       if (process?.isAlive !== true) return `${name} down, disk ${disk}`;
       const status = this.cluster.isAlive(name) ? this.cluster.runtime(name).status() : undefined;
       const members = status?.members.map(({ id, voter }) => (voter ? id : `(${id})`)).join(' ');
@@ -267,6 +268,9 @@ export class FleetSimulation extends World {
   }
 
   #observerOf(name: string): Observer {
+    // Another folder may come to lie at the path while the node runs.
+    const disk = this.cluster.disks.get(name);
+    const clusterId = (): string | undefined => disk?.image.identity?.clusterId;
     let last: { configuration: Configuration; isCommitted: boolean; leads: boolean } | undefined;
     const saw = (status: CoreStatus): void => {
       const { configuration, leads } = status;
@@ -275,19 +279,21 @@ export class FleetSimulation extends World {
       if (leads && last?.leads !== true) this.journal.note(`${name} leads in term ${status.term}`);
       last = { configuration, isCommitted, leads };
       this.oracle.configured(configuration);
-      if (configuration.voters.length > 0) (this.historyOf(name) ?? this.#formed(name, status)).saw(status);
+      if (configuration.voters.length === 0) return;
+      const known = this.histories.find((history) => history.clusterId === clusterId());
+      (known ?? this.#formed(name, clusterId() ?? '', status)).saw(status);
     };
     return {
       began: saw,
       stepped: () => undefined,
       installed: () => this.journal.count('snapshots installed'),
       asked: (_, status) => saw(status),
-      applied: (entry, events) => this.oracle.applied(this.disks.clusterOf(name), entry, events),
+      applied: (entry, events) => this.oracle.applied(clusterId(), entry, events),
     };
   }
 
-  #formed(name: string, status: CoreStatus): ClusterHistory {
-    const history = new ClusterHistory(this.disks.clusterOf(name) ?? '', status, this.listeners);
+  #formed(name: string, clusterId: string, status: CoreStatus): ClusterHistory {
+    const history = new ClusterHistory(clusterId, status, this.listeners);
     if (this.histories.push(history) > 1) this.announce('a new founding');
     this.journal.note(`${name} forms cluster ${history.clusterId.slice(0, 4)}: ${describe(status.configuration)}`);
     return history;

@@ -23,9 +23,9 @@ export class Operator {
     const hasGranted = newest !== undefined && fleet.oracle.clusterIds.includes(newest.clusterId);
     if (hasGranted && fleet.isViable(newest)) return;
     this.#bringBackFounders();
-    const areAllEmpty = Object.keys(fleet.founders).every(
-      (name) => fleet.disks.clusterOf(name) === undefined && fleet.disks.imageOf(name)?.damage === undefined,
-    );
+    const areAllEmpty = Object.keys(fleet.founders)
+      .map((name) => fleet.disks.imageOf(name))
+      .every((image) => image?.identity?.clusterId === undefined && image?.damage === undefined);
     if ((areAllEmpty && !fleet.isFounded) || (newest !== undefined && fleet.isViable(newest))) return;
     this.#intervenesAfterMs = new RandomStream(fleet.options.seed, 'operator of a fleet').pick([
       20_000, 20_000, 150_000,

@@ -20,12 +20,16 @@ const tooFewVoters = 'too few voters run';
 /** How long it may then take until everybody has got a lock, in virtual milliseconds. */
 const serveMs = 150_000;
 
-/** Ends the faults of one process and its disk. One whose disk hangs is restarted, as `/livez` asks. */
+/**
+ * Ends the faults of one process and its disk. One whose disk hangs is restarted, as `/livez` asks. So is one that refuses data
+ * which are no copy, as its log asks.
+ */
 export function repair(fleet: FleetSimulation, name: string): void {
   fleet.cluster.acceptMs.delete(name);
   const hangs = fleet.faults.stallMsOf(name) > 0;
   fleet.faults.stall(name, 0);
-  if (fleet.isUp(name) && !hangs) return fleet.faults.resume(fleet.clocksOf(name));
+  const refuses = fleet.processes.get(name)?.directory.refusesOriginal === true;
+  if (fleet.isUp(name) && !hangs && !refuses) return fleet.faults.resume(fleet.clocksOf(name));
   fleet.kill(name);
   fleet.start(name);
 }

@@ -1,0 +1,131 @@
+import { describe, expect, it } from 'vitest';
+import { fleetTtlMsMax } from '../../../../src/commands/index.ts';
+import { FleetSimulation } from '../fleet-simulation.ts';
+import { FolderFaults } from '../folder-faults.ts';
+
+function started(processes: number, isFounded = false): { fleet: FleetSimulation; folders: FolderFaults } {
+  const timings = { heartbeatIntervalMs: 200, electionTimeoutMs: 1_000, diskStallTimeoutMs: 1_000 };
+  const options = { seed: 1, founders: 3, ttlMs: fleetTtlMsMax, locks: 1, thinkMs: 2_000, redialMs: 250, timings };
+  const fleet = new FleetSimulation({ ...options, processes });
+  for (const name of fleet.names) fleet.start(name);
+  expect(fleet.run(60_000, () => fleet.areReady() && fleet.oracle.grants > 0)).toBe(true);
+  fleet.isFounded = isFounded;
+  for (const name of isFounded ? fleet.names : []) {
+    fleet.kill(name);
+    fleet.start(name);
+  }
+  expectService(fleet);
+  return { fleet, folders: new FolderFaults(fleet) };
+}
+
+/** Within 30 s, all processes have a ready node, and locks are granted. */
+function expectService(fleet: FleetSimulation): void {
+  const { grants } = fleet.oracle;
+  const serves = fleet.run(30_000, () => fleet.areReady() && fleet.oracle.grants > grants + 2);
+  expect(serves, fleet.table.join('\n')).toBe(true);
+}
+
+const membersOf = (fleet: FleetSimulation) => fleet.names.map((name) => fleet.disks.memberOf(name));
+const hostsOf = (fleet: FleetSimulation) => fleet.names.filter((name) => fleet.cluster.isAlive(name));
+
+describe('a fleet whose folders go away while its processes run', () => {
+  it.each([
+    ['10 s', 10_000, false],
+    ['a minute, with the option founded', 60_000, true],
+  ])('serves with the same members after all were away for %s', (_, awayMs, isFounded) => {
+    const { fleet, folders } = started(3, isFounded);
+    const members = membersOf(fleet);
+
+    const away = folders.takeAway(fleet.names);
+    fleet.run(awayMs);
+    expect(hostsOf(fleet)).toEqual([]);
+    for (const folder of away) folders.bringBack(folder);
+
+    expectService(fleet);
+    expect(membersOf(fleet)).toEqual(members);
+    expect(fleet.histories).toHaveLength(1);
+  });
+
+  it('refuses copies of all folders, and serves again when the own files follow', () => {
+    const { fleet, folders } = started(3);
+    const members = membersOf(fleet);
+    const away = folders.takeAway(fleet.names);
+
+    for (const folder of away) folders.putCopy(folder);
+    fleet.run(30_000);
+    expect(hostsOf(fleet)).toEqual([]);
+    expect(fleet.journal.countOf('copies refused')).toBe(3);
+    for (const folder of away) folders.bringBack(folder);
+
+    expectService(fleet);
+    expect(membersOf(fleet)).toEqual(members);
+  });
+
+  it('replaces a member whose files stay away', () => {
+    const { fleet, folders } = started(3);
+    const member = fleet.disks.memberOf('p0');
+
+    folders.takeAway(['p0']);
+    fleet.run(2_000);
+
+    expectService(fleet);
+    expect(fleet.disks.memberOf('p0')).not.toBe(member);
+  });
+
+  it('moves a copy aside while the others serve, and then replaces the member without a wait', () => {
+    const { fleet, folders } = started(3);
+
+    for (const folder of folders.takeAway(['p0'])) folders.putCopy(folder);
+
+    expect(fleet.run(10_000, () => fleet.journal.countOf('copies set aside') === 1)).toBe(true);
+    expect(fleet.run(8_000, () => fleet.areReady()), fleet.table.join('\n')).toBe(true);
+  });
+
+  it('does not move own files aside that have taken the place of a copy since the last look', () => {
+    const { fleet, folders } = started(3);
+    const members = membersOf(fleet);
+    const away = folders.takeAway(['p0']);
+    for (const folder of away) folders.putCopy(folder);
+    const { directory } = fleet.processes.get('p0') ?? expect.unreachable();
+    const read = directory.read.bind(directory);
+    directory.read = (done) => {
+      directory.read = read;
+      read(done);
+      // The first look has found the copy, and the process pauses after the failure of its node.
+      fleet.time.at(999, () => away.map((folder) => folders.bringBack(folder)));
+    };
+
+    fleet.run(5_000);
+
+    expectService(fleet);
+    expect(membersOf(fleet)).toEqual(members);
+  });
+
+  it('waits again for the files of a new member that has not served yet', () => {
+    const { fleet, folders } = started(3);
+    folders.takeAway(['p0']);
+    expect(fleet.run(30_000, () => fleet.disks.clusterOf('p0') !== undefined, 1)).toBe(true);
+    fleet.faults.isolate('p0', 3_000);
+    const members = membersOf(fleet);
+
+    const away = folders.takeAway(['p0']);
+    fleet.run(13_000);
+    expect(hostsOf(fleet)).toEqual(['p1', 'p2']);
+    for (const folder of away) folders.bringBack(folder);
+
+    expectService(fleet);
+    expect(membersOf(fleet)).toEqual(members);
+  });
+
+  it('says that data belong to a former cluster if they return after a new one was founded', () => {
+    const { fleet, folders } = started(3);
+    const away = folders.takeAway(fleet.names);
+    expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
+
+    for (const folder of away.slice(0, 1)) folders.bringBack(folder);
+    fleet.run(15_000);
+
+    expect(fleet.processes.get('p0')?.hasFormerData).toBe(true);
+    expect(fleet.historyOf('p0')).toBe(fleet.histories[0]);
+  });
+});
