@@ -40,6 +40,7 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
     limitMs: way === 'try' || terms.timeout === 0 ? terms.timeout || world.ttlMs : terms.timeout,
     start: (started) => {
       if (terms.reentrant) started.enters = enteredBy(world, started);
+      if (terms.reentrant) started.mayEnter = justEndedBy(world, started);
       const start = (): Promise<Outcome> => ways[way]({ world, call: started, target, work, onLost });
       return terms.isScoped && terms.owner !== undefined ? process.provider.withOwner(terms.owner, start) : start();
     },
@@ -57,6 +58,12 @@ function enteredBy({ holds }: ScenarioWorld, { process, names, terms }: Call): H
   const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
   const lost = own.filter(({ signal }) => signal.reason?.code === 'LOCK_LOST').map(({ token }) => token);
   return own.findLast((hold) => hold.isInUse && hold.call.terms.owner === terms.owner && !lost.includes(hold.token));
+}
+
+/** `use` releases its hold some microtasks after its work has ended. */
+function justEndedBy({ holds }: ScenarioWorld, { process, names, terms }: Call): Hold | undefined {
+  const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
+  return own.findLast((hold) => hold.isEnding && !hold.signal.aborted && hold.call.terms.owner === terms.owner);
 }
 
 /** The options of the step that its way and target allow. */
