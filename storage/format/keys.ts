@@ -2,7 +2,10 @@ import type { LogIndex } from '../../raft/index.ts';
 import { readIndex, writeIndex } from './chain.ts';
 
 /** The first byte of each key. The values are stored on disks and must not change. */
-const tag = { bounds: 0x01, hardState: 0x02, entry: 0x10, head: 0x20, row: 0x30 } as const;
+const tag = { unused: 0x00, bounds: 0x01, hardState: 0x02, entry: 0x10, head: 0x20, row: 0x30 } as const;
+
+/** Never has a value, so deleting it changes nothing. */
+export const unusedKey: Buffer = Buffer.of(tag.unused);
 
 /** The bounds of the log, and the number of the current table. */
 export const boundsKey: Buffer = Buffer.of(tag.bounds);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type IteratorOptions, Level } from 'level';
 import { syncDirectory } from '../descriptor-sync.ts';
 import { corrupt } from '../errors.ts';
+import { unusedKey } from '../format/keys.ts';
 import { toStorageError } from '../translate-error.ts';
 
 export interface DatabaseOptions {
@@ -56,6 +57,14 @@ export async function openDatabase(path: string, options: DatabaseOptions): Prom
     throw lost === undefined ? failure : corrupt(`${lost} is missing in ${path}`, error);
   }
   return database;
+}
+
+/**
+ * LevelDB begins a new write-ahead log at each open. A job that removes empty files would take it, and later writes would be lost
+ * with it. So this writes a record without any effect.
+ */
+export function beginWriteAheadLog(database: Database): Promise<void> {
+  return database.del(unusedKey, { sync: true });
 }
 
 /**

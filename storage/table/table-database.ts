@@ -3,7 +3,13 @@ import { yieldToEventLoop } from '../callbacks.ts';
 import { corrupt } from '../errors.ts';
 import { headKey, rowKey, rowsBegin, rowsEnd } from '../format/keys.ts';
 import { type DirectoryTag, envelopeCrc, unwrapRecord, wrapRecord } from '../format/record.ts';
-import { type Database, type DatabaseOptions, openDatabase, scanTextKeys } from '../leveldb/database.ts';
+import {
+  beginWriteAheadLog,
+  type Database,
+  type DatabaseOptions,
+  openDatabase,
+  scanTextKeys,
+} from '../leveldb/database.ts';
 import type { Checkpoint, Row, RowChange, RowConsumer } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
 import { decodeTableHead, encodeTableHead, type TableHead } from './head-record.ts';
@@ -84,6 +90,7 @@ export class TableDatabase {
       }
       const table = new TableDatabase(place, database, head);
       table.#verify(tally ?? (await readVerifiedRows(database, place.tag, take)));
+      await beginWriteAheadLog(database);
       return table;
     } catch (error) {
       await database.close();
