@@ -2,9 +2,10 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlink
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { Holdfast, type HoldfastNode, type LockHandle } from '../../src/index.ts';
+import { DirectoryWatch } from '../../storage/directory/directory-watch.ts';
 import { readIdentity } from '../../storage/directory/identity.ts';
 import { layoutOf } from '../../storage/directory/layout.ts';
-import { LevelDbStore } from '../../storage/index.ts';
+import { StorageError } from '../../storage/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { quick } from '../support/quick.ts';
@@ -269,12 +270,14 @@ test.each(['deleted', 'replaced file by file, as by rsync'])(
 it.skipIf(process.platform === 'win32')(
   'a process of a fleet refuses a copy even if another error stops its node first',
   async () => {
-    using watch = vi.spyOn(LevelDbStore.prototype, 'watchDirectory').mockImplementation(() => undefined);
-
-    await expectNewMemberAfter(async (path) => {
-      accidents['replaced file by file, as by rsync']?.(path);
-      const losses = await Promise.all(watch.mock.contexts.map((store) => (store as LevelDbStore).findLoss()));
-      watch.mock.calls[losses.findIndex(Boolean)]?.[0](new Error('a write has failed'));
+    const { start } = DirectoryWatch.prototype;
+    using _watch = vi.spyOn(DirectoryWatch.prototype, 'start').mockImplementation(function (
+      this: DirectoryWatch,
+      lost,
+    ) {
+      start.call(this, () => lost(new StorageError('BACKEND', 'a write has failed')));
     });
+
+    await expectNewMemberAfter((path) => accidents['replaced file by file, as by rsync']?.(path));
   },
 );

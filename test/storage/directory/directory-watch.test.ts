@@ -2,8 +2,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryWatch } from '../../../storage/directory/directory-watch.ts';
 import { oneFileAtATime } from '../../../storage/directory/file-ids.ts';
-import { KnownFiles } from '../../../storage/directory/known-files.ts';
-import { StorageError } from '../../../storage/errors.ts';
+import { DirectoryLoss, KnownFiles } from '../../../storage/directory/known-files.ts';
+import { layoutOf } from '../../../storage/directory/layout.ts';
 import { Watermark } from '../../../storage/log/watermark.ts';
 import { WatermarkFile } from '../../../storage/log/watermark-file.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
@@ -75,7 +75,8 @@ it('a write between the discovery of a loss and its report is in the watermark w
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
   await write(store, { hardState: { term: 1, votedFor: 'a/1' } });
-  using _loss = vi.spyOn(KnownFiles.prototype, 'findLoss').mockResolvedValue(new StorageError('BACKEND', 'replaced'));
+  const loss = new DirectoryLoss(layoutOf('data'), { path: 'watermark.a', state: 'another file' });
+  using _loss = vi.spyOn(KnownFiles.prototype, 'findLoss').mockResolvedValue(loss);
   using _slow = vi.spyOn(Watermark.prototype, 'flush').mockReturnValueOnce(new Promise(() => {}));
   using marks = vi.spyOn(WatermarkFile.prototype, 'write');
   store.watchDirectory(() => undefined);
@@ -85,4 +86,18 @@ it('a write between the discovery of a loss and its report is in the watermark w
 
   expect(marks.mock.calls.map(([{ index }]) => index)).toEqual([start.index + 1]);
   expect(marks).toHaveResolved();
+});
+
+it.each([
+  ['lock', ['1:9', '1:2', '1:3']],
+  ['data', ['1:9', '1:8', '1:3']],
+  ['data', ['1:1', '1:2', '1:7']],
+])('a loss concerns only the %s if the lock file and the watermarks have the ids %j', async (lost, later) => {
+  const answers = [['1:1', '1:2', '1:3'], later];
+  const known = new KnownFiles('data', { fileIds: async () => answers.shift() ?? [] });
+  known.addLock();
+  known.addWatermarks();
+  await known.identify();
+
+  expect(await known.findLoss()).toMatchObject({ lost });
 });

@@ -1,0 +1,71 @@
+import { cpSync, existsSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import type { JoiningProcessDeps } from '../../../src/host/auto-join/joining-process.ts';
+import { checkJoiningOptions } from '../../../src/host/auto-join/joining-settings.ts';
+import { OwnDirectory } from '../../../src/host/auto-join/own-directory.ts';
+import { silentLogger } from '../../../src/platform/index.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { quick } from '../../support/quick.ts';
+import { until } from '../../support/waiting.ts';
+
+type Started = Parameters<Parameters<JoiningProcessDeps['start']>[2]>[0];
+
+const read = (directory: OwnDirectory) =>
+  new Promise((resolve) => directory.read((data, lacksOwnFiles) => resolve({ data, lacksOwnFiles })));
+
+const start = (directory: OwnDirectory) =>
+  new Promise<Started>((resolve) => directory.start({ kind: 'found' }, () => undefined, resolve));
+
+const stop = (started: Started) =>
+  new Promise<void>((resolve) => (started.ok ? started.node.stop(0, resolve) : resolve()));
+
+/** The directory of a founder whose node was a member, and has stopped. */
+async function formerMember() {
+  const { path } = temporaryDirectory({ removedBy: onTestFinished });
+  const founders = await freeAddresses(['a', 'b', 'c']);
+  const common = {
+    ...quick,
+    sessionTtl: 10_000,
+    join: 'auto',
+    founders,
+    insecure: true,
+    logger: silentLogger,
+  } as const;
+  const directoryOf = (nodeId: string) =>
+    new OwnDirectory(
+      checkJoiningOptions({ ...common, nodeId, listen: founders[nodeId] ?? '', dataDir: join(path, nodeId) }),
+    );
+  const directory = directoryOf('a');
+  const nodes = await Promise.all([directory, directoryOf('b'), directoryOf('c')].map(start));
+  await until('all are members', () => nodes.every((each) => each.ok && each.node.status().clusterId !== undefined));
+  await Promise.all(nodes.map(stop));
+  return { directory, dataDir: join(path, 'a') };
+}
+
+const test = it.skipIf(process.platform === 'win32');
+const changed = { ok: false, failure: { kind: 'directory-changed' } };
+
+test('no node starts, and no directory is made, if the files leave after the process has found them', async () => {
+  const { directory, dataDir } = await formerMember();
+  expect(await read(directory)).toEqual({ data: { clusterId: expect.any(String) }, lacksOwnFiles: false });
+
+  renameSync(dataDir, `${dataDir}.away`);
+
+  expect(await start(directory)).toMatchObject(changed);
+  expect(existsSync(dataDir)).toBe(false);
+});
+
+test('no node starts if a copy appears after the process has found no data', async () => {
+  const { directory, dataDir } = await formerMember();
+  renameSync(dataDir, `${dataDir}.away`);
+  expect(await read(directory)).toEqual({ data: 'none', lacksOwnFiles: true });
+
+  cpSync(`${dataDir}.away`, dataDir, { recursive: true });
+
+  const started = await start(directory);
+  await stop(started);
+  expect(started).toMatchObject(changed);
+  expect(await read(directory)).toEqual({ data: { clusterId: expect.any(String) }, lacksOwnFiles: true });
+});

@@ -1,0 +1,65 @@
+import type { Mutant } from '../mutant.ts';
+
+const store = { tests: ['test/storage/directory/own-files.real.test.ts'] };
+const watch = { tests: ['test/storage/directory/directory-watch.test.ts'] };
+const fleet = { tests: ['test/host/auto-join/own-directory.real.test.ts'] };
+
+/** Bugs that let a process start a node on other files than its own and latest ones. */
+export const ownFilesMutants: readonly Mutant[] = [
+  {
+    id: 'own-files-not-demanded',
+    guard: 'a store that reopens a directory never starts blank',
+    in: 'OwnFiles',
+    find: '    if (loss !== undefined) throw loss;\n',
+    plant: '',
+    killer: store,
+  },
+  {
+    id: 'own-files-any-inode',
+    guard: 'a store that reopens a directory refuses a copy of it',
+    in: 'KnownFiles',
+    find: 'this.#compare(data, files, inodeOf)',
+    plant: "this.#compare(data, files, () => '')",
+    killer: store,
+  },
+  {
+    id: 'own-files-earlier-log',
+    guard: 'a store that reopens a directory demands all that the previous one has acknowledged',
+    in: 'recover',
+    find: 'compareWithMark(options.acknowledged, found, entries)',
+    plant: 'compareWithMark(foundMark, found, entries)',
+    killer: store,
+  },
+  {
+    id: 'own-files-used-by-another',
+    guard: 'files on which another process has run a node are not known to be the latest',
+    in: 'OwnFiles',
+    find: ' && found.run <= this.#runMax',
+    plant: '',
+    killer: store,
+  },
+  {
+    id: 'own-files-loss-hidden-by-lock',
+    guard: 'the loss of the lock file does not hide that of data',
+    in: 'KnownFiles',
+    find: "losses.findLast(({ lost }) => lost === 'data') ?? losses[0]",
+    plant: 'losses[0]',
+    killer: watch,
+  },
+  {
+    id: 'own-files-empty-write-ahead-log',
+    guard: 'no write-ahead log stays empty, where a clean-up would remove it',
+    in: 'beginWriteAheadLog',
+    find: 'database.del(unusedKey, { sync: true })',
+    plant: 'database.get(unusedKey).then(() => undefined)',
+    killer: store,
+  },
+  {
+    id: 'own-files-copy-for-blank-node',
+    guard: 'a node that was to start blank does not start on data that have appeared since',
+    in: 'OwnDirectory',
+    find: "mustBeBlank && (await this.#data()) !== 'none'",
+    plant: "mustBeBlank && (await this.#data()) === 'unreadable'",
+    killer: fleet,
+  },
+];
