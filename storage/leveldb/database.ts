@@ -64,7 +64,9 @@ export async function openDatabase(path: string, options: DatabaseOptions): Prom
  * with it. So this writes a record without any effect.
  */
 export function beginWriteAheadLog(database: Database): Promise<void> {
-  return database.del(unusedKey, { sync: true });
+  const batch = database.batch();
+  batch.del(unusedKey);
+  return batch.write({ sync: true });
 }
 
 /**

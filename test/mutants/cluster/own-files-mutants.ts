@@ -50,8 +50,8 @@ export const ownFilesMutants: readonly Mutant[] = [
     id: 'own-files-empty-write-ahead-log',
     guard: 'no write-ahead log stays empty, where a clean-up would remove it',
     in: 'beginWriteAheadLog',
-    find: 'database.del(unusedKey, { sync: true })',
-    plant: 'database.get(unusedKey).then(() => undefined)',
+    find: '  batch.del(unusedKey);\n',
+    plant: '',
     killer: store,
   },
   {
