@@ -1,3 +1,4 @@
+import { scaleMsOf } from '../../../src/node/health/thresholds.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { catalogue } from '../world/catalogue.ts';
 import { around, followPlan } from '../world/fault-plan.ts';
@@ -57,6 +58,8 @@ export class Leadership {
     // A member that was cut off may have asked for a transfer in a message that the faults have delayed.
     const leftMs = simulation.links.formerRequestAt + transferMs - cluster.time.now;
     if (leftMs > 0) await simulation.pass(leftMs);
+    // A leader that the faults have made slow looks for a successor until it has measured four short delays in a row.
+    if (this.#isLeaderSick()) await simulation.pass(2 * scaleMsOf(electionTimeoutMs) + transferMs);
     if (this.#avoiding.length === 0) return;
     const isAtRest = await simulation.pass(handOnTimeouts * electionTimeoutMs, () => this.#isLeaderRight());
     checker.assert(isAtRest, 'L10', () => `${cluster.leader()} avoids leadership, and still leads`);
@@ -67,6 +70,12 @@ export class Leadership {
     const { cluster, nodeIds } = this.#simulation;
     const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
     return leader !== undefined && avoids(leader) && !nodeIds.every(avoids);
+  }
+
+  #isLeaderSick(): boolean {
+    const { cluster } = this.#simulation;
+    const leader = cluster.leader();
+    return leader !== undefined && cluster.runtime(leader).status().sickness !== undefined;
   }
 
   #isLeaderRight(): boolean {

@@ -1,4 +1,5 @@
 import { type Configuration, isJoint, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
+import type { AdmissionLimit } from './admission-limit.ts';
 import { deadAfterMs } from './member-conditions.ts';
 import { type Change, named } from './member-effects.ts';
 import { requestChange } from './member-requests.ts';
@@ -36,12 +37,14 @@ export class MemberRecovery {
   }
 
   /** L9: the steps of the manual make each machine a member, with a sound disk. Returns false if the majority gets lost. */
-  async admitAll(): Promise<boolean> {
+  async admitAll(limitOf: (ms: number) => AdmissionLimit): Promise<boolean> {
     const simulation = this.#simulation;
     const { electionTimeoutMs } = simulation.conditions.timings;
     const ms = Math.max(admissionMs, admissionTimeouts * electionTimeoutMs);
     const isDone = (): boolean => this.#isQuiet && this.#outside().length === 0;
-    for (const end = simulation.cluster.time.now + ms; simulation.cluster.time.now < end && !isDone(); ) {
+    const limit = limitOf(ms);
+    while (limit.leftMs > 0 && !isDone()) {
+      limit.observe(simulation.nodeIds);
       this.#requestNext();
       await simulation.pass(electionTimeoutMs / 2, isDone);
       if (!simulation.machines.areQuorum(simulation.nodeIds)) return false;

@@ -1,5 +1,6 @@
 import type { Workloads } from '../workloads/workloads.ts';
 import { AddressCheck } from './address-check.ts';
+import { AdmissionLimit, isOneAtATime } from './admission-limit.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import type { NodeNemesis } from './nemesis.ts';
 import type { NodeSimulation } from './node-simulation.ts';
@@ -40,8 +41,11 @@ export class Recovery {
     await simulation.pass(this.#nemesis.hangsMs);
     for (const nodeId of nodeIds) if (!machines.absent.has(nodeId)) this.#nemesis.revive(nodeId);
     if (this.#canOutrunLearners()) workloads?.stop();
-    if (simulation.conditions.administration === undefined) await this.#recoverFirstMembers();
-    else if (!(await this.#recoverChangedMembers())) return simulation.count('lost majorities');
+    const { cluster, conditions } = simulation;
+    const limitOf = (ms: number): AdmissionLimit =>
+      new AdmissionLimit(ms, { cluster, limits: conditions.limits.core, endWorkloads: () => workloads?.stop() });
+    if (conditions.administration === undefined) await this.#recoverFirstMembers(limitOf);
+    else if (!(await this.#recoverChangedMembers(limitOf))) return simulation.count('lost majorities');
     await this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
     await simulation.leadership.awaitRest();
     workloads?.stop();
@@ -71,10 +75,8 @@ export class Recovery {
   /** A single voter commits without a round trip. Under load, a learner that gets one entry for each round trip never catches up. */
   #canOutrunLearners(): boolean {
     const { conditions, memberChecker } = this.#simulation;
-    const { appendEntriesMax, inflightMessagesMax, inflightBytesMax } = conditions.limits.core;
-    const isOneAtATime = appendEntriesMax === 1 && Math.min(inflightMessagesMax, inflightBytesMax) === 1;
     const hasOneVoter = memberChecker.history.possible.some(({ voters }) => voters.length === 1);
-    return conditions.administration !== undefined && isOneAtATime && hasOneVoter;
+    return conditions.administration !== undefined && isOneAtATime(conditions.limits.core) && hasOneVoter;
   }
 
   async #awaitLeader(): Promise<void> {
@@ -124,19 +126,19 @@ export class Recovery {
     return advised.length > 0;
   }
 
-  async #recoverFirstMembers(): Promise<void> {
+  async #recoverFirstMembers(limitOf: (ms: number) => AdmissionLimit): Promise<void> {
     const { nodeIds, machines } = this.#simulation;
     const sound = nodeIds.filter((id) => !machines.damaged.has(id));
     await this.#awaitLeader();
     await this.#await('L1', timeoutsMax.leader, 'not all sound nodes serve', () => this.#serve(sound));
-    await this.#replace([...machines.damaged]);
+    await this.#replace([...machines.damaged], limitOf);
   }
 
   /**
    * Returns false if the majority is lost. A disk is lost only if the cluster can spare it, but a leader that has not
    * noticed the loss yet can choose voters that cannot.
    */
-  async #recoverChangedMembers(): Promise<boolean> {
+  async #recoverChangedMembers(limitOf: (ms: number) => AdmissionLimit): Promise<boolean> {
     const { machines, nodeIds, memberChecker } = this.#simulation;
     const members = new MemberRecovery(this.#simulation);
     await members.awaitPolicy();
@@ -145,14 +147,14 @@ export class Recovery {
     for (const nodeId of absent) this.#nemesis.revive(nodeId);
     if (memberChecker.history.current !== undefined && !machines.areQuorum(nodeIds)) return false;
     await this.#awaitLeader();
-    return members.admitAll();
+    return members.admitAll(limitOf);
   }
 
   /**
    * Replaces nodes with damaged data, which get empty disks. An unfinished replacement can block the others, so all are
    * requested repeatedly.
    */
-  async #replace(nodeIds: readonly string[]): Promise<void> {
+  async #replace(nodeIds: readonly string[], limitOf: (ms: number) => AdmissionLimit): Promise<void> {
     const { cluster, mayFail } = this.#simulation;
     const missing = new Set(nodeIds);
     for (const nodeId of nodeIds) {
@@ -162,12 +164,15 @@ export class Recovery {
       this.#simulation.start(nodeId);
     }
     let askedAt = Number.NEGATIVE_INFINITY;
-    await this.#await('L3', timeoutsMax.replacement, `${nodeIds.join(' and ')} are not replaced`, () => {
+    const ms = this.#msOf(timeoutsMax.replacement);
+    const limit = limitOf(ms);
+    const areReplaced = (): boolean => {
       const leader = cluster.leader();
       // The leader may know only the former incarnation of an empty node. Then the request has no effect and must be
       // repeated.
       if (leader !== undefined && cluster.time.now - askedAt > askAgainMs) {
         askedAt = cluster.time.now;
+        limit.observe(this.#simulation.nodeIds);
         for (const nodeId of missing) readmit(this.#simulation, nodeId, { at: leader });
       }
       // The answer of the leader may get lost. A node that is ready was replaced.
@@ -175,7 +180,11 @@ export class Recovery {
         if (cluster.runtime(nodeId).isReady && missing.delete(nodeId)) this.#simulation.count('replacements');
       }
       return missing.size === 0;
-    });
+    };
+    const text = (): string => `${nodeIds.join(' and ')} are not replaced within ${ms.toFixed(0)} ms`;
+    let isDone = false;
+    while (!isDone && limit.leftMs > 0) isDone = await this.#simulation.pass(Math.ceil(limit.leftMs), areReplaced);
+    this.#simulation.checker.assert(isDone, 'L3', text);
   }
 
   #serve(nodeIds: readonly string[]): boolean {
@@ -217,12 +226,11 @@ export class Recovery {
   }
 
   async #await(rule: string, timeouts: number, problem: string, holds: () => boolean): Promise<void> {
-    await this.#awaitMs(
-      rule,
-      Math.max(answerMs, this.#simulation.conditions.timings.electionTimeoutMs * timeouts),
-      problem,
-      holds,
-    );
+    await this.#awaitMs(rule, this.#msOf(timeouts), problem, holds);
+  }
+
+  #msOf(timeouts: number): number {
+    return Math.max(answerMs, this.#simulation.conditions.timings.electionTimeoutMs * timeouts);
   }
 
   async #awaitMs(rule: string, ms: number, problem: string, holds: () => boolean): Promise<void> {
