@@ -296,7 +296,6 @@ export class JoiningProcess {
     const { role, clusterId, members } = node.status();
     this.#deps.search.remember(members.map(({ address }) => address));
     if (clusterId !== undefined) this.#data = { clusterId };
-    this.#files.looked(false);
     this.#isMissed = false;
     this.#failure = undefined;
     this.#failurePause.reset();
@@ -351,22 +350,34 @@ export class JoiningProcess {
   /** This process was a member. */
   #considerReturning(data: Exclude<OwnData, 'none'>): void {
     const { search } = this.#deps;
-    const { cluster, lastSearch, isServed } = this.#follower;
-    const isOurs = data === 'unreadable' || data.clusterId === cluster?.clusterId;
-    if (this.#files.areMissing) return this.#refuseData(isServed && isOurs);
-    if (isServed && isOurs) return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
+    const { lastSearch } = this.#follower;
+    const { areMissing } = this.#files;
+    if (this.#isServedByClusterOf(data)) {
+      if (areMissing) return this.#replaceOtherData();
+      return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
+    }
     if (this.#isDamaged || lastSearch === undefined) return;
     const successor = successorOfData(data, lastSearch.related, search.founders, this.#rivals.own);
-    if (successor === undefined) return this.#host(this.#founds ? { kind: 'found' } : this.#joining);
-    this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
+    if (successor !== undefined) return this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
+    if (areMissing) return this.#report(otherData);
+    this.#host(this.#founds ? { kind: 'found' } : this.#joining);
+  }
+
+  #isServedByClusterOf(data: OwnData): boolean {
+    const { cluster, isServed } = this.#follower;
+    return isServed && data !== 'none' && (data === 'unreadable' || data.clusterId === cluster?.clusterId);
   }
 
   /** Other data lie in place of the files of this process. They may be an earlier copy. */
-  #refuseData(canReplace: boolean): void {
+  #replaceOtherData(): void {
     this.#report(otherData);
-    if (!canReplace) return;
     this.#hostAt = this.#deps.clock.now() + this.#failurePause.next();
-    this.#replaceData();
+    this.#data = undefined;
+    // Its own files may have returned since the last look.
+    this.#deps.readData((data, lacksOwnFiles = false) => {
+      if (lacksOwnFiles && this.#isServedByClusterOf(data) && !this.#isClosed) this.#replaceData();
+      else this.#found(data, lacksOwnFiles);
+    });
   }
 
   /** The cluster goes on, so it can send this process all data again. */
@@ -469,6 +480,8 @@ export class JoiningProcess {
   #stop(hosting: Hosting, next: (done: () => void) => void = (done) => done()): void {
     if (hosting.isStopping) return;
     hosting.isStopping = true;
+    // The files of a member are those to wait for from now on, even if it has never served.
+    if (hosting.node?.status().clusterId !== undefined) this.#files.looked(false);
     const isInUse = this.#deps.connection.node !== undefined;
     const former = this.#follower.cluster;
     if (isInUse) this.#deps.connection.connect({ endpoints: former?.endpoints ?? [] });
