@@ -9,7 +9,6 @@ export { oneFileAtATime } from './directory/file-ids.ts';
 export { type MemberData, memberDataIn } from './directory/identity.ts';
 export { DirectoryLoss, KnownFiles } from './directory/known-files.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';
-export type { OwnFiles, Reopening } from './directory/own-files.ts';
 export { resetDataDir } from './directory/quarantine.ts';
 export { realPathOf } from './directory/real-path.ts';
 export { lockDataDir } from './directory/wait-for-lock.ts';
@@ -35,4 +34,5 @@ export {
   type MemoryWriteKind,
 } from './memory/memory-disk.ts';
 export { MemoryStore, type MemoryStoreOptions } from './memory/memory-store.ts';
+export type { OwnFiles, Reopening } from './own-files.ts';
 export * from './store.ts';

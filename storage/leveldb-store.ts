@@ -9,7 +9,6 @@ import { DiskSpace, unitByDf } from './directory/disk-space.ts';
 import { writeIdentity } from './directory/identity.ts';
 import { KnownFiles } from './directory/known-files.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
-import { OwnFiles, type Reopening } from './directory/own-files.ts';
 import { writeQuarantineReason } from './directory/quarantine.ts';
 import { StallWatch } from './directory/stall-watch.ts';
 import { assertContract, StorageError } from './errors.ts';
@@ -22,6 +21,7 @@ import { LogDatabase } from './log/log-database.ts';
 import { isMigrationDue, migrateLog, newLogEntriesMax } from './log/migration.ts';
 import { Watermark } from './log/watermark.ts';
 import { type OpenedDirectory, openDataDirectory } from './open-directory.ts';
+import { OwnFiles, type Reopening } from './own-files.ts';
 import { initializeMember, type OpenedFiles, type RecoveryOptions, tablePlace } from './recovery.ts';
 import type {
   Callback,

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const store = { tests: ['test/storage/directory/own-files.real.test.ts'] };
+const store = { tests: ['test/storage/own-files.real.test.ts'] };
 const watch = { tests: ['test/storage/directory/directory-watch.test.ts'] };
 const fleet = { tests: ['test/host/auto-join/own-directory.real.test.ts'] };
 

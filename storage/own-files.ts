@@ -1,9 +1,9 @@
-import { poolFiles } from '../files/pool-files.ts';
-import type { WatermarkRecord } from '../log/watermark-file.ts';
-import type { Identity } from '../store.ts';
-import { readIdentity } from './identity.ts';
-import { DirectoryLoss, type KnownFiles } from './known-files.ts';
-import type { Layout } from './layout.ts';
+import { readIdentity } from './directory/identity.ts';
+import { DirectoryLoss, type KnownFiles } from './directory/known-files.ts';
+import type { Layout } from './directory/layout.ts';
+import { poolFiles } from './files/pool-files.ts';
+import type { WatermarkRecord } from './log/watermark-file.ts';
+import type { Identity } from './store.ts';
 
 /** Links the stores that one process opens in a directory, one after the other. */
 export interface Reopening {

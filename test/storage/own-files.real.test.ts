@@ -1,10 +1,10 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { poolFiles } from '../../../storage/files/pool-files.ts';
-import type { OwnFiles, Reopening } from '../../../storage/index.ts';
-import { LevelDbMachine } from '../leveldb-machine.ts';
-import { asked, entriesAfter, genesis, start, write } from '../samples.ts';
+import { poolFiles } from '../../storage/files/pool-files.ts';
+import type { OwnFiles, Reopening } from '../../storage/index.ts';
+import { LevelDbMachine } from './leveldb-machine.ts';
+import { asked, entriesAfter, genesis, start, write } from './samples.ts';
 
 const entries = entriesAfter(start, 2);
 
