@@ -158,4 +158,20 @@ describe('a reader of events whose start is lost with its node', () => {
 
     expect(await world.settle(firstOf(events))).toBe(expected);
   });
+
+  it('fails if the release of another lock has reached that node, because that can complete an acquireAll', async () => {
+    const { world, client, gateway, node } = await setUp(['a', 'b', 'c']);
+    const other = await world.settle(client.acquireLock('y'));
+    const both = node().acquireAll([{ lock: 'x' }, { lock: 'y' }]);
+    await world.advance(5_000);
+    world.cluster.cutOneWay(gateway.server?.nodeId ?? '', 'client');
+
+    const events = client.events({ prefix: 'x' });
+    await world.settle(other.release());
+    // A reader that has missed the grant would begin with this release.
+    await world.advance(100);
+    await world.settle((await world.settle(both)).release());
+
+    expect(await world.settle(firstOf(events))).toBe('EVENTS_LOST');
+  });
 });

@@ -147,6 +147,14 @@ export const eventMutants: readonly Mutant[] = [
     killer: { tests: ['test/client/continued-reads.test.ts'] },
   },
   {
+    id: 'late-start-after-other-release',
+    guard: 'a release concerns a reader with any prefix, because it can complete an acquireAll of other locks',
+    in: 'concerns',
+    find: '  if (freeingKinds.has(request.kind)) return true;\n',
+    plant: '',
+    killer: { tests: ['test/client/continued-reads.test.ts'] },
+  },
+  {
     id: 'list-with-index-of-last-step',
     guard: 'a list without hidden locks has the index of its first step',
     in: 'VisibleQueries',

@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const repeated = { tests: ['test/node/membership/repeated-changes.long.test.ts'] };
+const interrupted = { tests: ['test/api/provider/interrupted-changes.long.test.ts'] };
 
 /** Changes of administrators, which act at most once. */
 export const changeMutants: readonly Mutant[] = [
@@ -51,5 +52,45 @@ export const changeMutants: readonly Mutant[] = [
     find: 'call && this.#records.beginTransfer(call, to)',
     plant: 'call && undefined',
     killer: repeated,
+  },
+  {
+    id: 'change-answered-before-record',
+    guard: 'the addition of a member that came back is answered only once it is recorded',
+    in: 'MemberChanges',
+    find: 'isOver && !this.#awaitsRecord(open))',
+    plant: 'isOver)',
+    killer: repeated,
+  },
+  {
+    id: 'change-goes-on-while-completing',
+    guard: 'a change whose end is being recorded makes no further step',
+    in: 'MemberChanges',
+    find: " || next === 'done' || open.isCompleting;",
+    plant: " || next === 'done';",
+    killer: repeated,
+  },
+  {
+    id: 'change-unsent-goes-to-new-cluster',
+    guard: 'a change that was not sent yet does not go to a new cluster',
+    in: 'Administration',
+    find: 'if (this.#clusterId === undefined || ',
+    plant: 'if (this.#begun === undefined || ',
+    killer: interrupted,
+  },
+  {
+    id: 'change-of-disk-refused-at-step-down',
+    guard: 'a replacement whose leader steps down has an unknown outcome',
+    in: 'Replacements',
+    find: "interrupted('the leader changed;",
+    plant: "refused('the leader changed;",
+    killer: interrupted,
+  },
+  {
+    id: 'change-of-disk-refused-at-stop',
+    guard: 'a replacement whose leader stops has an unknown outcome',
+    in: 'Replacements',
+    find: "interrupted('this node has stopped",
+    plant: "refused('this node has stopped",
+    killer: interrupted,
   },
 ];

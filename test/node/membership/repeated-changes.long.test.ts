@@ -151,6 +151,72 @@ it.each([6, 7])('at level %i, a standby that has lost its disk is added again', 
   cluster.time.until(() => cluster.runtime('d').status().role === 'learner', 5_000, 'the new node is a member');
 });
 
+describe('the addition of a standby that seemed to have lost its disk, and comes back', () => {
+  /** The standby `d` is back before the start of the change is recorded. Each record takes 600 ms. */
+  function comeBack() {
+    const cluster = clusterAt(7);
+    const [leader, disk] = [cluster.leader() ?? '', cluster.disks.get('d')];
+    if (disk === undefined) throw new Error('no disk');
+    rejoin(cluster, 'd');
+    cluster.kill('d');
+    cluster.disks.set('d', disk);
+    cluster.start('d');
+    cluster.pause('d');
+    cluster.linkMs = (from, to) => (from === 'd' || to === 'd' ? 1 : 300);
+    cluster.time.advance(4_000);
+    const call = identified(cluster, standby('d'));
+    const outcomes: AdminOutcome[] = [];
+    cluster.runtime(leader).administer(call, (outcome) => outcomes.push(outcome));
+    cluster.time.advance(10);
+    cluster.resume('d');
+    const isHeard = (): boolean =>
+      cluster
+        .runtime(leader)
+        .status()
+        .members.some(({ id, silentMs = 1_000 }) => id === 'd' && silentMs < 100);
+    cluster.time.until(isHeard, 500, 'an answer of the standby');
+    const untilAnswered = (): unknown => cluster.time.until(() => outcomes.length > 0, 10_000, 'an answer');
+    return { cluster, leader, call, outcomes, untilAnswered };
+  }
+
+  it('is answered only once it is recorded, so a late copy adds no successor under the next leader', () => {
+    const { cluster, leader, call, outcomes, untilAnswered } = comeBack();
+    untilAnswered();
+    cluster.isolate(leader);
+    cluster.kill(leader);
+    cluster.linkMs = () => 1;
+    cluster.time.until(() => cluster.leader() !== undefined, 20_000, 'another leader');
+    rejoin(cluster, 'd');
+    cluster.time.advance(4_000);
+
+    expect([outcomes, insist(cluster, call)]).toEqual([[ok], ok]);
+    cluster.time.advance(3_000);
+
+    expect(cluster.runtime('d').status().role).toBe('blank');
+  });
+
+  it('does not succeed at a leader that steps down before it is recorded', () => {
+    const { cluster, leader, outcomes, untilAnswered } = comeBack();
+    const { commitIndex } = cluster.runtime(leader).status();
+    cluster.time.until(() => cluster.runtime(leader).status().commitIndex > commitIndex, 1_000, 'the first record');
+
+    for (const other of three.filter((id) => id !== leader)) cluster.cut(leader, other);
+    untilAnswered();
+
+    expect(outcomes).toMatchObject([{ ok: false, failure: { code: 'CONNECTION' } }]);
+  });
+
+  it('does not remove it if it is silent again while the end is being recorded', () => {
+    const { cluster, outcomes, untilAnswered } = comeBack();
+
+    cluster.pause('d');
+    untilAnswered();
+    cluster.time.advance(3_000);
+
+    expect([outcomes, membersOf(cluster)]).toEqual([[ok], '(d) (e) a b c']);
+  });
+});
+
 describe('a change at level 7', () => {
   it('is not proposed again and again while the leader hands over', () => {
     const cluster = clusterAt(7);

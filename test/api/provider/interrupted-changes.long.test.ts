@@ -1,0 +1,67 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { LockProvider } from '../../../src/api/index.ts';
+import '../../../src/backup/index.ts';
+import { ProviderWorld } from '../../sim/world/provider-world.ts';
+
+async function worldOf(nodeIds: readonly string[]): Promise<ProviderWorld> {
+  const world = new ProviderWorld(nodeIds, { seed: 1, ttlMs: 10_000 });
+  onTestFinished(() => world.close());
+  await world.found();
+  return world;
+}
+
+async function backupOf(provider: Pick<LockProvider, 'backup'>): Promise<string[]> {
+  const lines: string[] = [];
+  for await (const line of provider.backup()) lines.push(line);
+  return lines;
+}
+
+const errorOf = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);
+
+it('a change that was not sent before its cluster was lost does not go to the restored one', async () => {
+  const world = await worldOf(['a']);
+  const { provider: client, gateway } = world.startClient('client');
+  await world.settle(client.status());
+  const node = () => world.hosts.node('a');
+  const lines = await world.settle(backupOf(node()));
+  const hasPolicy = async (): Promise<boolean> => (await world.settle(backupOf(node()))).join().includes('123456');
+  world.kill('a');
+  expect(await world.until(() => gateway.server === undefined, 5_000)).toBe(true);
+
+  const error = errorOf(client.setMemberPolicy({ deadAfter: 123_456 }));
+  world.cluster.disks.get('a')?.wipe();
+  world.cluster.isSealed = true;
+  await world.found();
+  await world.settle(node().restore(lines, { wait: false }));
+
+  expect(await world.settle(error)).toMatchObject({ code: 'WRONG_CLUSTER', outcome: 'unknown' });
+  expect(await hasPolicy()).toBe(false);
+  await world.settle(client.setMemberPolicy({ deadAfter: 123_456 }));
+  expect(await hasPolicy()).toBe(true);
+});
+
+describe('a replacement that the next leader completes', () => {
+  it.each<[string, (world: ProviderWorld, leader: string) => void]>([
+    ['steps down', (world, leader) => world.cluster.isolate(leader)],
+    ['stops', (world, leader) => world.cluster.stop(leader, 0, () => undefined)],
+  ])('fails with CONNECTION and an unknown outcome if its leader %s', async (_, interrupt) => {
+    const world = await worldOf(['a', 'b', 'c', 'd', 'e']);
+    const { cluster } = world;
+    const leader = world.leader() ?? '';
+    const lost = leader === 'e' ? 'd' : 'e';
+    world.kill(lost);
+    cluster.disks.get(lost)?.wipe();
+    world.start(lost);
+    await world.advance(5_000);
+    // The new node cannot catch up, so the replacement stays under way.
+    cluster.pause(lost);
+    const error = errorOf(world.hosts.node(leader).replace(lost));
+    await world.advance(200);
+
+    interrupt(world, leader);
+
+    expect(await world.settle(error)).toMatchObject({ code: 'CONNECTION', outcome: 'unknown' });
+    cluster.resume(lost);
+    expect(await world.until(() => cluster.runtime(lost).status().role === 'follower', 20_000)).toBe(true);
+  });
+});
