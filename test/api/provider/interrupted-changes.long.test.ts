@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { LockProvider } from '../../../src/api/index.ts';
+import type { LockProvider } from '../../../src/api/provider/lock-provider.ts';
 import '../../../src/backup/index.ts';
 import { ProviderWorld } from '../../sim/world/provider-world.ts';
 
