@@ -28,17 +28,18 @@ interface OwnFilesParts {
  * copy, in which the node would have forgotten votes and entries. They are its own and its latest if three things hold:
  *
  * - They have the same inodes. That alone proves nothing, because a new file can get the inode of a deleted one.
- * - They have the same identity, and no other process has started a node on them.
+ * - They have the same identity, and no lower count of runs.
  * - Their log contains the last vote and the last entry that the node has acknowledged. The next store checks that.
+ *   If another process has run the node meanwhile, the log has moved on, and only the watermark can tell.
  */
 export class OwnFiles {
   readonly #parts: OwnFilesParts;
-  /** Each start counts as a run, also one of this process that fails later. */
-  #runMax: number;
+  /** The last run that this process has begun, also in a start that failed. Undefined once another process has begun one. */
+  #ownRun: number | undefined;
 
   constructor(parts: OwnFilesParts) {
     this.#parts = parts;
-    this.#runMax = parts.identity.run;
+    this.#ownRun = parts.identity.run;
   }
 
   get dataDir(): string {
@@ -63,14 +64,15 @@ export class OwnFiles {
   async admit(found: Identity | undefined): Promise<WatermarkRecord | undefined> {
     const loss = (await this.#parts.known.findLossOfData(poolFiles)) ?? this.#lossOfIdentity(found);
     if (loss !== undefined) throw loss;
-    this.#runMax = (found?.run ?? 0) + 1;
-    return this.#parts.acknowledged?.();
+    const run = found?.run ?? 0;
+    this.#ownRun = this.#ownRun !== undefined && run <= this.#ownRun ? run + 1 : undefined;
+    return this.#ownRun === undefined ? undefined : this.#parts.acknowledged?.();
   }
 
   #lossOfIdentity(found: Identity | undefined): DirectoryLoss | undefined {
     const { layout, identity } = this.#parts;
     if (found === undefined) return new DirectoryLoss(layout, { path: layout.identity, state: 'gone' });
-    const isOwn = found.incarnation === identity.incarnation && found.run >= identity.run && found.run <= this.#runMax;
+    const isOwn = found.incarnation === identity.incarnation && found.run >= identity.run;
     return isOwn ? undefined : new DirectoryLoss(layout, { path: layout.identity, state: 'another file' });
   }
 }

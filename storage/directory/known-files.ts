@@ -100,7 +100,14 @@ export class KnownFiles {
     // The node itself removes a segment that it has finished meanwhile.
     if (segment !== undefined && segment.path !== this.#currentSegment()) known.pop();
     const losses = known.flatMap((file, at) => this.#lossOf(file, ids[at], keyOf) ?? []);
-    return losses.findLast(({ lost }) => lost === 'data') ?? losses[0];
+    const lossOfData = losses.findLast(({ lost }) => lost === 'data');
+    if (lossOfData !== undefined) return lossOfData;
+    // Not after a loss, because a file that is seen for the first time may then belong to a copy.
+    for (const [at, file] of known.entries()) {
+      const id = ids[at];
+      if (typeof id === 'string') file.id ??= id;
+    }
+    return losses[0];
   }
 
   /** The watermarks follow the log only after a while. Until then, the current segment is all that differs from a copy. */
@@ -114,10 +121,8 @@ export class KnownFiles {
   #lossOf(file: KnownFile, id: FileId | undefined, keyOf: KeyOf): DirectoryLoss | undefined {
     const { path } = file;
     if (typeof id === 'string') {
-      file.id ??= id;
-      return keyOf(id) === keyOf(file.id)
-        ? undefined
-        : new DirectoryLoss(this.#layout, { path, state: 'another file' });
+      const isSame = keyOf(id) === keyOf(file.id ?? id);
+      return isSame ? undefined : new DirectoryLoss(this.#layout, { path, state: 'another file' });
     }
     const isGone = codeOf(id) === 'ENOENT' || codeOf(id) === 'ENOTDIR';
     return isGone ? new DirectoryLoss(this.#layout, { path, state: 'gone', cause: id }) : undefined;

@@ -219,7 +219,9 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */
 function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
   const handles = world.holds.filter((hold) => hold.process === call.process && hold.token === call.enters?.token);
-  if (handles.length === 0) return code === 'LOCK_LOST' && call.mayEnter?.signal.reason?.code === 'LOCK_LOST';
+  const { mayEnter } = call;
+  const wasLostAtOnce = mayEnter !== undefined && mayEnter.lostAtMs === mayEnter.endedAtMs;
+  if (handles.length === 0) return code === 'LOCK_LOST' && wasLostAtOnce;
   if (handles.some(({ signal }) => signal.reason?.code === 'LOCK_LOST')) return code === 'LOCK_LOST';
   const isReleased = handles.every(({ isEnding }) => isEnding);
   const blamesJump = isReleased && message.includes('the clocks jumped');

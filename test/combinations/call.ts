@@ -61,8 +61,8 @@ export class Call {
   converted: { readonly isEnding: boolean } | undefined;
   /** The hold that its owner was using when this reentrant acquire was called. */
   enters: { readonly token: number } | undefined;
-  /** The hold whose work its owner had just ended then, but which was not released yet. */
-  mayEnter: { readonly signal: AbortSignal } | undefined;
+  /** The hold of a `use` whose work had ended at that very moment. */
+  mayEnter: { readonly endedAtMs: number | undefined; readonly lostAtMs: number | undefined } | undefined;
   readonly #journal: Journal;
   readonly #abort = new AbortController();
   #due: { readonly atMs: number; readonly rule: string } | undefined;

@@ -30,6 +30,8 @@ export class Hold {
   end: () => void = () => undefined;
   /** Whether `end` was called. */
   isEnding = false;
+  /** When its work ended. */
+  endedAtMs: number | undefined;
   /** Whether the library has certainly been asked to release it. */
   isReleased = false;
   /** Whether the call that releases it has settled. */

@@ -209,7 +209,7 @@ function released(world: ScenarioWorld, hold: Hold): void {
 function endWith(world: ScenarioWorld, holds: readonly Hold[], end: () => void): void {
   const once = (): void => {
     if (holds.some(({ isEnding }) => isEnding)) return;
-    for (const hold of holds) hold.isEnding = true;
+    for (const hold of holds) Object.assign(hold, { isEnding: true, endedAtMs: world.now });
     end();
   };
   for (const hold of holds) hold.end = once;

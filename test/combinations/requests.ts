@@ -61,9 +61,10 @@ function enteredBy({ holds }: ScenarioWorld, { process, names, terms }: Call): H
 }
 
 /** `use` releases its hold some microtasks after its work has ended. */
-function justEndedBy({ holds }: ScenarioWorld, { process, names, terms }: Call): Hold | undefined {
+function justEndedBy({ holds, now }: ScenarioWorld, { process, names, terms }: Call): Hold | undefined {
   const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
-  return own.findLast((hold) => hold.isEnding && !hold.signal.aborted && hold.call.terms.owner === terms.owner);
+  const ended = own.filter((hold) => hold.call.kind === 'use' && hold.endedAtMs === now && !hold.isReleased);
+  return ended.findLast((hold) => !hold.signal.aborted && hold.call.terms.owner === terms.owner);
 }
 
 /** The options of the step that its way and target allow. */

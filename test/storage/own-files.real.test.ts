@@ -79,8 +79,15 @@ test('it refuses a copy, and leaves it as it is', async () => {
   ]);
 });
 
-test('it quarantines an earlier copy that has the inodes of its files', async () => {
+test.each([
+  ['at once', false],
+  ['also after a start that has failed', true],
+])('it quarantines an earlier copy that has the inodes of its files, %s', async (_, hasFailed) => {
   const { machine, copy, reopen, findLoss } = await stoppedMember();
+  if (hasFailed) {
+    using _failure = vi.spyOn(poolFiles, 'openSegment').mockRejectedValueOnce(new Error('too many open files'));
+    await expect(reopen()).rejects.toMatchObject({ code: 'BACKEND' });
+  }
   for (const name of ['watermark.a', 'watermark.b', 'segments/00000001.seg'])
     writeFileSync(machine.path(name), readFileSync(`${copy}/${name}`));
 
@@ -88,20 +95,13 @@ test('it quarantines an earlier copy that has the inodes of its files', async ()
   expect(await reopen()).toMatchObject({ kind: 'quarantined', reason: expect.stringContaining('had reached 2') });
 });
 
-test('it refuses its files after another process has run a node on them', async () => {
+test('it opens its files after another process has run the node, and has cut their log short', async () => {
   const { machine, reopen } = await stoppedMember();
-  await machine.open();
+  const { store } = await machine.open();
+  await write(store, { hardState: { term: 2, votedFor: undefined }, truncateFrom: 2 });
   await machine.stop();
 
-  await expect(reopen()).rejects.toMatchObject(refusal);
-});
-
-test('a start of its own that has failed does not count as that', async () => {
-  const { reopen } = await stoppedMember();
-  using _failure = vi.spyOn(poolFiles, 'openSegment').mockRejectedValueOnce(new Error('no file descriptors available'));
-  await expect(reopen()).rejects.toMatchObject({ code: 'BACKEND' });
-
-  expect(await reopen()).toMatchObject(whole);
+  expect(await reopen()).toMatchObject({ kind: 'member', restored: { entries: [{ index: 1 }] } });
 });
 
 test.each(['LevelDB', 'segments'] as const)(

@@ -364,6 +364,8 @@ export class JoiningProcess {
   /** Other data lie in place of the files of this process. They may be an earlier copy. */
   #refuseData(canReplace: boolean): void {
     this.#report(otherData);
+    // They may belong to another process with this name, whose node must stay a member.
+    this.#hasHosted = false;
     if (!canReplace) return;
     this.#hostAt = this.#deps.clock.now() + this.#failurePause.next();
     this.#replaceData();

@@ -53,11 +53,11 @@ export class OwnDirectory {
       .then(done);
   };
 
-  /** If the files return between the two looks, the first one makes the process look again. */
+  /** Reads again if the files have left or returned meanwhile. */
   async #read(): Promise<{ readonly data: OwnData; readonly lacksOwnFiles: boolean }> {
-    const lackedThem = await this.#lacksOwnFiles();
+    const lacksOwnFiles = await this.#lacksOwnFiles();
     const data = await this.#data();
-    return { data, lacksOwnFiles: lackedThem || (await this.#lacksOwnFiles()) };
+    return lacksOwnFiles === (await this.#lacksOwnFiles()) ? { data, lacksOwnFiles } : await this.#read();
   }
 
   async #data(): Promise<OwnData> {

@@ -101,3 +101,18 @@ it.each([
 
   expect(await known.findLoss()).toMatchObject({ lost });
 });
+
+it('a segment that is first seen in a copy is not taken for the own one', async () => {
+  const answers = [
+    ['1:1', '1:2'],
+    ['1:7', '1:8', '1:9'],
+    ['1:1', '1:2', '1:3'],
+  ];
+  const files = { fileIds: async () => answers.shift() ?? [] };
+  const known = new KnownFiles('data', files, () => (answers.length < 3 ? '2.seg' : undefined));
+  known.addWatermarks();
+  await known.identify();
+  expect(await known.findLoss()).toMatchObject({ lost: 'data' });
+
+  expect(await known.findLossOfData(files)).toBeUndefined();
+});

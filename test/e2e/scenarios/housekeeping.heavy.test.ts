@@ -2,18 +2,21 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } fro
 import { basename, join } from 'node:path';
 import { setTimeout as lasting } from 'node:timers/promises';
 import type { HoldfastClient } from 'holdfast';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { fleetTtlMsMax } from '../../../src/commands/index.ts';
 import { Cli } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { type Program, serve } from '../../support/program.ts';
-import { until } from '../../support/waiting.ts';
+import { pollMsMax, until } from '../../support/waiting.ts';
 
 const unit = readFileSync(new URL('../../../deploy/systemd/holdfast.service', import.meta.url), 'utf8');
 const unitSetting = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1] ?? '';
 const finalCodes = [0, ...unitSetting('RestartPreventExitStatus').split(' ').map(Number)];
 
 const ids = ['a', 'b', 'c'];
+
+// Each test has three processes.
+vi.setConfig({ maxConcurrency: 4 });
 
 const serveInFleet: Program = ({ nodeId, listen, members, dataDir, healthListen = 'off' }) => {
   const founders = Object.entries(members).map((pair) => pair.join('='));
@@ -43,7 +46,7 @@ class Site implements AsyncDisposable {
     await using client = await this.#connect(ids);
     const write = (value: string) =>
       client.createLock('import').use((guard) => client.createRegister('progress').set(value, { guard }));
-    await client.createLease('level', 'raised').tryAcquire({ ttl: 1_000 });
+    await client.createLease('level', 'raised').tryAcquire({ ttl: 1_000, timeout: pollMsMax });
     await write('row 1');
     for (const path of ids.map((id) => cluster.dataDir(id))) {
       // A new node moves its log once, and would stop at an error of that move.
