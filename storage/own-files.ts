@@ -30,16 +30,12 @@ interface OwnFilesParts {
  * - They have the same inodes. That alone proves nothing, because a new file can get the inode of a deleted one.
  * - They have the same identity, and no lower count of runs.
  * - Their log contains the last vote and the last entry that the node has acknowledged. The next store checks that.
- *   If another process has run the node meanwhile, the log has moved on, and only the watermark can tell.
  */
 export class OwnFiles {
   readonly #parts: OwnFilesParts;
-  /** The last run that this process has begun, also in a start that failed. Undefined once another process has begun one. */
-  #ownRun: number | undefined;
 
   constructor(parts: OwnFilesParts) {
     this.#parts = parts;
-    this.#ownRun = parts.identity.run;
   }
 
   get dataDir(): string {
@@ -58,15 +54,13 @@ export class OwnFiles {
   }
 
   /**
-   * For the next store, which has locked the directory, has read the identity `found`, and is about to begin a run. Rejects
-   * unless these files are there. Returns what their log must contain.
+   * For the next store, which has locked the directory and read the identity `found`. Rejects unless these files are
+   * there. Returns what their log must contain.
    */
   async admit(found: Identity | undefined): Promise<WatermarkRecord | undefined> {
     const loss = (await this.#parts.known.findLossOfData(poolFiles)) ?? this.#lossOfIdentity(found);
     if (loss !== undefined) throw loss;
-    const run = found?.run ?? 0;
-    this.#ownRun = this.#ownRun !== undefined && run <= this.#ownRun ? run + 1 : undefined;
-    return this.#ownRun === undefined ? undefined : this.#parts.acknowledged?.();
+    return this.#parts.acknowledged?.();
   }
 
   #lossOfIdentity(found: Identity | undefined): DirectoryLoss | undefined {

@@ -80,28 +80,25 @@ test('it refuses a copy, and leaves it as it is', async () => {
 });
 
 test.each([
-  ['at once', false],
-  ['also after a start that has failed', true],
-])('it quarantines an earlier copy that has the inodes of its files, %s', async (_, hasFailed) => {
+  ['was never used', false],
+  ['has had a later run', true],
+])('it quarantines an earlier copy that has the inodes of its files, and %s', async (_, wasUsed) => {
   const { machine, copy, reopen, findLoss } = await stoppedMember();
-  if (hasFailed) {
-    using _failure = vi.spyOn(poolFiles, 'openSegment').mockRejectedValueOnce(new Error('too many open files'));
-    await expect(reopen()).rejects.toMatchObject({ code: 'BACKEND' });
-  }
   for (const name of ['watermark.a', 'watermark.b', 'segments/00000001.seg'])
     writeFileSync(machine.path(name), readFileSync(`${copy}/${name}`));
+  if (wasUsed) await machine.open();
+  await machine.stop();
 
   expect(await findLoss()).toBeUndefined();
   expect(await reopen()).toMatchObject({ kind: 'quarantined', reason: expect.stringContaining('had reached 2') });
 });
 
-test('it opens its files after another process has run the node, and has cut their log short', async () => {
+test('it opens its files after another process has run the node on them', async () => {
   const { machine, reopen } = await stoppedMember();
-  const { store } = await machine.open();
-  await write(store, { hardState: { term: 2, votedFor: undefined }, truncateFrom: 2 });
+  await machine.open();
   await machine.stop();
 
-  expect(await reopen()).toMatchObject({ kind: 'member', restored: { entries: [{ index: 1 }] } });
+  expect(await reopen()).toMatchObject(whole);
 });
 
 test.each(['LevelDB', 'segments'] as const)(

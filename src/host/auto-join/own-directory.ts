@@ -18,6 +18,8 @@ export class OwnDirectory {
   /** Those of the last node that was a member. */
   #files: OwnFiles | undefined;
   #wasBlank = true;
+  /** The files that the last read has not found. */
+  #missed: OwnFiles | undefined;
 
   constructor(settings: JoiningSettings) {
     this.#settings = settings;
@@ -27,6 +29,7 @@ export class OwnDirectory {
   readonly read: JoiningProcessDeps['readData'] = (done) => {
     void this.#read().then(({ data, lacksOwnFiles }) => {
       this.#wasBlank = data === 'none';
+      this.#missed = lacksOwnFiles ? this.#files : undefined;
       done(data, lacksOwnFiles);
     });
   };
@@ -47,11 +50,15 @@ export class OwnDirectory {
 
   readonly setAside: JoiningProcessDeps['setAside'] = (done) => {
     const { logger } = this.#settings.own;
-    void this.#path
-      .then(resetDataDir)
+    void this.#setAside()
       .catch((err: unknown) => logger.error({ err }, 'the data of the former member could not be moved aside'))
       .then(done);
   };
+
+  async #setAside(): Promise<void> {
+    const haveReturned = this.#missed !== undefined && this.#missed === this.#files && !(await this.#lacksOwnFiles());
+    if (!haveReturned) await resetDataDir(await this.#path);
+  }
 
   /** Reads again if the files have left or returned meanwhile. */
   async #read(): Promise<{ readonly data: OwnData; readonly lacksOwnFiles: boolean }> {

@@ -69,3 +69,16 @@ test('no node starts if a copy appears after the process has found no data', asy
   expect(started).toMatchObject(changed);
   expect(await read(directory)).toEqual({ data: { clusterId: expect.any(String) }, lacksOwnFiles: true });
 });
+
+test('the files stay if they have returned in place of a copy that was to be moved aside', async () => {
+  const { directory, dataDir } = await formerMember();
+  renameSync(dataDir, `${dataDir}.away`);
+  cpSync(`${dataDir}.away`, dataDir, { recursive: true });
+  expect(await read(directory)).toMatchObject({ lacksOwnFiles: true });
+  renameSync(dataDir, `${dataDir}.copy`);
+  renameSync(`${dataDir}.away`, dataDir);
+
+  await new Promise<void>((resolve) => directory.setAside(resolve));
+
+  expect(await read(directory)).toEqual({ data: { clusterId: expect.any(String) }, lacksOwnFiles: false });
+});

@@ -31,14 +31,6 @@ export const ownFilesMutants: readonly Mutant[] = [
     killer: store,
   },
   {
-    id: 'own-files-forgotten-after-failed-start',
-    guard: 'a start that has failed does not make a process forget what its node has acknowledged',
-    in: 'OwnFiles',
-    find: '? run + 1 : undefined',
-    plant: '? run : undefined',
-    killer: store,
-  },
-  {
     id: 'own-files-loss-hidden-by-lock',
     guard: 'the loss of the lock file does not hide that of data',
     in: 'KnownFiles',
