@@ -3,6 +3,9 @@ import type { NodeConditions } from './node-conditions.ts';
 
 type CoreLimits = NodeConditions['limits']['core'];
 
+/** With the write of an entry, in milliseconds. */
+const roundTripMsMax = 500;
+
 export interface AdmissionLimitDeps {
   readonly cluster: SimulatedCluster;
   readonly limits: CoreLimits;
@@ -19,17 +22,19 @@ export const isOneAtATime = (limits: CoreLimits): boolean =>
  *
  * A learner that gets one entry for each round trip replays the log hardly faster than the workloads extend it, and the next
  * learner finds a longer log still. With such limits, the time of a replay does not count, and the workloads end when the
- * usual time is over. A learner that makes no progress gets no more time.
+ * usual time is over. Each entry earns at most one round trip, and all of them together five times the usual time.
  */
 export class AdmissionLimit {
   readonly #deps: AdmissionLimitDeps;
   readonly #usualEnd: number;
+  readonly #replayMsMax: number;
   #replayMs = 0;
   #last: { readonly at: number; readonly applied: ReadonlyMap<string, number> } | undefined;
 
   constructor(ms: number, deps: AdmissionLimitDeps) {
     this.#deps = deps;
     this.#usualEnd = deps.cluster.time.now + ms;
+    this.#replayMsMax = 5 * ms;
   }
 
   get leftMs(): number {
@@ -46,11 +51,11 @@ export class AdmissionLimit {
     this.#last = { at: now, applied: new Map(nodes.map(({ id, appliedIndex }) => [id, appliedIndex])) };
     if (last === undefined) return;
     const formerEnd = Math.max(...last.applied.values());
-    const isReplaying = nodes.some(
-      ({ id, role, appliedIndex }) =>
-        role === 'learner' && appliedIndex > (last.applied.get(id) ?? 0) && appliedIndex < formerEnd,
+    const replayed = nodes.map(({ id, role, appliedIndex }) =>
+      role === 'learner' && appliedIndex < formerEnd ? appliedIndex - (last.applied.get(id) ?? 0) : 0,
     );
-    if (isReplaying) this.#replayMs += now - last.at;
+    const earnedMs = Math.min(now - last.at, roundTripMsMax * Math.max(0, ...replayed));
+    this.#replayMs = Math.min(this.#replayMs + earnedMs, this.#replayMsMax);
     if (now >= this.#usualEnd) endWorkloads();
   }
 }

@@ -59,7 +59,7 @@ export class Leadership {
     const leftMs = simulation.links.formerRequestAt + transferMs - cluster.time.now;
     if (leftMs > 0) await simulation.pass(leftMs);
     // A leader that the faults have made slow looks for a successor until it has measured four short delays in a row.
-    if (this.#isLeaderSick()) await simulation.pass(2 * scaleMsOf(electionTimeoutMs) + transferMs);
+    if (this.#hasLeaderSlowLinks()) await simulation.pass(2 * scaleMsOf(electionTimeoutMs) + transferMs);
     if (this.#avoiding.length === 0) return;
     const isAtRest = await simulation.pass(handOnTimeouts * electionTimeoutMs, () => this.#isLeaderRight());
     checker.assert(isAtRest, 'L10', () => `${cluster.leader()} avoids leadership, and still leads`);
@@ -72,10 +72,10 @@ export class Leadership {
     return leader !== undefined && avoids(leader) && !nodeIds.every(avoids);
   }
 
-  #isLeaderSick(): boolean {
+  #hasLeaderSlowLinks(): boolean {
     const { cluster } = this.#simulation;
     const leader = cluster.leader();
-    return leader !== undefined && cluster.runtime(leader).status().sickness !== undefined;
+    return leader !== undefined && cluster.runtime(leader).status().sickness?.includes('slow links') === true;
   }
 
   #isLeaderRight(): boolean {
