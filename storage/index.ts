@@ -5,7 +5,7 @@ export { removePath, renamePath, renamePathSync } from './busy-files.ts';
 export { syncDirectory, syncFile } from './descriptor-sync.ts';
 export { copyDataDir } from './directory/copy.ts';
 export type { DirectoryLock } from './directory/directory-lock.ts';
-export { oneFileAtATime } from './directory/file-ids.ts';
+export { type FileAccess, HeldFiles } from './directory/held-files.ts';
 export { type MemberData, memberDataIn } from './directory/identity.ts';
 export { KnownFiles, saysDataIsLost } from './directory/known-files.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';

@@ -130,7 +130,11 @@ export type MemberData = { readonly clusterId: string } | 'unreadable' | 'none';
 
 /** Reads only the identity of a data directory, also while a node uses it. */
 export async function memberDataIn(dataDir: string): Promise<MemberData> {
-  const text = await readText(layoutOf(dataDir).identity);
+  return memberDataOf(await readText(layoutOf(dataDir).identity));
+}
+
+/** The same for the text of an identity, which is undefined if there is no such file. */
+export function memberDataOf(text: string | undefined): MemberData {
   if (text === undefined) return 'none';
   try {
     const identity: unknown = JSON.parse(text);

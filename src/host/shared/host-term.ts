@@ -1,13 +1,17 @@
 import type { DirectoryLock } from '../../../storage/index.ts';
 import type { HostedNode } from '../../client/index.ts';
 import type { Failure, NodeStatus } from '../../gateway/index.ts';
+import { repeat, type Timer } from '../../platform/index.ts';
 import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { LocalServer } from '../../transport/index.ts';
 import type { HostListener } from '../contract/index.ts';
 import { type HostRecord, NodeHost, readHostRecord, removeHostRecord, writeHostRecord } from '../embedded/index.ts';
 import { optionHashes } from './differing-options.ts';
-import { newSocketPath, removeOldSockets, removeSocket } from './socket-path.ts';
+import { HostSocket, removeOldSockets, type Spellings } from './host-socket.ts';
+
+/** Between two checks of a link in the path of the socket, in milliseconds. Nothing announces that it has moved. */
+const linkCheckMs = 1_000;
 
 /**
  * The time in which this process hosts the shared node, from the lock of the directory until its end. Processes on this
@@ -18,13 +22,17 @@ export class HostTerm implements HostedNode {
   /** Close the term instead of shutting this down. */
   readonly host: NodeHost;
   readonly #settings: NodeSettings;
-  readonly #socket: string;
+  readonly #socket: HostSocket;
   /** The latest write of the record. After the directory is unlocked, there must be none. */
   #recordWritten: Promise<void> = Promise.resolve();
   #server: LocalServer | undefined;
+  #linkWatch: Timer | undefined;
+  /** The latest check of the link. Like a write of the record, it must end before the directory is unlocked. */
+  #linkChecked: Promise<void> = Promise.resolve();
+  #hasWarnedOfLink = false;
   #isOver = false;
 
-  private constructor(settings: NodeSettings, host: NodeHost, socket: string) {
+  private constructor(settings: NodeSettings, host: NodeHost, socket: HostSocket) {
     const { clock } = host;
     this.#settings = settings;
     this.host = host;
@@ -35,19 +43,20 @@ export class HostTerm implements HostedNode {
   /** Starts the node. `lock` is closed when it has ended or cannot be started. Rejects with the reason. */
   static async begin(
     settings: NodeSettings,
+    spellings: Spellings,
     given: DirectoryLock,
     listener: Pick<HostListener, 'failed' | 'metrics'>,
   ): Promise<HostTerm> {
     const { dataDir } = settings;
-    let socket: string | undefined;
+    let socket: HostSocket | undefined;
     let lock = given;
     try {
       const last = await readHostRecord(dataDir);
       // First of all, because the other processes try to lock the directory until they see it.
       await writeHostRecord(dataDir, recordOf(settings, { isBlank: true }));
-      lock = withoutRecord(dataDir, given, () => socket);
+      lock = withoutRecord(dataDir, given, () => socket?.path);
       await removeOldSockets(dataDir, last?.socket);
-      socket = await newSocketPath(dataDir);
+      socket = await HostSocket.choose(spellings);
     } catch (error) {
       await lock.close();
       throw error;
@@ -88,10 +97,16 @@ export class HostTerm implements HostedNode {
   async #serve(): Promise<void> {
     const { clock } = this.host;
     const { logger } = this.#settings;
-    this.#server = new LocalServer({ path: this.#socket, clients: this.service, clock, logger });
+    this.#server = new LocalServer({ path: this.#socket.path, clients: this.service, clock, logger });
     await this.#server.listen();
     this.#tell();
     await this.#recordWritten;
+    if (this.#socket.isBelowLink && !this.#isOver) {
+      this.#linkWatch = repeat(clock, linkCheckMs, () => {
+        this.#linkChecked = this.#checkLink();
+        return this.#linkChecked;
+      });
+    }
     this.host.runtime.whenReady(({ ok }) => {
       if (!ok || this.#isOver) return;
       this.service.announce();
@@ -99,10 +114,21 @@ export class HostTerm implements HostedNode {
     });
   }
 
+  /** Processes of earlier releases try only the path in the record, so it must lead to the socket. Never rejects. */
+  async #checkLink(): Promise<void> {
+    try {
+      if (await this.#socket.replaceMovedLink()) this.#tell();
+    } catch (err) {
+      const text = 'a link in dataDir has moved, so other processes may not find this node: put the link back';
+      if (!this.#hasWarnedOfLink) this.#settings.logger.warn({ err }, text);
+      this.#hasWarnedOfLink = true;
+    }
+  }
+
   #tell(): void {
     const isBlank = this.status().clusterId === undefined;
     const options = optionHashes(this.#settings);
-    const record = { ...recordOf(this.#settings, { isBlank, socket: this.#socket }), options };
+    const record = { ...recordOf(this.#settings, { isBlank, socket: this.#socket.path }), options };
     this.#recordWritten = this.#recordWritten.then(() => writeHostRecord(this.#settings.dataDir, record));
     this.#recordWritten.catch((err: unknown) =>
       this.#settings.logger.error({ err }, 'other processes cannot find this node'),
@@ -112,9 +138,11 @@ export class HostTerm implements HostedNode {
   /** Before the directory is unlocked, because its files belong to the next host afterwards. */
   async #end(): Promise<void> {
     this.#isOver = true;
+    this.#linkWatch?.cancel();
+    await this.#linkChecked;
     await this.#recordWritten.catch(() => undefined);
     await this.#server?.close();
-    await removeSocket(this.#socket).catch(() => undefined);
+    await this.#socket.remove().catch(() => undefined);
   }
 }
 

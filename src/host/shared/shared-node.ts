@@ -1,11 +1,10 @@
-import { readFileSync, statSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import {
   type DirectoryLock,
-  KnownFiles,
+  type FileAccess,
+  HeldFiles,
   lockDataDir,
   networkFileSystem,
-  oneFileAtATime,
   realPathOf,
   StorageError,
 } from '../../../storage/index.ts';
@@ -30,6 +29,7 @@ import { type HostRecord, readHostRecord, readHostRecordSync } from '../embedded
 import { SwitchingHost } from '../remote/index.ts';
 import { contradictionWith } from './contradiction.ts';
 import { differenceWarning } from './differing-options.ts';
+import { pathsTo, type Spellings } from './host-socket.ts';
 import { HostTerm } from './host-term.ts';
 
 /** Between two attempts to host the node or to find its host, in milliseconds: a random time. */
@@ -61,8 +61,9 @@ export class SharedNode extends SwitchingHost {
   readonly #settings: NodeSettings;
   readonly #listener: HostListener;
   readonly #release = keepProcessAlive();
-  /** The files of the node that has first served this process. */
-  readonly #known: KnownFiles;
+  readonly #spellings: Spellings;
+  /** The files of the first node that this process has found or started. It never uses a node with other files. */
+  readonly #files: HeldFiles;
   #term: HostTerm | undefined;
   /** The host that this process uses. */
   #followed: HostRecord | undefined;
@@ -79,13 +80,14 @@ export class SharedNode extends SwitchingHost {
   #isOver = false;
   #isDrained = false;
 
-  private constructor(settings: NodeSettings, listener: HostListener) {
+  private constructor(settings: NodeSettings, spellings: Spellings, listener: HostListener) {
     const { nodeId: label, sessionTtl, logger } = settings;
     const dialling = { clock: systemClock, random: systemRandom, logger, label, insecure: true };
     super({ ...dialling, pingIntervalMs: Math.min(1_000, sessionTtl / 10), lost: () => this.#findHost() }, listener);
     this.#settings = settings;
     this.#listener = listener;
-    this.#known = new KnownFiles(settings.dataDir, { fileIds: oneFileAtATime((path) => this.#fileId(path)) });
+    this.#spellings = spellings;
+    this.#files = new HeldFiles(settings.dataDir);
   }
 
   /**
@@ -93,7 +95,8 @@ export class SharedNode extends SwitchingHost {
    * After a failure everything is closed again.
    */
   static async open(settings: NodeSettings, listener: HostListener): Promise<SharedNode> {
-    const shared = new SharedNode({ ...settings, dataDir: await realPathOf(settings.dataDir) }, listener);
+    const spellings = { given: settings.dataDir, real: await realPathOf(settings.dataDir) };
+    const shared = new SharedNode({ ...settings, dataDir: spellings.real }, spellings, listener);
     await shared.#open();
     return shared;
   }
@@ -115,16 +118,21 @@ export class SharedNode extends SwitchingHost {
           resolve();
         };
         if (!this.#settings.waitForLeader) this.#hostIsKnown = opened;
-        this.gateway.start(() => {
-          this.#known.addWatermarks();
-          void this.#known.identify().then(opened);
-        });
+        this.gateway.start(() => void this.#holdServedFiles().then(opened));
         this.#findHost();
       });
     } catch (error) {
       await this.shutDown(0);
       throw error;
     }
+  }
+
+  /**
+   * A node serves this process for the first time. Its files are held already, unless it was blank until now. If `open`
+   * has resolved, calls may be waiting, and the files must be open before the first answer arrives. Never rejects.
+   */
+  async #holdServedFiles(): Promise<void> {
+    await this.#files.hold(this.#refuse === undefined ? 'blocking' : 'pool').catch((error) => this.#lostFiles(error));
   }
 
   /** Reads the files of the node again, if this process hosts it. A later host reads them at its start. */
@@ -144,7 +152,11 @@ export class SharedNode extends SwitchingHost {
     this.#wake?.();
     const until = this.clock.now() + leftMs;
     // A node that is being started must not be left behind. If it takes longer, it ends as soon as it has started.
-    await raceClock(this.clock, Math.max(leftMs, startMs), this.#search ?? Promise.resolve());
+    await raceClock(
+      this.clock,
+      Math.max(leftMs, startMs),
+      Promise.all([this.#search, this.#files.close(this.#access)]),
+    );
     await this.#term?.close(Math.max(0, until - this.clock.now()));
     this.gateway.close();
     this.#release();
@@ -185,16 +197,17 @@ export class SharedNode extends SwitchingHost {
 
   /** Returns how long to wait before the next attempt. */
   async #attempt(): Promise<number> {
-    await this.#failIfDataIsLost();
-    if (this.#isOver) return 0;
     const sinceMs = this.clock.now() - this.#triedAt;
     const host = sinceMs < trustMs ? await this.#readRecord() : undefined;
     // After a restart of a container, this process often has the id of the former host.
     if (host !== undefined && host.pid !== process.pid && isRunning(host.pid)) {
-      this.#follow(host);
+      if (await this.#mayUseFiles()) this.#follow(host);
       // A killed host loses its connections a moment before it is gone.
       return sinceMs < pauseMs.max ? pause() / 4 : pause();
     }
+    // Before the lock, which would create a deleted directory again.
+    await this.#failIfDataIsLost();
+    if (this.#isOver) return 0;
     this.#triedAt = this.clock.now();
     const lock = await this.#lock().catch((error: unknown) => {
       if (error instanceof StorageError && error.code === 'DATA_DIR_IN_USE') return error;
@@ -203,22 +216,36 @@ export class SharedNode extends SwitchingHost {
     if (lock instanceof StorageError) {
       const found = await this.#readRecord();
       if (found === undefined) this.#refuseUnshared(lock);
-      else this.#follow(found);
+      else if (await this.#mayUseFiles()) this.#follow(found);
       return pause();
     }
     // A thread may have waited long for the lock.
-    await this.#failIfDataIsLost();
-    if (this.#isOver) await lock.close();
-    else await this.#host(lock);
+    if (await this.#mayUseFiles()) await this.#host(lock);
+    else await lock.close();
     return 0;
+  }
+
+  /**
+   * Whether this process may use the node of the files that are in the directory now. The first time, it holds them. That
+   * comes before it connects: afterwards, the host may have died and the directory may have been replaced.
+   */
+  async #mayUseFiles(): Promise<boolean> {
+    await this.#files.holdIfMember(this.#access);
+    await this.#failIfDataIsLost();
+    return !this.#isOver;
   }
 
   /** A node without the former data would grant the locks that other processes still hold. */
   async #failIfDataIsLost(): Promise<void> {
-    const loss = await this.#known.findLoss();
-    if (loss === undefined || this.#isOver) return;
-    this.#settings.logger.error({ code: loss.code }, loss.message);
-    this.#fail(failureFor(loss));
+    const loss = await this.#files.findLoss(this.#access);
+    if (loss !== undefined) this.#lostFiles(loss);
+  }
+
+  #lostFiles(error: unknown): void {
+    if (this.#isOver) return;
+    const failure = failureFor(error);
+    this.#settings.logger.error({ code: failure.code }, failure.text);
+    this.#ended(failure);
   }
 
   /**
@@ -230,7 +257,8 @@ export class SharedNode extends SwitchingHost {
     let isWaiting = true;
     const followOther = async (): Promise<void> => {
       const host = await this.#readRecord();
-      if (host !== undefined && isWaiting && !this.#isOver && this.#refuse === undefined) this.#follow(host);
+      if (host === undefined || this.#refuse !== undefined) return;
+      if ((await this.#mayUseFiles()) && isWaiting) this.#follow(host);
     };
     // The next attempt meets the same error, and reports it.
     const looking = application && repeat(this.clock, pauseMs.max, () => followOther().catch(() => undefined));
@@ -246,18 +274,13 @@ export class SharedNode extends SwitchingHost {
    * The heartbeats of a thread must find the next host even while the application occupies the thread pool. During `open`
    * there are none, and the loop must stay free for `readyTimeout` and `signal` in case the file system hangs.
    */
-  get #avoidsPool(): boolean {
-    return this.#settings.application !== undefined && this.#refuse === undefined;
+  get #access(): FileAccess {
+    return this.#settings.application !== undefined && this.#refuse === undefined ? 'blocking' : 'pool';
   }
 
   async #readRecord(): Promise<HostRecord | undefined> {
     const { dataDir } = this.#settings;
-    return this.#avoidsPool ? readHostRecordSync(dataDir) : await readHostRecord(dataDir);
-  }
-
-  async #fileId(path: string): Promise<string> {
-    const { dev, ino } = this.#avoidsPool ? statSync(path, { bigint: true }) : await stat(path, { bigint: true });
-    return `${dev}:${ino}`;
+    return this.#access === 'blocking' ? readHostRecordSync(dataDir) : await readHostRecord(dataDir);
   }
 
   async #host(lock: DirectoryLock): Promise<void> {
@@ -266,8 +289,12 @@ export class SharedNode extends SwitchingHost {
     const failed = (failure: Failure): void => {
       if (hasServed) this.#ended(failure);
     };
-    const term = await HostTerm.begin(this.#settings, lock, { failed, metrics: this.#listener.metrics });
-    if (this.#isOver) return term.close(0);
+    const term = await HostTerm.begin(this.#settings, this.#spellings, lock, {
+      failed,
+      metrics: this.#listener.metrics,
+    });
+    // The store watches only the files that it has opened, and those may have replaced the held ones during the start.
+    if (!(await this.#mayUseFiles())) return term.close(0);
     this.#term = term;
     if (this.#isDrained) term.host.drain();
     this.connection.host(term);
@@ -304,7 +331,8 @@ export class SharedNode extends SwitchingHost {
     const warning = differenceWarning(record, this.#settings);
     const { logger, dataDir } = this.#settings;
     if (warning !== undefined) report(logger, { logLevel: 'warn', text: warning, about: { dataDir } });
-    this.connection.connect({ endpoints: [`unix:${record.socket}`], isFixed: true });
+    const endpoints = pathsTo(record.socket, this.#spellings).map((path) => `unix:${path}`);
+    this.connection.connect({ endpoints, isFixed: true });
     this.#hostIsKnown();
   }
 
@@ -319,7 +347,7 @@ export class SharedNode extends SwitchingHost {
     throw new DataDirInUseError(`${message}. ${optionAdvice.share}`, { cause });
   }
 
-  /** The node has stopped by itself. Another process may start it again, but not this one. */
+  /** The node has stopped by itself, or its files are lost. Another process may start it again, but not this one. */
   #ended(failure: Failure): void {
     void this.#term?.close(0);
     this.#fail(failure);
@@ -328,6 +356,7 @@ export class SharedNode extends SwitchingHost {
   /** This process can serve no locks any more, and leaves the node to others. */
   #fail(failure: Failure): void {
     this.#isOver = true;
+    void this.#files.close(this.#access);
     this.#refuse?.(errorFor(failure));
     this.#listener.failed(failure);
   }

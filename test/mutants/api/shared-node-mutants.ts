@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const sharing = { tests: ['test/host/shared'] };
+const replaced = { tests: ['test/host/shared/replaced-directory.real.test.ts'] };
 const moving = { tests: ['test/client/moving.test.ts'] };
 
 /** Bugs of nodes that several processes share. */
@@ -36,6 +37,38 @@ export const sharedNodeMutants: readonly Mutant[] = [
     find: 'if (hasServed) this.#ended(failure);',
     plant: 'if (!hasServed) this.#ended(failure);',
     killer: { tests: ['test/host/conformance.real.test.ts'] },
+  },
+  {
+    id: 'sharing-files-closed-early',
+    guard: 'a waiting process keeps the watermarks open, so that no other file gets their inodes',
+    in: 'HeldFiles',
+    find: 'descriptors: descriptors.splice(0)',
+    plant: 'descriptors: []',
+    killer: replaced,
+  },
+  {
+    id: 'sharing-files-held-late',
+    guard: 'a process holds the files of a member before the host has answered',
+    in: 'SharedNode',
+    find: 'await this.#files.holdIfMember(this.#access);',
+    plant: '',
+    killer: replaced,
+  },
+  {
+    id: 'sharing-files-of-blank-node',
+    guard: 'a process that has found a blank node holds its files once it is served',
+    in: 'SharedNode',
+    find: 'void this.#holdServedFiles().then(opened)',
+    plant: 'opened()',
+    killer: replaced,
+  },
+  {
+    id: 'sharing-files-replaced-in-start',
+    guard: 'a process does not host a directory that was replaced while its node started',
+    in: 'SharedNode',
+    find: 'if (!(await this.#mayUseFiles())) return term.close(0);',
+    plant: 'if (this.#isOver) return term.close(0);',
+    killer: replaced,
   },
   {
     id: 'sharing-network-disk',
