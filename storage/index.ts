@@ -7,7 +7,7 @@ export { copyDataDir } from './directory/copy.ts';
 export type { DirectoryLock } from './directory/directory-lock.ts';
 export { type FileAccess, HeldFiles } from './directory/held-files.ts';
 export { type MemberData, memberDataIn } from './directory/identity.ts';
-export { DirectoryLoss, KnownFiles } from './directory/known-files.ts';
+export { DirectoryLoss } from './directory/known-files.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';
 export type { OwnFiles, Reopening } from './directory/own-files.ts';
 export { resetDataDir } from './directory/quarantine.ts';

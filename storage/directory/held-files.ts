@@ -1,11 +1,10 @@
 import { type BigIntStats, close, closeSync, fstat, fstatSync, open, openSync, readFileSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import type { StorageError } from '../errors.ts';
 import { toStorageError } from '../translate-error.ts';
-import { type FileId, oneFileAtATime } from './file-ids.ts';
+import { type FileId, type FileIdReader, oneFileAtATime } from './file-ids.ts';
 import { memberDataOf } from './identity.ts';
-import { KnownFiles } from './known-files.ts';
+import { type DirectoryLoss, KnownFiles } from './known-files.ts';
 import { type Layout, layoutOf } from './layout.ts';
 
 /** `pool`: through the thread pool of Node.js, which may be occupied. `blocking`: in this thread, which waits for the disk. */
@@ -20,15 +19,17 @@ export type FileAccess = 'pool' | 'blocking';
  */
 export class HeldFiles {
   readonly #layout: Layout;
+  readonly #access: () => FileAccess;
   #held: { readonly known: KnownFiles; readonly descriptors: readonly number[] } | undefined;
   #isClosed = false;
 
-  constructor(dataDir: string) {
+  constructor(dataDir: string, access: () => FileAccess) {
+    this.#access = access;
     this.#layout = layoutOf(dataDir);
   }
 
   /** Opens the watermarks, unless it has them already. Rejects with a `StorageError`, also if they are gone. */
-  async hold(access: FileAccess): Promise<void> {
+  async hold(access: FileAccess = this.#access()): Promise<void> {
     if (!this.#needsFiles) return;
     const calls = callsBy[access];
     const descriptors: number[] = [];
@@ -50,36 +51,37 @@ export class HeldFiles {
    * Like `hold`, if the directory has the files of a member. A blank one has nothing to lose, and its node replaces the
    * watermarks of an interrupted first start. Never rejects: the store judges damaged data.
    */
-  async holdIfMember(access: FileAccess): Promise<void> {
+  async holdIfMember(): Promise<void> {
     if (!this.#needsFiles) return;
-    const identity = await callsBy[access].read(this.#layout.identity).catch(() => undefined);
-    if (memberDataOf(identity) !== 'none') await this.hold(access).catch(() => undefined);
+    const identity = await callsBy[this.#access()].read(this.#layout.identity).catch(() => undefined);
+    if (memberDataOf(identity) !== 'none') await this.hold().catch(() => undefined);
   }
 
   /** Names a held file that is not at its path any more. Never rejects. */
-  async findLoss(access: FileAccess): Promise<StorageError | undefined> {
-    const fileIds = oneFileAtATime(async (path) => idOf(await callsBy[access].stat(path)));
-    return await this.#held?.known.findLoss({ fileIds });
+  async findLoss(): Promise<DirectoryLoss | undefined> {
+    return await this.#held?.known.findLoss();
   }
 
   /** Closes the files, and holds none afterwards. Never rejects. */
-  async close(access: FileAccess): Promise<void> {
+  async close(): Promise<void> {
     const descriptors = this.#held?.descriptors ?? [];
     this.#held = undefined;
     this.#isClosed = true;
-    await closeEach(descriptors, access);
+    await closeEach(descriptors, this.#access());
   }
 
   get #needsFiles(): boolean {
     return this.#held === undefined && !this.#isClosed;
   }
 
-  /** The ids come from the descriptors, because the paths may lead to other files by now. */
+  /** The first ids come from the descriptors, because the paths may lead to other files by now. */
   async #identify(ids: readonly FileId[]): Promise<KnownFiles> {
-    const known = new KnownFiles(this.#layout.root, { fileIds: async () => ids });
+    let read: FileIdReader = async () => ids;
+    const known = new KnownFiles(this.#layout.root, { fileIds: (paths) => read(paths) });
     known.addWatermarks();
     const failure = (await known.findLoss()) ?? ids.find((id) => typeof id !== 'string');
     if (failure !== undefined) throw toStorageError(failure, this.#layout.root);
+    read = oneFileAtATime(async (path) => idOf(await callsBy[this.#access()].stat(path)));
     return known;
   }
 }

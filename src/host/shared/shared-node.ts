@@ -87,7 +87,7 @@ export class SharedNode extends SwitchingHost {
     this.#settings = settings;
     this.#listener = listener;
     this.#spellings = spellings;
-    this.#files = new HeldFiles(settings.dataDir);
+    this.#files = new HeldFiles(settings.dataDir, () => this.#access);
   }
 
   /**
@@ -152,11 +152,7 @@ export class SharedNode extends SwitchingHost {
     this.#wake?.();
     const until = this.clock.now() + leftMs;
     // A node that is being started must not be left behind. If it takes longer, it ends as soon as it has started.
-    await raceClock(
-      this.clock,
-      Math.max(leftMs, startMs),
-      Promise.all([this.#search, this.#files.close(this.#access)]),
-    );
+    await raceClock(this.clock, Math.max(leftMs, startMs), Promise.all([this.#search, this.#files.close()]));
     await this.#term?.close(Math.max(0, until - this.clock.now()));
     this.gateway.close();
     this.#release();
@@ -230,14 +226,14 @@ export class SharedNode extends SwitchingHost {
    * comes before it connects: afterwards, the host may have died and the directory may have been replaced.
    */
   async #mayUseFiles(): Promise<boolean> {
-    await this.#files.holdIfMember(this.#access);
+    await this.#files.holdIfMember();
     await this.#failIfDataIsLost();
     return !this.#isOver;
   }
 
   /** A node without the former data would grant the locks that other processes still hold. */
   async #failIfDataIsLost(): Promise<void> {
-    const loss = await this.#files.findLoss(this.#access);
+    const loss = await this.#files.findLoss();
     if (loss !== undefined) this.#lostFiles(loss);
   }
 
@@ -356,7 +352,7 @@ export class SharedNode extends SwitchingHost {
   /** This process can serve no locks any more, and leaves the node to others. */
   #fail(failure: Failure): void {
     this.#isOver = true;
-    void this.#files.close(this.#access);
+    void this.#files.close();
     this.#refuse?.(errorFor(failure));
     this.#listener.failed(failure);
   }

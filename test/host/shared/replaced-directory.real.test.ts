@@ -92,8 +92,8 @@ async function expectLoss(provider: FleetProvider, how: 'replaced' | 'deleted or
   void provider.whenFailed().then((reason) => {
     failure = reason;
   });
-  const wasHost = provider.role === 'host';
-  await until('it fails or takes over', () => failure !== undefined || (!wasHost && provider.role === 'host'));
+  const { role } = provider;
+  await until('it fails or takes over', () => failure !== undefined || (role === 'client' && provider.role === 'host'));
   expect(failure).toMatchObject({ code: 'BACKEND', message: expect.stringContaining(`locks was ${how}`) });
 }
 
@@ -215,14 +215,15 @@ test.each([false, true])('no file stays open after close or a refused open; thre
 
 test.each(['pool', 'blocking'] as const)('only the watermarks are held, once, and until close: %s', async (access) => {
   const dataDir = await usedDirectory();
-  const [files, closedEarly] = [new HeldFiles(dataDir), new HeldFiles(dataDir)];
+  const heldFiles = (): HeldFiles => new HeldFiles(dataDir, () => access);
+  const [files, closedEarly] = [heldFiles(), heldFiles()];
 
-  await Promise.all([files.hold(access), files.hold(access), closedEarly.hold(access), closedEarly.close(access)]);
+  await Promise.all([files.hold(), files.hold(), closedEarly.hold(), closedEarly.close()]);
   expect(openFilesIn(dataDir)).toEqual(watermarks);
 
-  await files.close(access);
+  await files.close();
   fs.rmSync(join(dataDir, 'watermark.b'));
-  await expect(new HeldFiles(dataDir).hold(access)).rejects.toThrow('watermark.b is gone');
+  await expect(heldFiles().hold()).rejects.toThrow('watermark.b is gone');
   expect(openFilesIn(dataDir)).toEqual([]);
 });
 

@@ -50,7 +50,7 @@ export const sharedNodeMutants: readonly Mutant[] = [
     id: 'sharing-files-held-late',
     guard: 'a process holds the files of a member before the host has answered',
     in: 'SharedNode',
-    find: 'await this.#files.holdIfMember(this.#access);',
+    find: 'await this.#files.holdIfMember();',
     plant: '',
     killer: replaced,
   },
