@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, onTestFinished, type TestContext, vi } from 'vitest';
-import { readHostRecord } from '../../../src/host/embedded/index.ts';
+import { readHostRecord, writeHostRecord } from '../../../src/host/embedded/index.ts';
 import { Holdfast } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { quick } from '../../support/quick.ts';
@@ -120,15 +120,19 @@ test('a process that takes over after its link has moved puts no socket into the
   expect([await late.tryAcquireLock('job'), readdirSync(linked)]).toEqual([null, []]);
 });
 
-test('a process finds the socket by its own path if that of the host leads nowhere', async (context) => {
-  const [asFormer, asThis] = [await sharing('0.6.0', context), await sharing('this', context)];
-  const { real, linked, link } = volume('shallow');
-  await using host = await asFormer(linked);
+test('a process finds the socket by its own path if the host has mounted the directory elsewhere', async (context) => {
+  const open = await sharing('this', context);
+  const { real } = volume('shallow');
+  await using host = await open(real);
   await host.acquireLock('job');
+  const record = await until('the last record of the host', async () => {
+    const found = await readHostRecord(real);
+    return found?.founding === undefined && found;
+  });
 
-  rmSync(link);
+  await writeHostRecord(real, { ...record, socket: join(`${real}.elsewhere`, ...socketsIn(real)) });
 
-  await using guest = await asThis(real);
+  await using guest = await open(real);
   expect(await guest.tryAcquireLock('job')).toBeNull();
 });
 
