@@ -197,13 +197,12 @@ export class SharedNode extends SwitchingHost {
     const host = sinceMs < trustMs ? await this.#readRecord() : undefined;
     // After a restart of a container, this process often has the id of the former host.
     if (host !== undefined && host.pid !== process.pid && isRunning(host.pid)) {
-      if (await this.#mayUseFiles()) this.#follow(host);
+      if (await this.#mayFollow()) this.#follow(host);
       // A killed host loses its connections a moment before it is gone.
       return sinceMs < pauseMs.max ? pause() / 4 : pause();
     }
     // Before the lock, which would create a deleted directory again.
-    await this.#failIfDataIsLost();
-    if (this.#isOver) return 0;
+    if (!(await this.#searchGoesOn())) return 0;
     this.#triedAt = this.clock.now();
     const lock = await this.#lock().catch((error: unknown) => {
       if (error instanceof StorageError && error.code === 'DATA_DIR_IN_USE') return error;
@@ -212,7 +211,7 @@ export class SharedNode extends SwitchingHost {
     if (lock instanceof StorageError) {
       const found = await this.#readRecord();
       if (found === undefined) this.#refuseUnshared(lock);
-      else if (await this.#mayUseFiles()) this.#follow(found);
+      else if (await this.#mayFollow()) this.#follow(found);
       return pause();
     }
     // A thread may have waited long for the lock.
@@ -227,16 +226,29 @@ export class SharedNode extends SwitchingHost {
    */
   async #mayUseFiles(): Promise<boolean> {
     await this.#files.holdIfMember();
-    await this.#failIfDataIsLost();
+    const loss = await this.#files.findLoss();
+    if (loss !== undefined) this.#lostFiles(loss);
+    return !this.#isOver;
+  }
+
+  /** The same for the node of another process. */
+  async #mayFollow(): Promise<boolean> {
+    await this.#files.holdIfMember();
+    return await this.#searchGoesOn();
+  }
+
+  /**
+   * Fails if the files are lost, unless a host has begun to serve during this attempt. That host reports the loss itself.
+   * If this process failed first, the host could still grant its locks to others.
+   */
+  async #searchGoesOn(): Promise<boolean> {
+    const loss = await this.#files.findLoss();
+    if (this.gateway.isConnected) return false;
+    if (loss !== undefined) this.#lostFiles(loss);
     return !this.#isOver;
   }
 
   /** A node without the former data would grant the locks that other processes still hold. */
-  async #failIfDataIsLost(): Promise<void> {
-    const loss = await this.#files.findLoss();
-    if (loss !== undefined) this.#lostFiles(loss);
-  }
-
   #lostFiles(error: unknown): void {
     if (this.#isOver) return;
     const failure = failureFor(error);
@@ -254,7 +266,7 @@ export class SharedNode extends SwitchingHost {
     const followOther = async (): Promise<void> => {
       const host = await this.#readRecord();
       if (host === undefined || this.#refuse !== undefined) return;
-      if ((await this.#mayUseFiles()) && isWaiting) this.#follow(host);
+      if ((await this.#mayFollow()) && isWaiting) this.#follow(host);
     };
     // The next attempt meets the same error, and reports it.
     const looking = application && repeat(this.clock, pauseMs.max, () => followOther().catch(() => undefined));

@@ -50,8 +50,8 @@ export const sharedNodeMutants: readonly Mutant[] = [
     id: 'sharing-files-held-late',
     guard: 'a process holds the files of a member before the host has answered',
     in: 'SharedNode',
-    find: 'await this.#files.holdIfMember();',
-    plant: '',
+    find: 'await this.#files.holdIfMember();\n    return await this.#searchGoesOn();',
+    plant: 'return await this.#searchGoesOn();',
     killer: replaced,
   },
   {
