@@ -350,9 +350,11 @@ export class JoiningProcess {
   /** This process was a member. */
   #considerReturning(data: Exclude<OwnData, 'none'>): void {
     const { search } = this.#deps;
-    const { lastSearch } = this.#follower;
+    const { cluster, lastSearch, isServed } = this.#follower;
     const { areMissing } = this.#files;
-    if (this.#isServedByClusterOf(data)) {
+    // Other data may belong to another process with this name, whose node must stay a member.
+    if (areMissing) this.#hasHosted = false;
+    if (isServed && (data === 'unreadable' || data.clusterId === cluster?.clusterId)) {
       if (areMissing) return this.#replaceOtherData();
       return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
     }
@@ -363,21 +365,11 @@ export class JoiningProcess {
     this.#host(this.#founds ? { kind: 'found' } : this.#joining);
   }
 
-  #isServedByClusterOf(data: OwnData): boolean {
-    const { cluster, isServed } = this.#follower;
-    return isServed && data !== 'none' && (data === 'unreadable' || data.clusterId === cluster?.clusterId);
-  }
-
   /** Other data lie in place of the files of this process. They may be an earlier copy. */
   #replaceOtherData(): void {
     this.#report(otherData);
     this.#hostAt = this.#deps.clock.now() + this.#failurePause.next();
-    this.#data = undefined;
-    // Its own files may have returned since the last look.
-    this.#deps.readData((data, lacksOwnFiles = false) => {
-      if (lacksOwnFiles && this.#isServedByClusterOf(data) && !this.#isClosed) this.#replaceData();
-      else this.#found(data, lacksOwnFiles);
-    });
+    this.#replaceData();
   }
 
   /** The cluster goes on, so it can send this process all data again. */

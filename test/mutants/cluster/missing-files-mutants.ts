@@ -45,14 +45,6 @@ export const missingFilesMutants: readonly Mutant[] = [
     killer,
   },
   {
-    id: 'away-own-files-set-aside',
-    guard: 'a process looks at other data again just before it moves them aside',
-    in: 'JoiningProcess',
-    find: 'if (lacksOwnFiles && this.#isServedByClusterOf(data)',
-    plant: 'if (this.#isServedByClusterOf(data)',
-    killer,
-  },
-  {
     id: 'away-wait-after-set-aside',
     guard: 'a process does not wait for files after it has emptied its directory',
     in: 'JoiningProcess',

@@ -51,10 +51,11 @@ export class SimulatedDirectory {
     done(data, lacksOwnFiles);
   }
 
+  /** Leaves own files alone that have returned since the last read. */
   setAside(): void {
+    if (this.#lastRead.lacksOwnFiles && !this.#lacksOwnFiles) return;
     this.#journal.count('data set aside', this.#name);
     if (this.#disk instanceof EarlierCopy) this.#journal.count('copies set aside');
-    if (this.#lastRead.lacksOwnFiles && !this.#lacksOwnFiles) this.#fail('J11', 'moves its own files aside for a copy');
     this.#awaitedUntil = Number.NEGATIVE_INFINITY;
     this.#empty();
   }

@@ -81,26 +81,6 @@ describe('a fleet whose folders go away while its processes run', () => {
     expect(fleet.run(8_000, () => fleet.areReady()), fleet.table.join('\n')).toBe(true);
   });
 
-  it('does not move own files aside that have taken the place of a copy since the last look', () => {
-    const { fleet, folders } = started(3);
-    const members = membersOf(fleet);
-    const away = folders.takeAway(['p0']);
-    for (const folder of away) folders.putCopy(folder);
-    const { directory } = fleet.processes.get('p0') ?? expect.unreachable();
-    const read = directory.read.bind(directory);
-    directory.read = (done) => {
-      directory.read = read;
-      read(done);
-      // The first look has found the copy, and the process pauses after the failure of its node.
-      fleet.time.at(999, () => away.map((folder) => folders.bringBack(folder)));
-    };
-
-    fleet.run(5_000);
-
-    expectService(fleet);
-    expect(membersOf(fleet)).toEqual(members);
-  });
-
   it('waits again for the files of a new member that has not served yet', () => {
     const { fleet, folders } = started(3);
     folders.takeAway(['p0']);

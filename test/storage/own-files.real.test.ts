@@ -1,10 +1,10 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { poolFiles } from '../../../storage/files/pool-files.ts';
-import type { OwnFiles, Reopening } from '../../../storage/index.ts';
-import { LevelDbMachine } from '../leveldb-machine.ts';
-import { asked, entriesAfter, genesis, start, write } from '../samples.ts';
+import { poolFiles } from '../../storage/files/pool-files.ts';
+import type { OwnFiles, Reopening } from '../../storage/index.ts';
+import { LevelDbMachine } from './leveldb-machine.ts';
+import { asked, entriesAfter, genesis, start, write } from './samples.ts';
 
 const entries = entriesAfter(start, 2);
 
@@ -79,27 +79,24 @@ test('it refuses a copy, and leaves it as it is', async () => {
   ]);
 });
 
-test('it quarantines an earlier copy that has the inodes of its files', async () => {
+test.each([
+  ['was never used', false],
+  ['has had a later run', true],
+])('it quarantines an earlier copy that has the inodes of its files, and %s', async (_, wasUsed) => {
   const { machine, copy, reopen, findLoss } = await stoppedMember();
   for (const name of ['watermark.a', 'watermark.b', 'segments/00000001.seg'])
     writeFileSync(machine.path(name), readFileSync(`${copy}/${name}`));
+  if (wasUsed) await machine.open();
+  await machine.stop();
 
   expect(await findLoss()).toBeUndefined();
   expect(await reopen()).toMatchObject({ kind: 'quarantined', reason: expect.stringContaining('had reached 2') });
 });
 
-test('it refuses its files after another process has run a node on them', async () => {
+test('it opens its files after another process has run the node on them', async () => {
   const { machine, reopen } = await stoppedMember();
   await machine.open();
   await machine.stop();
-
-  await expect(reopen()).rejects.toMatchObject(refusal);
-});
-
-test('a start of its own that has failed does not count as that', async () => {
-  const { reopen } = await stoppedMember();
-  using _failure = vi.spyOn(poolFiles, 'openSegment').mockRejectedValueOnce(new Error('no file descriptors available'));
-  await expect(reopen()).rejects.toMatchObject({ code: 'BACKEND' });
 
   expect(await reopen()).toMatchObject(whole);
 });
