@@ -58,6 +58,12 @@ export class HostSocket {
     return this.#path !== this.#file && !isElsewhere(this.#path);
   }
 
+  /** Rejects with a `BackendError` if that link moved before the host listened, so that the socket is in another directory. */
+  async verifyPlace(): Promise<void> {
+    if (!this.isBelowLink || (await fileAt(this.#file)) !== undefined) return;
+    throw new BackendError(`a link in ${dirname(this.#path)} has moved while its node started: open the node again`);
+  }
+
   /** If that link has moved, makes another one in a temporary folder. Returns whether `path` has changed. */
   async replaceMovedLink(): Promise<boolean> {
     if (!this.isBelowLink || (await isSameFile(this.#path, this.#file))) return false;

@@ -99,6 +99,7 @@ export class HostTerm implements HostedNode {
     const { logger } = this.#settings;
     this.#server = new LocalServer({ path: this.#socket.path, clients: this.service, clock, logger });
     await this.#server.listen();
+    await this.#socket.verifyPlace();
     this.#tell();
     await this.#recordWritten;
     if (this.#socket.isBelowLink && !this.#isOver) {

@@ -197,7 +197,7 @@ export class SharedNode extends SwitchingHost {
     const host = sinceMs < trustMs ? await this.#readRecord() : undefined;
     // After a restart of a container, this process often has the id of the former host.
     if (host !== undefined && host.pid !== process.pid && isRunning(host.pid)) {
-      if (await this.#mayFollow()) this.#follow(host);
+      if (await this.#mayGoOn()) this.#follow(host);
       // A killed host loses its connections a moment before it is gone.
       return sinceMs < pauseMs.max ? pause() / 4 : pause();
     }
@@ -211,11 +211,11 @@ export class SharedNode extends SwitchingHost {
     if (lock instanceof StorageError) {
       const found = await this.#readRecord();
       if (found === undefined) this.#refuseUnshared(lock);
-      else if (await this.#mayFollow()) this.#follow(found);
+      else if (await this.#mayGoOn()) this.#follow(found);
       return pause();
     }
     // A thread may have waited long for the lock.
-    if (await this.#mayUseFiles()) await this.#host(lock);
+    if (await this.#mayGoOn()) await this.#host(lock);
     else await lock.close();
     return 0;
   }
@@ -231,8 +231,8 @@ export class SharedNode extends SwitchingHost {
     return !this.#isOver;
   }
 
-  /** The same for the node of another process. */
-  async #mayFollow(): Promise<boolean> {
+  /** The same during the search for a host, which ends once one serves this process. */
+  async #mayGoOn(): Promise<boolean> {
     await this.#files.holdIfMember();
     return await this.#searchGoesOn();
   }
@@ -266,7 +266,7 @@ export class SharedNode extends SwitchingHost {
     const followOther = async (): Promise<void> => {
       const host = await this.#readRecord();
       if (host === undefined || this.#refuse !== undefined) return;
-      if ((await this.#mayFollow()) && isWaiting) this.#follow(host);
+      if ((await this.#mayGoOn()) && isWaiting) this.#follow(host);
     };
     // The next attempt meets the same error, and reports it.
     const looking = application && repeat(this.clock, pauseMs.max, () => followOther().catch(() => undefined));

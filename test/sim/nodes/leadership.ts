@@ -1,3 +1,4 @@
+import { sicknessCauseIn } from '../../../src/gateway/frozen-texts.ts';
 import { scaleMsOf } from '../../../src/node/health/thresholds.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { catalogue } from '../world/catalogue.ts';
@@ -75,7 +76,7 @@ export class Leadership {
   #hasLeaderSlowLinks(): boolean {
     const { cluster } = this.#simulation;
     const leader = cluster.leader();
-    return leader !== undefined && cluster.runtime(leader).status().sickness?.includes('slow links') === true;
+    return leader !== undefined && sicknessCauseIn(cluster.runtime(leader).status().sickness) === 'links';
   }
 
   #isLeaderRight(): boolean {
