@@ -41,6 +41,17 @@ export async function readBackup(
   return reader.finish();
 }
 
+/** The cluster that the first line of a backup names, in any version. It has 32 hex digits. Undefined for other lines. */
+export function clusterIdIn(line: string): string | undefined {
+  try {
+    const { holdfast, clusterId } = objectIn(line);
+    return holdfast === formatName ? field.nonce(clusterId, 'its cluster') : undefined;
+  } catch (error) {
+    if (!(error instanceof FieldError)) throw error;
+    return undefined;
+  }
+}
+
 class BackupReader {
   readonly #hash = new LinesHash();
   readonly #facts: Fact[] = [];

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { linesOfFile, writeBackupFile } from '../../src/cli/admin/backup-file.ts';
+import { writeBackupFile } from '../../src/cli/admin/backup-file.ts';
+import { linesOfFile } from '../../src/cli/admin/backup-input.ts';
 import { Holdfast } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { quick } from '../support/quick.ts';

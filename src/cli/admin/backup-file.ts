@@ -1,16 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { createReadStream, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { open, realpath, stat, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { renamePath, syncDirectory, syncFile } from '../../../storage/index.ts';
-import { lineCharsMax, readBackup } from '../../backup/index.ts';
-import { decodedChunks } from '../../platform/files/index.ts';
+import { clusterIdIn, readBackup } from '../../backup/index.ts';
 import { codeOf, messageOf } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { outputFailure, outputTaken } from '../output/output.ts';
-
-/** In place of a file: standard output for `backup`, and standard input for `restore`. */
-export const standardStream = '-';
+import { linesOfFile } from './backup-input.ts';
+import { keepPrevious, type PreviousFile } from './previous-backup.ts';
 
 /** Writes the lines to standard output. Unlike other output, a backup is useless if its reader stops early. */
 export async function printBackup(lines: readonly string[]): Promise<void> {
@@ -22,53 +20,22 @@ export async function printBackup(lines: readonly string[]): Promise<void> {
 
 /**
  * Writes the lines to a file that only its owner can read. They are written beside it and synced first, so a failure or
- * a power loss leaves the former file as it was.
+ * a power loss never loses the former file. Returns that file if it is kept, because it is no backup of the same cluster.
  */
-export async function writeBackupFile(path: string, lines: readonly string[]): Promise<void> {
+export async function writeBackupFile(path: string, lines: readonly string[]): Promise<PreviousFile | undefined> {
   const target = await targetOf(path);
   const temporary = `${target}.${randomBytes(6).toString('hex')}.part`;
   try {
     await writeNew(temporary, lines);
+    const previous = await keepPrevious(target, clusterIdIn(lines[0] ?? ''));
     await renamePath(temporary, target);
     await syncDirectory(dirname(target));
+    return previous;
   } catch (error) {
     await unlink(temporary).catch(() => undefined);
     const reason = codeOf(error) === 'ENOENT' ? `the directory ${dirname(target)} does not exist` : messageOf(error);
     throw new CommandFailure(exitCodes.output, `the backup was not written: ${reason}`, { cause: error });
   }
-}
-
-/**
- * The lines of a backup as they were written. Editors, terminals and Windows change the encoding and the line ends of a
- * copy, and add blank lines at its end. The checksum still covers all content.
- */
-export async function* linesOfFile(path: string): AsyncGenerator<string, undefined> {
-  let blanks = 0;
-  for await (const found of rawLines(path)) {
-    const line = found.length > lineCharsMax ? found : found.trimEnd();
-    if (line === '') blanks += 1;
-    else {
-      for (; blanks > 0; blanks -= 1) yield '';
-      yield line;
-    }
-  }
-}
-
-async function* rawLines(path: string): AsyncGenerator<string, undefined> {
-  let rest = '';
-  try {
-    for await (const chunk of decodedChunks(path === standardStream ? process.stdin : createReadStream(path))) {
-      const parts = `${rest}${chunk}`.split('\n');
-      rest = parts.pop() ?? '';
-      yield* parts;
-      // The reader of the lines refuses such a line, and names it.
-      if (rest.length > lineCharsMax) break;
-    }
-  } catch (error) {
-    if (!isFileError(error)) throw error;
-    throw usageFailure(`expected a file that holdfast backup has written: ${error.message}`);
-  }
-  if (rest !== '') yield rest;
 }
 
 async function writeNew(path: string, lines: readonly string[]): Promise<void> {
@@ -123,6 +90,3 @@ const isBackup = (path: string): Promise<boolean> =>
     () => true,
     () => false,
   );
-
-export const isFileError = (error: unknown): error is NodeJS.ErrnoException =>
-  error instanceof Error && 'syscall' in error;

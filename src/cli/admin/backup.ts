@@ -5,7 +5,9 @@ import { codeOf, messageOf } from '../../platform/index.ts';
 import { type ClientFlags, connectToRead, connectWith } from '../common/connect.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
-import { isFileError, linesOfFile, printBackup, standardStream, writeBackupFile } from './backup-file.ts';
+import { printBackup, writeBackupFile } from './backup-file.ts';
+import { isFileError, linesOfFile, standardStream } from './backup-input.ts';
+import type { PreviousFile } from './previous-backup.ts';
 
 export interface BackupFlags extends ClientFlags {
   readonly json?: boolean;
@@ -55,17 +57,24 @@ async function keep(path: string, lines: readonly string[], { json }: { readonly
     throw new CommandFailure(exitCodes.internal, text, { cause });
   });
   if (path === standardStream) return await printBackup(lines);
-  await writeBackupFile(path, lines);
+  const previous = await writeBackupFile(path, lines);
+  if (previous !== undefined) printError(warningOf(path, previous, head.clusterId));
   const count = (wanted: string): number => facts.filter(({ kind }) => kind === wanted).length;
   const counts = { registers: count('register'), limits: count('limit'), holds: count('hold'), leases: count('lease') };
   const { clusterId, term, index, time } = head;
-  if (json === true) return printJson({ file: path, clusterId, term, index, time, ...counts });
+  if (json === true) return printJson({ file: path, clusterId, term, index, time, ...counts, previous });
   const { registers, limits, holds, leases } = counts;
   const leased = leases > 0 ? `, ${leases} leases` : '';
   print(
     `${path}: ${registers} registers, ${limits} limits of semaphores${leased} and ${holds} sticky holds at term ${term}, index ${index}`,
   );
 }
+
+const warningOf = (path: string, { file, clusterId }: PreviousFile, ownClusterId: string): string =>
+  clusterId === null
+    ? `warning: ${path} could not be read as a backup, so it is kept as ${file}. Delete that file if you do not need it`
+    : `warning: ${path} was a backup of the cluster ${clusterId}, but the new one is of ${ownClusterId}. ` +
+      `The previous file is kept as ${file}. If that cluster has lost its data, restore from there`;
 
 export type UnsealFlags = RestoreFlags;
 

@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cli, run } from '../../support/cli.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { pollMsMax, until } from '../../support/waiting.ts';
 
@@ -41,6 +42,23 @@ describe('holdfast backup', () => {
     expect(readdirSync(serving.folder)).toEqual(names);
     expect(await run(['backup', file, '--data-dir', serving.dataDir('a')])).toMatchObject({ code: 0 });
     expect(readFileSync(file, 'utf8')).not.toBe(before);
+  });
+
+  it('keeps the backup of another cluster, warns once, and succeeds', async () => {
+    using folder = temporaryDirectory();
+    const file = join(folder.path, 'locks.jsonl');
+    const lost = readFileSync(new URL('../../backup/format-1.jsonl', import.meta.url), 'utf8');
+    const { clusterId } = JSON.parse(lost.split('\n')[0] ?? '');
+    const kept = join(realpathSync(folder.path), `locks.${clusterId}.jsonl`);
+    writeFileSync(file, lost);
+
+    const first = await run(['backup', file, '--json'], environmentOf(source));
+    const second = await run(['backup', file, '--json'], environmentOf(source));
+
+    expect(first).toMatchObject({ code: 0, stderr: expect.stringContaining(`is kept as ${kept}`) });
+    expect(JSON.parse(first.stdout)).toMatchObject({ file, previous: { file: kept, clusterId } });
+    expect(second).toMatchObject({ code: 0, stderr: '', stdout: expect.not.stringContaining('previous') });
+    expect([readFileSync(kept, 'utf8'), readdirSync(folder.path).length]).toEqual([lost, 2]);
   });
 
   it('does not replace a device', async () => {

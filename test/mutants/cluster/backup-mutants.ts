@@ -3,9 +3,26 @@ import type { Mutant } from '../mutant.ts';
 const table = { tests: ['test/table/restoration.test.ts'] };
 const nodes = { tests: ['test/backup/nodes.test.ts'] };
 const lines = { tests: ['test/backup/lines.test.ts'] };
+const previous = { tests: ['test/cli/previous-backup.test.ts'] };
 
 /** Bugs of backups, sealed clusters and restores. */
 export const backupMutants: readonly Mutant[] = [
+  {
+    id: 'backup-replaces-another-cluster',
+    guard: 'the last backup of another cluster is kept',
+    in: 'keepPrevious',
+    find: 'clusterId === ownClusterId',
+    plant: 'clusterId !== null',
+    killer: previous,
+  },
+  {
+    id: 'kept-backup-replaces-a-newer-one',
+    guard: 'a kept backup replaces only an earlier one of its cluster',
+    in: 'replaceEarlier',
+    find: ' || !supersedes(head, otherHead)',
+    plant: '',
+    killer: previous,
+  },
   {
     id: 'counter-restored-as-it-was',
     guard: 'a restored cluster grants only tokens that the lost one cannot have granted since the backup',

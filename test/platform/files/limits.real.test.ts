@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { AccessControl } from '../../../src/access/index.ts';
 import { readBackup } from '../../../src/backup/index.ts';
-import { linesOfFile } from '../../../src/cli/admin/backup-file.ts';
+import { linesOfFile } from '../../../src/cli/admin/backup-input.ts';
 import { configFileAt } from '../../../src/config/config-file.ts';
 import { bytesAt, jsonBytesMax, readBytes } from '../../../src/platform/files/index.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
