@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { allOf, treeOf } from '../../src/cli/completion/command-tree.ts';
 import { program } from '../../src/cli/program.ts';
@@ -19,7 +20,7 @@ const scriptIn = (line: string): string | undefined =>
   /^npm (?:run )?(?!ci\b|init\b|pack\b|install\b|run\b)([\w:-]+)/.exec(line)?.[1];
 
 const commandIn = (line: string): string | undefined =>
-  /^(?:(?:npx )?holdfast|docker compose run --rm client) ([a-z]+)/.exec(line)?.[1];
+  /^(?:(?:node_modules\/\.bin\/)?holdfast|docker compose run --rm client) ([a-z]+)/.exec(line)?.[1];
 
 const flagsIn = (line: string): readonly string[] =>
   [...(line.split(' -- ')[0] ?? '').matchAll(/ (--[a-z-]+)/g)]
@@ -59,6 +60,19 @@ it('no block of the manual deletes data after one of its commands has failed', (
   expect(careless).toEqual([]);
   expect(deletesAfterFailure('holdfast backup a.jsonl\nholdfast wipe a --yes\n')).toBe(true);
   expect(deletesAfterFailure('crash c; rm -r data/c\n')).toBe(true);
+});
+
+it('no command of the manual, the examples or the deployments can fetch a package named holdfast from the registry', () => {
+  const fetching =
+    /\b(?:npx|bunx|pnpx|dlx|(?:npm|pnpm|yarn|bun) (?:exec|x|i|install|add))(?: +-[\w=-]*)* +holdfast(?![\w./-])|npm:holdfast/;
+  const shipped = ['deploy', 'examples', 'docs', 'src', 'README.md', 'Dockerfile', 'docker-compose.yml'];
+  const cwd = new URL('../..', import.meta.url);
+  const paths = execFileSync('git', ['grep', '-lIE', 'npx|bunx|npm|yarn|bun ', ...shipped], { cwd, encoding: 'utf8' });
+
+  expect(paths.split('\n').filter((path) => path !== '' && fetching.test(textAt(path)))).toEqual([]);
+  for (const line of ['npx holdfast status', 'npx --no holdfast', 'npm install -g holdfast@1', 'pnpm dlx holdfast']) {
+    expect(line).toMatch(fetching);
+  }
 });
 
 it.each(['kubernetes', 'fleet', 'kubernetes-fleet'])(

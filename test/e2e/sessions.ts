@@ -34,7 +34,9 @@ export interface Shown {
  */
 export async function play(path: string, isRecording: boolean): Promise<readonly Shown[]> {
   const { path: folder, remove } = temporaryDirectory();
-  await mkdir(join(folder, 'node_modules'));
+  await mkdir(join(folder, 'node_modules/.bin'), { recursive: true });
+  const command = `#!/bin/sh\nexec "${process.execPath}" "${join(root, 'dist/src/cli/main.js')}" "$@"\n`;
+  await writeFile(join(folder, 'node_modules/.bin/holdfast'), command, { mode: 0o755 });
   await symlink(root, join(folder, 'node_modules', 'holdfast'), 'dir');
   const stage = new Stage(folder, await freeBase(), isRecording);
   const results: Shown[] = [];
@@ -125,8 +127,7 @@ class Stage {
   async #open(name: string): Promise<{ readonly shell: Terminal; seen: number }> {
     const address = `127.0.0.1:${this.#base}`;
     const shell = await Terminal.open({ HOLDFAST_LISTEN: address, HOLDFAST_ENDPOINTS: address });
-    // `npx` only finds the program, which takes it a second.
-    await shell.run(`cd ${this.#folder}; npx() { "$@"; }; node() { "$NODE" "$@"; }`);
+    await shell.run(`cd ${this.#folder}; node() { "$NODE" "$@"; }`);
     const terminal = { shell, seen: 0 };
     this.#terminals.set(name, terminal);
     return terminal;

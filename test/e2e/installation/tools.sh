@@ -34,6 +34,9 @@ install() {
   chmod +x node_modules/.bin/holdfast
 }
 
+# The options of ssh and scp.
+while [ "${1-}" = -o ]; do shift 2; done
+
 case "${0##*/} $*" in
   'ssh root@'*)
     export MACHINE=$MACHINES/${1#root@}
@@ -49,6 +52,7 @@ case "${0##*/} $*" in
       chmod --reference "$file" "$MACHINES/$address$folder/${file##*/}"
     done ;;
   'systemctl is-active --quiet shop') is_active ;;
+  'systemctl is-active shop') if is_active; then echo active; else echo inactive; exit 3; fi ;;
   'systemctl stop shop') stop ;;
   'systemctl restart shop' | 'systemctl enable --now shop') stop; start ;;
   'systemctl enable shop' | 'id shop' | 'chown shop tls.key') ;;

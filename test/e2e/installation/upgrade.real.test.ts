@@ -30,7 +30,7 @@ async function install(shop: Installation, text: string, build: string): Promise
   const blocks = blocksAt({ ...page, text: text.replace('### Deploying\n', '') }, '## On three machines');
   // The last block only deploys once more, as the upgrade will.
   for (const block of blocks.slice(0, -1)) await shop.type(block);
-  await shop.type('npx holdfast cert client holder --dir production');
+  await shop.type('node_modules/.bin/holdfast cert client holder --dir production');
 }
 
 it('a new installation starts by the manual, and a rollout begins with the replica that is down', {

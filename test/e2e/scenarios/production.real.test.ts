@@ -22,11 +22,10 @@ class Reader implements AsyncDisposable {
 
   constructor(ports: readonly number[]) {
     this.#ports = ports;
-    // `npx` only finds the command, which this shell has on its path.
-    const text = this.withPorts(page.text).replaceAll('npx holdfast', 'holdfast');
-    this.#page = { ...page, text };
+    this.#page = { ...page, text: this.withPorts(page.text) };
     const modules = join(this.shell.folder, 'node_modules');
-    mkdirSync(modules);
+    mkdirSync(join(modules, '.bin'), { recursive: true });
+    symlinkSync(join(this.shell.folder, 'holdfast'), join(modules, '.bin/holdfast'));
     symlinkSync(root, join(modules, 'holdfast'));
     for (const name of ['express', 'pino']) symlinkSync(join(root, 'node_modules', name), join(modules, name));
     for (const name of files) writeFileSync(join(this.shell.folder, name), textAt(`examples/express/${name}`));
