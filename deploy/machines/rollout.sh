@@ -17,13 +17,16 @@ endpoint() {
     const [id] = process.argv.slice(1);
     const own = `production/${id}/node.env`;
     const settings = settingsIn([...["production/cluster.env"].filter(fs.existsSync), own]);
+    const nodeId = settings.HOLDFAST_NODE_ID || id;
     const listed = `${settings.HOLDFAST_MEMBERS},${settings.HOLDFAST_FOUNDERS}`.split(",")
       .map((item) => item.split("=").map((part) => part.trim()))
-      .find(([name]) => name === (settings.HOLDFAST_NODE_ID || id));
+      .find(([name]) => name === nodeId);
     const address = [settings.HOLDFAST_LISTEN, settings.HOLDFAST_ADVERTISE, listed?.[1]]
       .map((text) => text?.trim())
       .find((text) => text && !/^\[?[0.:]*\]?:\d+$/.test(text));
-    if (address === undefined) fail(`${own} does not name a machine: set HOLDFAST_LISTEN, or HOLDFAST_ADVERTISE if that is a wildcard`);
+    if (address === undefined) {
+      fail(`${own}: HOLDFAST_LISTEN is missing or a wildcard, and no member is named ${JSON.stringify(nodeId)}: set HOLDFAST_ADVERTISE`);
+    }
     if (!/^(\[[\w:.%-]+\]|[^\s:@/[\]]+):\d+$/.test(address)) fail(`expected host:port or [ipv6]:port for ${id}, got ${JSON.stringify(address)}`);
     console.log(address);' -- "$1"
 }
@@ -157,7 +160,7 @@ settings_js='
   function settingsIn(files) {
     const quoted = /[ \t]*(?:\x27([^\x27]*)\x27?|"((?:\\[^]|[^"\\])*)"?)/g;
     const plain = /[ \t]*(?<rest>(?:\\[^]?|[^\\\r\n])*)/;
-    const entry = new RegExp(`[ \t\r\n]*(?:[#;][^\r\n]*|(?<key>[^=\r\n]*)(?:=(?<parts>(?:${quoted.source})*)${plain.source})?)`, "g");
+    const entry = new RegExp(`[ \t\r\n]*(?:[#;][^\r\n]*|(?<key>[^\r\n]?[^=\r\n]*)(?:=(?<parts>(?:${quoted.source})*)${plain.source})?)`, "g");
     const unquote = (_, single, double) => single ?? double.replace(/\\(?:\n|(["\\`$]))/g, "$1");
     const settings = {};
     for (const file of files) {
