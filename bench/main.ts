@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { drawChart } from './chart/draw.ts';
 import { clientsSuite } from './clients/suite.ts';
+import { diskSuite } from './disk/suite.ts';
 import { everydaySuite } from './everyday/suite.ts';
 import { Figures } from './figures.ts';
 import { Journal, load1m, runEnvironment } from './journal.ts';
@@ -30,6 +31,7 @@ const suites: readonly Suite<object>[] = [
   clientsSuite,
   overloadSuite,
   tableSuite,
+  diskSuite,
   sickSuite,
   soakSuite,
 ];

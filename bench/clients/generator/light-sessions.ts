@@ -65,10 +65,17 @@ export class LightSessions {
   }
 
   async open(count: number): Promise<void> {
-    const shares = Array.from({ length: Math.ceil(count / sessionsPerConnection) }, (_, at) =>
-      Math.min(sessionsPerConnection, count - at * sessionsPerConnection),
-    );
-    await inParallel(shares, 8, (share) => this.#fillConnection(share));
+    await inParallel(sharesOf(count), 8, (share) => this.#fillConnection(share));
+  }
+
+  /** These sessions send no heartbeats, so they end after `silentMs`. */
+  async openSilent(count: number, silentMs: number): Promise<void> {
+    await inParallel(sharesOf(count), 8, async (share) => {
+      const gateway = await this.#connect();
+      await inParallel(Array.from({ length: share }), openingsPerConnection, async () => {
+        await retried(() => openSession(gateway, deaf, silentMs));
+      });
+    });
   }
 
   /** The gaps count from the previous call. */
@@ -131,9 +138,15 @@ export class LightSessions {
   }
 }
 
-const openSession = (gateway: RemoteGateway, listener: SessionListener): Promise<SessionId> =>
+/** The number of sessions of each connection. */
+const sharesOf = (count: number): readonly number[] =>
+  Array.from({ length: Math.ceil(count / sessionsPerConnection) }, (_, at) =>
+    Math.min(sessionsPerConnection, count - at * sessionsPerConnection),
+  );
+
+const openSession = (gateway: RemoteGateway, listener: SessionListener, sessionTtlMs = ttlMs): Promise<SessionId> =>
   new Promise((resolve, reject) => {
-    const request = { nonce: randomBytes(16).toString('hex'), ttlMs, label: 'light', isHome: false };
+    const request = { nonce: randomBytes(16).toString('hex'), ttlMs: sessionTtlMs, label: 'light', isHome: false };
     gateway.open(request, listener, (outcome) => {
       if (outcome.ok) resolve(outcome.session);
       else reject(new Error(outcome.failure.text));
