@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { HoldfastClient } from 'holdfast';
-import { defaultTableLimits, metadataBytesMax, nameBytesMax } from '../../src/commands/index.ts';
+import { defaultTableLimits } from '../../src/commands/index.ts';
 import { libraryAt } from '../adapters/holdfast.ts';
 import { LightSessions } from '../clients/generator/light-sessions.ts';
 import { lineLogger } from '../sick/line-logger.ts';
@@ -23,8 +23,6 @@ interface FillerSettings {
   readonly root: string;
   readonly endpoints: readonly string[];
   readonly contents: Contents;
-  /** Locks have the longest names, and holds the longest metadata. */
-  readonly long: boolean;
 }
 
 const width = 1_000;
@@ -38,6 +36,8 @@ const sessionTtl = 3_600_000;
 /** The compression of LevelDB cannot shorten it. */
 const randomText = (chars: number): string => randomBytes(chars).toString('base64url').slice(0, chars);
 
+const randomName = (): string => randomText(nameChars);
+
 /** Fills and changes the lock table of a cluster, as quickly as the cluster allows. */
 export class Filler implements AsyncDisposable {
   readonly #settings: FillerSettings;
@@ -46,7 +46,7 @@ export class Filler implements AsyncDisposable {
 
   constructor(settings: FillerSettings) {
     this.#settings = settings;
-    this.#registerNames = Array.from({ length: settings.contents.registers }, () => randomText(nameChars));
+    this.#registerNames = Array.from({ length: settings.contents.registers }, randomName);
   }
 
   async fill(): Promise<void> {
@@ -54,9 +54,9 @@ export class Filler implements AsyncDisposable {
     const client = await this.#connect();
     // The value of a result is JSON, so its quotes count.
     const result = (): string => randomText(contents.entryBytes - nameChars - 2);
-    await many(contents.results, width, () => client.singleFlight(randomText(nameChars), result, { keepFor: dayMs }));
+    await many(contents.results, width, () => client.singleFlight(randomName(), result, { keepFor: dayMs }));
     await this.writeRegisters();
-    await many(contents.leases, width, () => client.createLease(this.#lockName(), 'sent').tryAcquire({ ttl: dayMs }));
+    await many(contents.leases, width, () => client.createLease(randomName(), 'sent').tryAcquire({ ttl: dayMs }));
     await this.#hold(contents.stickyHolds, true);
     await this.#hold(contents.holds, false);
     await new LightSessions(endpoints, undefined).openSilent(contents.sessions, sessionTtl);
@@ -87,15 +87,10 @@ export class Filler implements AsyncDisposable {
 
   async #hold(count: number, sticky: boolean): Promise<void> {
     const { holdsPerSessionMax } = defaultTableLimits;
-    const options = () => (this.#settings.long ? { sticky, metadata: randomText(metadataBytesMax) } : { sticky });
     for (let left = count; left > 0; left -= holdsPerSessionMax) {
       const client = await this.#connect();
-      await many(Math.min(left, holdsPerSessionMax), width, () => client.acquireLock(this.#lockName(), options()));
+      await many(Math.min(left, holdsPerSessionMax), width, () => client.acquireLock(randomName(), { sticky }));
     }
-  }
-
-  #lockName(): string {
-    return randomText(this.#settings.long ? nameBytesMax : nameChars);
   }
 
   async #connect(): Promise<HoldfastClient> {

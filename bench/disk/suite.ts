@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { defaultTableLimits as quotas } from '../../src/commands/index.ts';
 import { freePorts } from '../../test/support/ports.ts';
 import { until } from '../clock.ts';
-import { positive, toggle } from '../options.ts';
+import { positive } from '../options.ts';
 import { attempt, chosenParts, type Part, type Report, type Run, reportFor, type Suite } from '../suite.ts';
 import { Nodes } from '../table/nodes.ts';
 import { type Contents, Filler } from './filler.ts';
@@ -11,7 +11,6 @@ import { SpaceWatch } from './space-watch.ts';
 
 interface Settings {
   readonly percent: number;
-  readonly long: boolean;
 }
 
 interface DiskPart extends Part {
@@ -65,9 +64,8 @@ export const diskSuite: Suite<Settings> = {
   needsLinux: true,
   options: {
     percent: positive('the share of the contents that is written'),
-    long: toggle('locks have the longest names, and holds the longest metadata'),
   },
-  defaults: { percent: 100, long: false },
+  defaults: { percent: 100 },
   measure: async (run, settings) => {
     for (const part of chosenParts(run, parts)) await attempt(run, part.name, () => measure(run, part, settings));
   },
@@ -82,14 +80,14 @@ const logBytes = 100 * 2 ** 20;
 /** The nodes must be able to send and load the largest table in this time. */
 const patienceMs = 600_000;
 
-async function measure(run: Run, { name, contents }: DiskPart, { percent, long }: Settings): Promise<void> {
+async function measure(run: Run, { name, contents }: DiskPart, { percent }: Settings): Promise<void> {
   const { root } = run;
   const endpoints = (await freePorts(nodeIds.length)).map((port) => `127.0.0.1:${port}`);
   const members = Object.fromEntries(endpoints.map((endpoint, at) => [nodeIds[at], endpoint]));
   const dataDir = await mkdtemp(join(run.folder, 'cluster-'));
   const nodes = new Nodes({ root, thread: false, limits: undefined, members, dataDir });
   using watch = new SpaceWatch(nodeIds.map((nodeId) => join(dataDir, nodeId)));
-  await using filler = new Filler({ root, endpoints, contents: shareOf(contents, percent), long });
+  await using filler = new Filler({ root, endpoints, contents: shareOf(contents, percent) });
   try {
     await Promise.all(nodeIds.map((nodeId) => nodes.start(nodeId)));
     await takeSteps({ nodes, filler, watch, report: reportFor(run, 'holdfast', 'disk', name) });

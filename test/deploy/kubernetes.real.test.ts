@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { until } from '../support/waiting.ts';
@@ -53,6 +54,16 @@ it('opens the volume of the first node, as the same user, with deploy/kubernetes
     expect(at(pod, `spec.containers.0.${field}`)).toEqual(at(set, `spec.template.spec.containers.0.${field}`));
   }
 });
+
+it.each(['holdfast.yaml', 'embedded/app.yaml', 'autoscaled/app.yaml'])(
+  'the volumes of %s have the size that the manual gives for full quotas',
+  (name) => {
+    const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+    const [, size] = /^\| all quotas full.*\| (\d+) GiB \|$/m.exec(read('docs/deployment.md')) ?? [];
+
+    expect(read(`deploy/kubernetes/${name}`).match(/storage: \w+/g)).toEqual([`storage: ${size}Gi`]);
+  },
+);
 
 it('deploy/kubernetes/embedded handles requests under a lock, and keeps working when a pod is stopped', async () => {
   const manifest = new Manifest('deploy/kubernetes/embedded/app.yaml');
