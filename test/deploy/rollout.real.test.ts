@@ -60,7 +60,14 @@ describe.runIf(isLinux)('rollout.sh', () => {
       ['WINDOWS', '=a\r', 'a'],
       ['EMPTY', '=', ''],
     ];
-    const ignored = ['# HOLDFAST_A="', ' ; HOLDFAST_B=1', 'export HOLDFAST_C=1', 'HOLDFAST_D', '="', 'X="\nHOLDFAST_E=1\n"'];
+    const ignored = [
+      '# HOLDFAST_A="',
+      ' ; HOLDFAST_B=1',
+      'export HOLDFAST_C=1',
+      'HOLDFAST_D',
+      '="',
+      'X="\nHOLDFAST_E=1\n"',
+    ];
     const lines = cases.map(([name, text]) => `  HOLDFAST_${name}${text}`);
     write('current/cluster.env', [...ignored, 'NODE_OPTIONS=-r ./x', 'HOLDFAST_LAST=1', ...lines].join('\n'));
     write('current/node.env', 'HOLDFAST_LAST=2');

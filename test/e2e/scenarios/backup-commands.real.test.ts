@@ -56,8 +56,8 @@ describe('holdfast backup', () => {
     const second = await run(['backup', file, '--json'], environmentOf(source));
 
     expect(first).toMatchObject({ code: 0, stderr: expect.stringContaining(`is kept as ${kept}`) });
-    expect(JSON.parse(first.stdout)).toMatchObject({ file, previous: { file: kept, clusterId } });
-    expect(second).toMatchObject({ code: 0, stderr: '', stdout: expect.not.stringContaining('previous') });
+    expect(JSON.parse(first.out)).toMatchObject({ file, previous: { file: kept, clusterId } });
+    expect(second).toMatchObject({ code: 0, stderr: '', out: expect.not.stringContaining('previous') });
     expect([readFileSync(kept, 'utf8'), readdirSync(folder.path).length]).toEqual([lost, 2]);
   });
 
