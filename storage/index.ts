@@ -5,11 +5,10 @@ export { removePath, renamePath, renamePathSync } from './busy-files.ts';
 export { syncDirectory, syncFile } from './descriptor-sync.ts';
 export { copyDataDir } from './directory/copy.ts';
 export type { DirectoryLock } from './directory/directory-lock.ts';
-export { oneFileAtATime } from './directory/file-ids.ts';
+export { type FileAccess, HeldFiles } from './directory/held-files.ts';
 export { type MemberData, memberDataIn } from './directory/identity.ts';
-export { DirectoryLoss, KnownFiles } from './directory/known-files.ts';
+export { DirectoryLoss } from './directory/known-files.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';
-export type { OwnFiles, Reopening } from './directory/own-files.ts';
 export { resetDataDir } from './directory/quarantine.ts';
 export { realPathOf } from './directory/real-path.ts';
 export { lockDataDir } from './directory/wait-for-lock.ts';
@@ -35,4 +34,5 @@ export {
   type MemoryWriteKind,
 } from './memory/memory-disk.ts';
 export { MemoryStore, type MemoryStoreOptions } from './memory/memory-store.ts';
+export type { OwnFiles, Reopening } from './own-files.ts';
 export * from './store.ts';

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const store = { tests: ['test/storage/directory/own-files.real.test.ts'] };
+const store = { tests: ['test/storage/own-files.real.test.ts'] };
 const watch = { tests: ['test/storage/directory/directory-watch.test.ts'] };
 const fleet = { tests: ['test/host/auto-join/own-directory.real.test.ts'] };
 
@@ -31,19 +31,11 @@ export const ownFilesMutants: readonly Mutant[] = [
     killer: store,
   },
   {
-    id: 'own-files-used-by-another',
-    guard: 'files on which another process has run a node are not known to be the latest',
-    in: 'OwnFiles',
-    find: ' && found.run <= this.#runMax',
-    plant: '',
-    killer: store,
-  },
-  {
     id: 'own-files-loss-hidden-by-lock',
     guard: 'the loss of the lock file does not hide that of data',
     in: 'KnownFiles',
-    find: "losses.findLast(({ lost }) => lost === 'data') ?? losses[0]",
-    plant: 'losses[0]',
+    find: 'if (lossOfData !== undefined) return lossOfData;',
+    plant: 'if (lossOfData !== undefined) return losses[0];',
     killer: watch,
   },
   {
