@@ -18,7 +18,7 @@ function write(path: string, text: string): void {
 const program = (path: string, lines: string): void => write(path, `#!/bin/sh\n${lines}\n`);
 
 function type(lines: string, shell = 'sh'): { status: number | null; stdout: string; stderr: string } {
-  const env = { PATH: `${folder}/bin:${dirname(process.execPath)}:${process.env.PATH}` };
+  const env = { PATH: `${folder}/bin:${dirname(process.execPath)}:${process.env['PATH']}` };
   return spawnSync(shell, ['-c', `. ${scripts}/rollout.sh; ${lines}`], { cwd: folder, env, encoding: 'utf8' });
 }
 
