@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { LockProvider } from '../../../src/api/provider/lock-provider.ts';
 import '../../../src/backup/index.ts';
 import { ProviderWorld } from '../../sim/world/provider-world.ts';
 
@@ -10,7 +9,7 @@ async function worldOf(nodeIds: readonly string[]): Promise<ProviderWorld> {
   return world;
 }
 
-async function backupOf(provider: Pick<LockProvider, 'backup'>): Promise<string[]> {
+async function backupOf(provider: { backup(): AsyncIterable<string> }): Promise<string[]> {
   const lines: string[] = [];
   for await (const line of provider.backup()) lines.push(line);
   return lines;

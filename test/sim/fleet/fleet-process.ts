@@ -218,7 +218,7 @@ export class FleetProcess implements LockUser {
       },
       status: () => runtime.status(),
       figures: () => undefined,
-      stop: (leftMs, stopped) => 
+      stop: (leftMs, stopped) =>
         cluster.stop(name, leftMs, () => {
           this.directory.closed();
           this.clock.soon(stopped);

@@ -52,7 +52,8 @@ export class FolderFaults {
   putCopy({ name, image }: AwayFolder): void {
     const fleet = this.#fleet;
     const process = fleet.processes.get(name);
-    if (process?.isAlive !== true || !process.directory.knowsOwnFiles || image.identity?.clusterId === undefined) return;
+    if (process?.isAlive !== true || !process.directory.knowsOwnFiles || image.identity?.clusterId === undefined)
+      return;
     fleet.count('copies put in place', name);
     const copy = new EarlierCopy();
     copy.restore(image);

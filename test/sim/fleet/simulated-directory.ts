@@ -1,4 +1,4 @@
-import { type JoiningProcessDeps, type OwnData } from '../../../src/host/auto-join/index.ts';
+import type { JoiningProcessDeps, OwnData } from '../../../src/host/auto-join/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { MemoryDisk, StorageError, type Store } from '../../../storage/index.ts';
 import { Violation } from '../violation.ts';

@@ -78,7 +78,10 @@ describe('a fleet whose folders go away while its processes run', () => {
     for (const folder of folders.takeAway(['p0'])) folders.putCopy(folder);
 
     expect(fleet.run(10_000, () => fleet.journal.countOf('copies set aside') === 1)).toBe(true);
-    expect(fleet.run(8_000, () => fleet.areReady()), fleet.table.join('\n')).toBe(true);
+    expect(
+      fleet.run(8_000, () => fleet.areReady()),
+      fleet.table.join('\n'),
+    ).toBe(true);
   });
 
   it('waits again for the files of a new member that has not served yet', () => {
