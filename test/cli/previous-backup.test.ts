@@ -112,9 +112,9 @@ describe.each([
 it.each([
   ['a backup of a newer version', a, textOf(a).replace('"format":1', '"format":99')],
   ['a backup that PowerShell has copied', a, Buffer.from(`\uFEFF${textOf(a).replaceAll('\n', '\r\n')}`, 'utf16le')],
-  ['a backup whose first line is damaged', 'unknown', textOf(a).slice(3)],
-  ['a backup whose cluster id is a path', 'unknown', textOf('/../../x')],
-  ['a long file without lines', 'unknown', Buffer.alloc(300_000, 0xfe)],
+  ['a backup whose first line is damaged', `before-${b}`, textOf(a).slice(3)],
+  ['a backup whose cluster id is a path', `before-${b}`, textOf('/../../x')],
+  ['a long file without lines', `before-${b}`, Buffer.alloc(300_000, 0xfe)],
 ])('%s is kept with "%s" in its name', async (_what, name, content) => {
   writeFileSync(path, content);
 
@@ -134,7 +134,20 @@ it('a file that cannot be read is kept', async () => {
 
   await writeBackupFile(path, backupOf(b));
 
-  expect(files()).toEqual({ 'locks.jsonl': textOf(b), 'locks.unknown.jsonl': textOf(a) });
+  expect(files()).toEqual({ 'locks.jsonl': textOf(b), [`locks.before-${b}.jsonl`]: textOf(a) });
+});
+
+it('a job that encrypts its file in place keeps one file for each cluster, with the last backup before it', async () => {
+  for (const [night, id] of [a, a, a, b, b].entries()) {
+    await writeBackupFile(path, backupOf(id, night));
+    writeFileSync(path, `encrypted in night ${night}`);
+  }
+
+  expect(files()).toEqual({
+    'locks.jsonl': 'encrypted in night 4',
+    [`locks.before-${a}.jsonl`]: 'encrypted in night 0',
+    [`locks.before-${b}.jsonl`]: 'encrypted in night 2',
+  });
 });
 
 it('an empty file, as mktemp leaves it, is not kept', async () => {

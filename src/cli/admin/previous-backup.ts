@@ -20,6 +20,9 @@ export interface PreviousFile {
 /**
  * Keeps the file at `path` durably under another name, unless it is empty or a backup of `ownClusterId`. It replaces
  * only an earlier backup of the same cluster, so clusters that take turns leave one file each.
+ *
+ * A job that encrypts its file in place finds an unknown file at each run. Only the first one that a cluster meets can be
+ * from before that cluster, so only that one is kept.
  */
 export async function keepPrevious(path: string, ownClusterId: string | undefined): Promise<PreviousFile | undefined> {
   const found = await entryAt(path);
@@ -31,12 +34,13 @@ export async function keepPrevious(path: string, ownClusterId: string | undefine
   const taken: string[] = [];
   for (;;) {
     const number = taken.length === 0 ? '' : `-${taken.length + 1}`;
-    const file = join(dir, `${name}.${clusterId ?? 'unknown'}${number}${ext}`);
+    const file = join(dir, `${name}.${clusterId ?? `before-${ownClusterId}`}${number}${ext}`);
     // A run that was interrupted has added the name already.
     if (isSameFile(found, await entryAt(file)) || (await addName(path, file))) {
       await syncDirectory(dirname(path));
       return { file: await replaceEarlier(file, taken), clusterId };
     }
+    if (clusterId === null && (await entryAt(file))?.isFile() === true) return undefined;
     taken.push(file);
   }
 }

@@ -256,6 +256,8 @@ export class JoiningProcess {
 
   #found(data: OwnData, lacksOwnFiles = false): void {
     this.#data = data;
+    // What was found damaged lay in place of the files that have returned.
+    if (this.#files.areMissing && !lacksOwnFiles) this.#isDamaged = false;
     this.#files.looked(lacksOwnFiles);
     this.#act();
   }
