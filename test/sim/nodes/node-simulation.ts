@@ -2,7 +2,7 @@ import type { Configuration, LogWrite } from '../../../raft/index.ts';
 import type { RemoteGateway } from '../../../src/client/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
 import type { Table } from '../../../src/table/index.ts';
-import { RandomStream } from '../../../src/testing/index.ts';
+import { RandomStream, type SimulatedClient } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
 import type { Checkpoint } from '../../../storage/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
@@ -88,6 +88,9 @@ export class NodeSimulation extends World {
   readonly #heartbeatObservers = new Map<string, HeartbeatObserver>();
   readonly #firstTokens: FirstTokenChecker;
   readonly #disk: RandomStream;
+  readonly #remoteClients = new Map<string, SimulatedClient & { readonly rate: number }>();
+  /** The ids of the clusters that have committed an entry. */
+  readonly #committedClusters = new Set<string | undefined>();
 
   constructor(conditions: NodeConditions) {
     const { seed, nodes, timings, network, clockSpread } = conditions;
@@ -338,14 +341,39 @@ export class NodeSimulation extends World {
     const route = this.#routes.draw(name);
     const served = (): void => this.onServed.get(gateway)?.();
     const { gateway, clock } = this.cluster.connect(name, rate, { ...route, served });
+    this.#remoteClients.set(name, { gateway, clock, rate });
     this.gateways.push(gateway);
     checkClientHeartbeats(this, name, gateway);
     if (route.endpoints === undefined) this.directGateways.push(gateway);
-    const worker = new Worker(this, mayUseThread(this, { name, gateway, clock, isHome: false, isAlive: () => true }));
+    const isAlive = (): boolean => this.gateways.includes(gateway);
+    const worker = new Worker(this, mayUseThread(this, { name, gateway, clock, isHome: false, isAlive }));
     this.workers.set(name, worker);
     this.applications.set(name, worker);
     worker.start();
     return gateway;
+  }
+
+  /**
+   * A client keeps to the first cluster that it finds. If that was given up before its first commit, and the nodes have
+   * founded another, the application must connect again (docs/errors.md). Call it while all nodes serve.
+   */
+  restartClientsOfAbandonedFoundings(): void {
+    for (const [name, { gateway, clock, rate }] of [...this.#remoteClients]) {
+      if (gateway.clusterId === undefined || this.#committedClusters.has(gateway.clusterId)) continue;
+      this.count('clients of abandoned foundings', name);
+      gateway.close();
+      clock.kill();
+      this.#forgetWorker(name);
+      for (const list of [this.gateways, this.directGateways]) {
+        if (list.includes(gateway)) list.splice(list.indexOf(gateway), 1);
+      }
+      this.connect(name, rate);
+    }
+  }
+
+  #applied(nodeId: string, index: number, table: Table): void {
+    if (index === 1) this.#committedClusters.add(this.cluster.disks.get(nodeId)?.image.identity?.clusterId);
+    this.onApplied(nodeId, index, table);
   }
 
   #wire(): void {
@@ -375,7 +403,7 @@ export class NodeSimulation extends World {
       const observer = new NodeObserver(this.checker, this.#tableChecker, {
         members: this.memberChecker,
         losses: this.#lossMemoryChecker,
-        applied: (index, table) => this.onApplied(nodeId, index, table),
+        applied: (index, table) => this.#applied(nodeId, index, table),
         isOldCopy: (member) => this.oldCopies.has(member),
         asked: (effects, status) => this.versionChanges.asked(nodeId, effects, status),
         violated: (error) => {

@@ -49,6 +49,7 @@ export class Recovery {
     await this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
     await simulation.leadership.awaitRest();
     workloads?.stop();
+    simulation.restartClientsOfAbandonedFoundings();
     await this.#acquireAllLocks();
     const leader = simulation.cluster.leader();
     const term = this.#term();
