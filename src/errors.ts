@@ -278,7 +278,8 @@ export class SessionExpiredError extends LockError {
 }
 
 /**
- * A limit has been reached, such as that on holds, waiters, sessions, locks, leases or registers. The message names the limit.
+ * A limit has been reached, such as that on holds, waiters, sessions, locks, leases or registers. The message names the limit,
+ * the cause and the remedy. See docs/limits.md.
  *
  * @example
  * ```ts

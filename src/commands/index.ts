@@ -123,6 +123,7 @@ export {
   holdMsMin,
   isMetadataTooLong,
   keepMsMax,
+  type LimitName,
   leaseLimitMs,
   leaseTtlMs,
   listMax,

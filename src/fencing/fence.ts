@@ -80,7 +80,10 @@ export class Fence {
       throw new FencedError(text, { token, highestSeen });
     }
     if (highestSeen === undefined && this.#seen.size >= this.#resourcesMax) {
-      throw new LimitExceededError(`a fence remembers at most ${this.#resourcesMax} resources; forget some`);
+      throw new LimitExceededError(
+        `a fence remembers at most ${this.#resourcesMax} resources, and this one is full: call forget for resources that you ` +
+          'have deleted, or pass a higher resourcesMax to createFence',
+      );
     }
     this.#seen.set(resource, token);
     if (turn > 1) this.#turns.set(resource, turn);

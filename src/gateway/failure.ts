@@ -77,7 +77,9 @@ export const mayBeCutOff: string =
 export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'session-refused' })['reason'], Failure>> = {
   'limit-exceeded': {
     code: 'LIMIT_EXCEEDED',
-    text: 'the cluster has as many sessions as its limit allows: close some, or below feature level 5 run "holdfast level --raise"',
+    text:
+      'the cluster has as many sessions as its limit allows: each client that has used a lock has one, so stop or close ' +
+      'those that pile up in "holdfast sessions". Below feature level 5, run "holdfast level --raise". See docs/limits.md',
   },
   superseded: { code: 'SHUTTING_DOWN', text: 'a newer process of this node has started' },
   ttl: {

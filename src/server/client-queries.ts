@@ -24,6 +24,13 @@ const openMax = 64;
 /** Larger answers do not fit into one message. */
 const resultBytesMax = 3.5 * 1024 * 1024;
 
+const tooLarge = (bytes: number): Failure => ({
+  code: 'LIMIT_EXCEEDED',
+  text:
+    `the answer is too large: it has ${bytes} bytes, and a client can get at most ${resultBytesMax} at once. Ask for fewer ` +
+    'rows, as with a lower limit in list, or make the call in a process that embeds a node',
+});
+
 /** Short, because it takes the place of a small answer. The client asks again. */
 const aboveLimit: Failure = { code: 'LIMIT_EXCEEDED', text: 'too large' };
 
@@ -125,9 +132,7 @@ export class ClientQueries {
     if (!outcome.ok) return this.#fail(id, outcome.failure);
     const json = JSON.stringify(outcome.value);
     const bytes = Buffer.byteLength(json);
-    if (bytes > resultBytesMax) {
-      return this.#fail(id, { code: 'LIMIT_EXCEEDED', text: 'the answer is too large: ask for fewer rows' });
-    }
+    if (bytes > resultBytesMax) return this.#fail(id, tooLarge(bytes));
     if (bytes > (this.#answerLimits.get(id) ?? bytes)) return this.#fail(id, aboveLimit);
     this.#answerLimits.delete(id);
     this.#deps.send({ kind: 'result', id, json, appliedIndex: outcome.appliedIndex });

@@ -70,7 +70,7 @@ const againMs = 100;
 /**
  * An exclusive hold that belongs to an id instead of a process. Any process with the same name and id can extend or
  * release it, and otherwise it expires. A lease never waits in a queue, and does not signal a loss. See
- * docs/locks.md#leases.
+ * docs/leases.md.
  *
  * @example
  * ```ts

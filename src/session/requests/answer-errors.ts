@@ -1,6 +1,5 @@
 import {
   type Answer,
-  answers,
   type CycleStep,
   type HoldName,
   kindOf,
@@ -22,6 +21,7 @@ import {
   SemaphoreLimitError,
   SessionExpiredError,
 } from '../../errors.ts';
+import { limitText } from './limit-texts.ts';
 
 /** What a request asked for; without parts, the exclusive lock of that name. */
 export interface RequestDescription {
@@ -40,9 +40,7 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
   const shown = wanted.shown ?? `lock ${JSON.stringify(wanted.name)}`;
   switch (answer.kind) {
     case 'limit-exceeded':
-      return new LimitExceededError(
-        `${shown}: ${answers.isNoRoom(answer) ? noRoomText : `at most ${answer.max} ${answer.limit} are allowed`}`,
-      );
+      return new LimitExceededError(`${shown}: ${limitText(answer)}`);
     case 'session-expired':
       // This can answer the repetition of a request that was executed before the session ended.
       return new SessionExpiredError(`${shown}: the session had ended`, { outcome: 'unknown' });
@@ -72,11 +70,6 @@ export const semaphoreBehind = (error: SemaphoreLimitError): string | undefined 
 
 /** Not a field of the error, because programs add their own fields to errors. */
 const semaphores = new WeakMap<SemaphoreLimitError, string>();
-
-const noRoomText =
-  'the limit of answers per session is reached. Releases still work. The cluster keeps the answers to all calls after an ' +
-  'unanswered one, so make fewer calls at once. Below feature level 7, it also keeps all after a call that waits for a lock: ' +
-  'run "holdfast level --raise", or give long waits a client of their own';
 
 const fencedErrorOf = (shown: string, { name, token }: HoldName = unknownHold, highest: number): LockError => {
   const guard = `${JSON.stringify(name)} with token ${token}`;
