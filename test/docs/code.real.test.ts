@@ -25,6 +25,32 @@ const runnable = documents.flatMap((from) =>
 /** Blocks that need nothing beside them. */
 const plain = runnable.filter(({ block }) => block.lead.startsWith('<!-- runs -->'));
 
+/** Blocks that show only a few lines, and leave the rest to `surroundings`. */
+const fragments = runnable.filter(({ block }) => block.lead === '<!-- runs as a fragment -->');
+
+/** Blocks that are started once for each member of a cluster, with its id as their argument. */
+const members = runnable.filter(({ block }) => block.lead === '<!-- runs as a b c -->');
+
+/** What fragments leave to the reader's program. These are globals, so a fragment can declare the same names. */
+const surroundings = (name: string): string => `
+  import { randomBytes } from 'node:crypto';
+  import { Holdfast } from 'holdfast';
+
+  const node = await Holdfast.open({ dataDir: './.data/${name}' });
+  const work = async () => undefined;
+  Object.assign(globalThis, {
+    node, randomBytes, work, book: work, importFile: work, lead: work, pay: work, store: work,
+    lock: node.createLock('invoices'),
+    locks: async () => node,
+    signal: new AbortController().signal,
+    token: (await node.acquireReadLock('rates')).fencingToken,
+    file: 'prices.csv', files: ['prices.csv'], invoice: {}, order: { id: 7 },
+  });
+  await import('./${name}.mjs');
+  await node.close({ gracePeriod: 1 });
+  console.log('has run');
+`;
+
 const addressesIn = (code: string): readonly string[] => [...new Set(code.match(/127\.0\.0\.1:\d+/g) ?? [])];
 
 /** The same code on addresses that are free on this machine. */
@@ -49,7 +75,9 @@ const folder = temporaryDirectory({ removedBy: afterAll }).path;
 beforeAll(async () => {
   await mkdir(join(folder, 'node_modules'));
   await symlink(root, join(folder, 'node_modules', 'holdfast'), 'dir');
-  await symlink(join(root, 'node_modules', 'vitest'), join(folder, 'node_modules', 'vitest'), 'dir');
+  for (const name of ['fastify', 'vitest']) {
+    await symlink(join(root, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
+  }
 });
 
 interface Ended {
@@ -134,7 +162,37 @@ describe('code in documents', () => {
     blockMsMax,
   );
 
-  it.each(runnable.filter((each) => !plain.includes(each)))(
+  it(
+    'runs if it is a fragment',
+    async () => {
+      const names = fragments.map(({ path, line }) => `${path.replace(/\W/g, '-')}-${line}`);
+      await Promise.all(fragments.map(({ block }, at) => writeFile(join(folder, `${names[at]}.mjs`), block.code)));
+
+      const { code, stderr, silent } = await runInTurn('fragments', names.map(surroundings));
+
+      expect({ code, stderr: withoutSlowStarts(stderr), silent }).toEqual({ code: 0, stderr: '', silent: [] });
+    },
+    blockMsMax,
+  );
+
+  it.each(members)(
+    'of $path runs in three processes until Ctrl+C, line $line',
+    async ({ block }) => {
+      await writeFile(join(folder, 'member.mjs'), await elsewhere(block.code, new Map()));
+      await using a = new Subprocess(['member.mjs', 'a'], { cwd: folder });
+      await using b = new Subprocess(['member.mjs', 'b'], { cwd: folder });
+      await using c = new Subprocess(['member.mjs', 'c'], { cwd: folder });
+
+      const lines = await Promise.all([a, b, c].map((each) => each.nextLine()));
+      const endings = await Promise.all([a, b, c].map((each) => each.kill('SIGINT')));
+
+      expect(new Set(lines.map((line) => /token (\d+)/.exec(line)?.[1])).size).toBe(3);
+      expect(endings).toEqual([0, 0, 0]);
+    },
+    blockMsMax,
+  );
+
+  it.each(runnable.filter((each) => ![...plain, ...fragments, ...members].includes(each)))(
     'of $path runs, line $line',
     async ({ path, line, block }) => {
       const served = /with a cluster at (\S+)/.exec(block.lead)?.[1];

@@ -20,7 +20,7 @@ describe('the table', () => {
   });
 
   it('of election options has each of them, and no other', () => {
-    const documented = firstCells('docs/leader-election.md', '# Elections');
+    const documented = firstCells('docs/leader-election.md', '## Options of `run`');
 
     expect(sorted(documented)).toEqual(sorted(membersOf('RunOptions')));
   });
@@ -48,7 +48,7 @@ describe('the table', () => {
   });
 
   it('of limits has each limit of the lock table beside what it limits', () => {
-    const rows = rowsOf(sectionOf(document('docs/configuration.md'), '## Cluster limits'));
+    const rows = rowsOf(sectionOf(document('docs/limits.md'), '## Cluster limits'));
     const documented = rows
       .filter(([, , error]) => error === '`LIMIT_EXCEEDED`')
       .map(([limit = '', what = '']) => [what.replace(/^\[(.*?)\].*/, '$1'), Number(limit.replaceAll(',', ''))]);
@@ -57,6 +57,7 @@ describe('the table', () => {
       sessions: defaultTableLimits.sessionsMax,
       'holds of one session': defaultTableLimits.holdsPerSessionMax,
       'waiting requests of one session': defaultTableLimits.waitersPerSessionMax,
+      'stored answers of one session': defaultTableLimits.answersPerSessionMax,
       locks: defaultTableLimits.locksMax,
       'sticky holds': defaultTableLimits.stickyMax,
       leases: defaultTableLimits.leasesMax,
