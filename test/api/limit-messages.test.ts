@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { LimitName } from '../../src/commands/index.ts';
 import { createFence } from '../../src/fencing/index.ts';
 import { errorForAnswer } from '../../src/session/index.ts';
-import { createTestCluster } from '../../src/testing/index.ts';
+import { createTestCluster } from '../../src/testing/public.ts';
 
 const refusalAt = (limit: string): Error => errorForAnswer({ name: 'k' }, { kind: 'limit-exceeded', limit, max: 7 });
 
