@@ -28,17 +28,14 @@ interface OwnFilesParts {
  * copy, in which the node would have forgotten votes and entries. They are its own and its latest if three things hold:
  *
  * - They have the same inodes. That alone proves nothing, because a new file can get the inode of a deleted one.
- * - They have the same identity, and no other process has started a node on them.
+ * - They have the same identity, and no lower count of runs.
  * - Their log contains the last vote and the last entry that the node has acknowledged. The next store checks that.
  */
 export class OwnFiles {
   readonly #parts: OwnFilesParts;
-  /** Each start counts as a run, also one of this process that fails later. */
-  #runMax: number;
 
   constructor(parts: OwnFilesParts) {
     this.#parts = parts;
-    this.#runMax = parts.identity.run;
   }
 
   get dataDir(): string {
@@ -57,20 +54,19 @@ export class OwnFiles {
   }
 
   /**
-   * For the next store, which has locked the directory, has read the identity `found`, and is about to begin a run. Rejects
-   * unless these files are there. Returns what their log must contain.
+   * For the next store, which has locked the directory and read the identity `found`. Rejects unless these files are
+   * there. Returns what their log must contain.
    */
   async admit(found: Identity | undefined): Promise<WatermarkRecord | undefined> {
     const loss = (await this.#parts.known.findLossOfData(poolFiles)) ?? this.#lossOfIdentity(found);
     if (loss !== undefined) throw loss;
-    this.#runMax = (found?.run ?? 0) + 1;
     return this.#parts.acknowledged?.();
   }
 
   #lossOfIdentity(found: Identity | undefined): DirectoryLoss | undefined {
     const { layout, identity } = this.#parts;
     if (found === undefined) return new DirectoryLoss(layout, { path: layout.identity, state: 'gone' });
-    const isOwn = found.incarnation === identity.incarnation && found.run >= identity.run && found.run <= this.#runMax;
+    const isOwn = found.incarnation === identity.incarnation && found.run >= identity.run;
     return isOwn ? undefined : new DirectoryLoss(layout, { path: layout.identity, state: 'another file' });
   }
 }

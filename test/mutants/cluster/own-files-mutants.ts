@@ -31,19 +31,11 @@ export const ownFilesMutants: readonly Mutant[] = [
     killer: store,
   },
   {
-    id: 'own-files-used-by-another',
-    guard: 'files on which another process has run a node are not known to be the latest',
-    in: 'OwnFiles',
-    find: ' && found.run <= this.#runMax',
-    plant: '',
-    killer: store,
-  },
-  {
     id: 'own-files-loss-hidden-by-lock',
     guard: 'the loss of the lock file does not hide that of data',
     in: 'KnownFiles',
-    find: "losses.findLast(({ lost }) => lost === 'data') ?? losses[0]",
-    plant: 'losses[0]',
+    find: 'if (lossOfData !== undefined) return lossOfData;',
+    plant: 'if (lossOfData !== undefined) return losses[0];',
     killer: watch,
   },
   {
