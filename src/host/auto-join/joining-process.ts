@@ -296,7 +296,6 @@ export class JoiningProcess {
     const { role, clusterId, members } = node.status();
     this.#deps.search.remember(members.map(({ address }) => address));
     if (clusterId !== undefined) this.#data = { clusterId };
-    this.#files.looked(false);
     this.#isMissed = false;
     this.#failure = undefined;
     this.#failurePause.reset();
@@ -352,21 +351,23 @@ export class JoiningProcess {
   #considerReturning(data: Exclude<OwnData, 'none'>): void {
     const { search } = this.#deps;
     const { cluster, lastSearch, isServed } = this.#follower;
-    const isOurs = data === 'unreadable' || data.clusterId === cluster?.clusterId;
-    if (this.#files.areMissing) return this.#refuseData(isServed && isOurs);
-    if (isServed && isOurs) return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
+    const { areMissing } = this.#files;
+    // Other data may belong to another process with this name, whose node must stay a member.
+    if (areMissing) this.#hasHosted = false;
+    if (isServed && (data === 'unreadable' || data.clusterId === cluster?.clusterId)) {
+      if (areMissing) return this.#replaceOtherData();
+      return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
+    }
     if (this.#isDamaged || lastSearch === undefined) return;
     const successor = successorOfData(data, lastSearch.related, search.founders, this.#rivals.own);
-    if (successor === undefined) return this.#host(this.#founds ? { kind: 'found' } : this.#joining);
-    this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
+    if (successor !== undefined) return this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
+    if (areMissing) return this.#report(otherData);
+    this.#host(this.#founds ? { kind: 'found' } : this.#joining);
   }
 
   /** Other data lie in place of the files of this process. They may be an earlier copy. */
-  #refuseData(canReplace: boolean): void {
+  #replaceOtherData(): void {
     this.#report(otherData);
-    // They may belong to another process with this name, whose node must stay a member.
-    this.#hasHosted = false;
-    if (!canReplace) return;
     this.#hostAt = this.#deps.clock.now() + this.#failurePause.next();
     this.#replaceData();
   }
@@ -471,6 +472,8 @@ export class JoiningProcess {
   #stop(hosting: Hosting, next: (done: () => void) => void = (done) => done()): void {
     if (hosting.isStopping) return;
     hosting.isStopping = true;
+    // The files of a member are those to wait for from now on, even if it has never served.
+    if (hosting.node?.status().clusterId !== undefined) this.#files.looked(false);
     const isInUse = this.#deps.connection.node !== undefined;
     const former = this.#follower.cluster;
     if (isInUse) this.#deps.connection.connect({ endpoints: former?.endpoints ?? [] });
