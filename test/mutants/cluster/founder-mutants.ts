@@ -302,8 +302,8 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'failure-before-binding-ignored',
     guard: 'a process that joins by itself learns that its node has failed before its port was bound',
-    in: 'starterOf',
-    find: 'if (node.stoppedBy !== undefined) failedLater(node.stoppedBy);',
+    in: 'OwnDirectory',
+    find: 'if (node.stoppedBy !== undefined) failed(node.stoppedBy);',
     plant: '',
     killer: { tests: ['test/api/provider/early-open.real.test.ts'] },
   },
