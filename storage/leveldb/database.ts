@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type IteratorOptions, Level } from 'level';
 import { syncDirectory } from '../descriptor-sync.ts';
-import { corrupt } from '../errors.ts';
+import { corrupt, StorageError } from '../errors.ts';
 import { unusedKey } from '../format/keys.ts';
 import { toStorageError } from '../translate-error.ts';
 
@@ -59,14 +59,33 @@ export async function openDatabase(path: string, options: DatabaseOptions): Prom
   return database;
 }
 
+/** Only a job that runs without a pause removes so many new logs in a row. */
+const opensMax = 20;
+
 /**
+ * Opens an existing database that holds data.
+ *
  * LevelDB begins a new write-ahead log at each open. A job that removes empty files would take it, and later writes would be lost
- * with it. So this writes a record without any effect.
+ * with it. So this writes a record without any effect. If the job was faster, nothing is lost yet, and another open makes a new log.
  */
-export function beginWriteAheadLog(database: Database): Promise<void> {
-  const batch = database.batch();
-  batch.del(unusedKey);
-  return batch.write({ sync: true });
+export async function openWithData(path: string, options: DatabaseOptions): Promise<Database> {
+  for (let opens = 0; opens < opensMax; opens += 1) {
+    const database = await openDatabase(path, { ...options, create: false });
+    try {
+      const batch = database.batch();
+      batch.del(unusedKey);
+      await batch.write({ sync: true });
+      if ((await readdir(path)).some((name) => /^\d+\.log$/.test(name))) return database;
+    } catch (error) {
+      await database.close();
+      throw toStorageError(error, path);
+    }
+    await database.close();
+  }
+  throw new StorageError(
+    'BACKEND',
+    `another program keeps removing new files in ${path}: exclude it from clean-up jobs`,
+  );
 }
 
 /**

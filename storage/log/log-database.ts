@@ -14,7 +14,7 @@ import {
   unwrapRecord,
   wrapRecord,
 } from '../format/record.ts';
-import { beginWriteAheadLog, type Database, type DatabaseOptions, openDatabase, scan } from '../leveldb/database.ts';
+import { type Database, type DatabaseOptions, openDatabase, openWithData, scan } from '../leveldb/database.ts';
 import { toStorageError } from '../translate-error.ts';
 import { type StoredLog, verifyEntries, type WriteContext } from './stored-log.ts';
 
@@ -72,11 +72,10 @@ export class LogDatabase implements StoredLog {
    */
   static async open(place: LogPlace): Promise<LogDatabase> {
     const { tag } = place;
-    const database = await openDatabase(place.path, { ...place.options, create: false });
+    const database = await openWithData(place.path, place.options);
     try {
       const hardState = decodeHardState(unwrapRecord(hardStateKey, tag, await must(database, hardStateKey)));
       const bounds = decodeBounds(unwrapRecord(boundsKey, tag, await must(database, boundsKey)));
-      await beginWriteAheadLog(database);
       return new LogDatabase(database, tag, { bounds, hardState });
     } catch (error) {
       await database.close();

@@ -3,13 +3,7 @@ import { yieldToEventLoop } from '../callbacks.ts';
 import { corrupt } from '../errors.ts';
 import { headKey, rowKey, rowsBegin, rowsEnd } from '../format/keys.ts';
 import { type DirectoryTag, envelopeCrc, unwrapRecord, wrapRecord } from '../format/record.ts';
-import {
-  beginWriteAheadLog,
-  type Database,
-  type DatabaseOptions,
-  openDatabase,
-  scanTextKeys,
-} from '../leveldb/database.ts';
+import { type Database, type DatabaseOptions, openDatabase, openWithData, scanTextKeys } from '../leveldb/database.ts';
 import type { Checkpoint, Row, RowChange, RowConsumer } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
 import { decodeTableHead, encodeTableHead, type TableHead } from './head-record.ts';
@@ -78,7 +72,7 @@ export class TableDatabase {
    */
   static async open(place: TablePlace, take: RowConsumer, threadRowsMin: number = manyRows): Promise<TableDatabase> {
     const options = { ...place.options, create: false };
-    let database = await openDatabase(place.path, options);
+    let database = await openWithData(place.path, options);
     try {
       const head = await readHead(database, place.tag);
       let tally: RowTally | undefined;
@@ -86,11 +80,10 @@ export class TableDatabase {
         // Only one thread can have the database open. The lock of the data directory keeps others out meanwhile.
         await database.close();
         tally = await readRowsInThread({ path: place.path, owner: place.tag, options }, take);
-        database = await openDatabase(place.path, options);
+        database = await openWithData(place.path, options);
       }
       const table = new TableDatabase(place, database, head);
       table.#verify(tally ?? (await readVerifiedRows(database, place.tag, take)));
-      await beginWriteAheadLog(database);
       return table;
     } catch (error) {
       await database.close();

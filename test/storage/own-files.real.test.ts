@@ -1,9 +1,10 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { Level } from 'level';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { poolFiles } from '../../storage/files/pool-files.ts';
 import type { OwnFiles, Reopening } from '../../storage/index.ts';
-import { LevelDbMachine } from './leveldb-machine.ts';
+import { LevelDbMachine, reasonOf, usedMachine } from './leveldb-machine.ts';
 import { asked, entriesAfter, genesis, start, write } from './samples.ts';
 
 const entries = entriesAfter(start, 2);
@@ -117,5 +118,27 @@ test.each(['LevelDB', 'segments'] as const)(
       (name) => statSync(machine.path(name)).isFile() && statSync(machine.path(name)).size === 0,
     );
     expect(empty.filter((name) => basename(name) !== 'LOCK' && basename(dirname(name)) !== 'lock')).toEqual([]);
+  },
+);
+
+test.each(['log', 'table-1'])(
+  'nothing is lost if the empty write-ahead log of %s is removed during a start',
+  async (name) => {
+    const { machine } = await usedMachine(2);
+    onTestFinished(() => machine.remove());
+    const { batch } = Level.prototype;
+    let removals = 0;
+    {
+      using _cleaner = vi.spyOn(Level.prototype, 'batch').mockImplementation(function (this: Level) {
+        if (basename(this.location) === name && removals++ < 2) {
+          for (const file of readdirSync(this.location)) if (/^\d+\.log$/.test(file)) rmSync(join(this.location, file));
+        }
+        return Reflect.apply(batch, this, []);
+      });
+      await machine.open();
+      await machine.stop();
+    }
+
+    expect([removals, await reasonOf(machine)]).toEqual([3, 'opened as member']);
   },
 );

@@ -41,9 +41,17 @@ export const ownFilesMutants: readonly Mutant[] = [
   {
     id: 'own-files-empty-write-ahead-log',
     guard: 'no write-ahead log stays empty, where a clean-up would remove it',
-    in: 'beginWriteAheadLog',
-    find: '  batch.del(unusedKey);\n',
+    in: 'openWithData',
+    find: '      batch.del(unusedKey);\n',
     plant: '',
+    killer: store,
+  },
+  {
+    id: 'own-files-removed-write-ahead-log',
+    guard: 'a store does not write to a write-ahead log that was removed while it was still empty',
+    in: 'openWithData',
+    find: 'if ((await readdir(path)).some(',
+    plant: 'if (opens === 0 || (await readdir(path)).some(',
     killer: store,
   },
   {

@@ -6,11 +6,11 @@ import { storeLoader } from './store-code.ts';
 
 describe('the store on a simulated file system', { timeout: 120_000 }, () => {
   it('keeps its promises and stays healthy after kills and power losses, in seeds that reach every feature', async () => {
-    expect((await runSeeds(1, 13, 'pool')).missed).toEqual([]);
+    expect((await runSeeds(1, 27, 'pool')).missed).toEqual([]);
   });
 
   it.for(['threads', 'threads without syncs'] as const)('does so with %s, while segments change', async (writer) => {
-    const { missed } = await runSeeds(3, 4, writer);
+    const { missed } = await runSeeds(3, 10, writer);
 
     for (const feature of ['power loss', 'new term or vote', 'segment added', 'segment removed']) {
       expect(missed).not.toContain(feature);
