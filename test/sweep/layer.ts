@@ -56,9 +56,11 @@ function drawn(seed: number): readonly [Scenario, Conditions] {
   // Even a short search reads backups through a client.
   const isBackup = seed % 20 === 0;
   const scenario = stream.pick(scenarios.filter(isBackup ? ({ name }) => name === 'provider.backup' : isInGroup));
+  const places = ['client', 'client', 'follower', 'leader'] as const;
+  const place = isBackup || scenario.isLimited === true ? 'client' : stream.pick(places);
   const conditions: Conditions = {
     seed,
-    place: isBackup || scenario.isLimited === true ? 'client' : stream.pick(['client', 'client', 'follower', 'leader']),
+    place,
     hasThreads: stream.chance(0.4),
     delayMs: stream.pick<Conditions['delayMs']>([
       [1, 1],
@@ -67,7 +69,8 @@ function drawn(seed: number): readonly [Scenario, Conditions] {
       [1, 4],
     ]),
     writeMs: stream.pick([0, 0, 2]),
-    sessionTtl: 2_000,
+    // An outage of the leader's process causes an election, which the rival's session must outlast.
+    sessionTtl: place === 'leader' ? 5_000 : 2_000,
     outageMs: stream.pick([2_100, 2_100, 12_000]),
   };
   return [scenario, conditions];

@@ -16,6 +16,10 @@ export const exceptions = {
     page: 'backup.md',
     quote: 'If it is interrupted, its outcome is `unknown`.',
   },
+  refusesTransfer: {
+    page: 'administration.md',
+    quote: 'the leader refuses the transfer',
+  },
   losesStart: {
     page: 'events.md',
     quote:

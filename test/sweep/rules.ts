@@ -55,6 +55,8 @@ function checkCode(world: SweepWorld, made: Made, failure: Failure, interruption
   const isStopped = made.metRival === true && (stoppedWith === 'any code' || stoppedWith.includes(code));
   const isDisconnected = interruption !== undefined && code === 'CONNECTION' && allows(made, 'failsWhenDisconnected');
   if (interruption !== undefined && code === 'EVENTS_LOST' && allows(made, 'losesStart')) return;
+  const breaksLinks = interruption === 'lost answer' || interruption === 'late request';
+  if (breaksLinks && code === 'NOT_READY' && allows(made, 'refusesTransfer')) return;
   // Work passes on the error of a call that it makes, and that call is judged by itself.
   const isPassedOn = world.made.some((inner) => inner.call.began > call.began && inner.call.failure?.code === code);
   const isExplained = interruption !== undefined && codesOf[interruption].includes(code);

@@ -84,6 +84,10 @@ export class LeaderTransfers implements Duty {
     const { status, fitness, options, logger, transferTo } = this.#deps;
     if (this.#resignation !== undefined) return;
     this.#resignation = options.clock.after(askMs, () => this.#stopAsking());
+    // The voters have had no time to answer an earlier poll, so they have not declined. The next leader gets that request again.
+    if (this.#open?.poll.best === undefined && this.#open?.target === undefined) {
+      this.#end({ kind: 'declined', failure: { code: 'CONNECTION', text: 'the leader is stopping: try again' } });
+    }
     this.#stopAsking();
     const target = this.#open?.target;
     // The core may have given this transfer up already.

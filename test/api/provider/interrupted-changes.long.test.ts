@@ -64,3 +64,16 @@ describe('a replacement that the next leader completes', () => {
     expect(await world.until(() => cluster.runtime(lost).status().role === 'follower', 20_000)).toBe(true);
   });
 });
+
+it('a transfer succeeds if the leader begins to stop before the voters have answered it', async () => {
+  const world = await worldOf(['a', 'b', 'c']);
+  const leader = world.leader() ?? '';
+  await world.advance(1_000);
+  world.cluster.linkMs = () => 20;
+  const transfer = world.hosts.node(leader === 'a' ? 'b' : 'a').transferLeader();
+  await world.advance(30);
+
+  world.cluster.stop(leader, 5_000, () => undefined);
+
+  expect(await world.settle(transfer)).not.toBe(leader);
+});

@@ -137,6 +137,8 @@ const transfers: readonly Scenario[] = ['to a named voter', 'to any voter'].map(
           () => world.sleep(world.whileMs).then(() => world.rival.transferLeader(first)),
           () => world.callerProcess.isNode || world.leader() === first,
         ),
+        // The links of an embedded caller break. If it is the leader or the named voter, no successor answers.
+        exceptions: [first, to].includes(world.callerProcess.host) ? ['refusesTransfer'] : [],
         // An election can have the same result.
         claims: () => (world.callerProcess.isNode ? undefined : true),
         wrongResult: (leader) => (to === undefined ? leader === first : leader !== to) && `resolves with ${leader}`,
