@@ -63,14 +63,14 @@ export async function openDatabase(path: string, options: DatabaseOptions): Prom
 const opensMax = 20;
 
 /**
- * Opens an existing database that holds data.
+ * Opens a database that holds data, or is about to.
  *
  * LevelDB begins a new write-ahead log at each open. A job that removes empty files would take it, and later writes would be lost
  * with it. So this writes a record without any effect. If the job was faster, nothing is lost yet, and another open makes a new log.
  */
 export async function openWithData(path: string, options: DatabaseOptions): Promise<Database> {
   for (let opens = 0; opens < opensMax; opens += 1) {
-    const database = await openDatabase(path, { ...options, create: false });
+    const database = await openDatabase(path, options);
     try {
       const batch = database.batch();
       batch.del(unusedKey);

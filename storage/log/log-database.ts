@@ -72,7 +72,7 @@ export class LogDatabase implements StoredLog {
    */
   static async open(place: LogPlace): Promise<LogDatabase> {
     const { tag } = place;
-    const database = await openWithData(place.path, place.options);
+    const database = await openWithData(place.path, { ...place.options, create: false });
     try {
       const hardState = decodeHardState(unwrapRecord(hardStateKey, tag, await must(database, hardStateKey)));
       const bounds = decodeBounds(unwrapRecord(boundsKey, tag, await must(database, boundsKey)));

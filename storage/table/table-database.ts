@@ -3,7 +3,7 @@ import { yieldToEventLoop } from '../callbacks.ts';
 import { corrupt } from '../errors.ts';
 import { headKey, rowKey, rowsBegin, rowsEnd } from '../format/keys.ts';
 import { type DirectoryTag, envelopeCrc, unwrapRecord, wrapRecord } from '../format/record.ts';
-import { type Database, type DatabaseOptions, openDatabase, openWithData, scanTextKeys } from '../leveldb/database.ts';
+import { type Database, type DatabaseOptions, openWithData, scanTextKeys } from '../leveldb/database.ts';
 import type { Checkpoint, Row, RowChange, RowConsumer } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
 import { decodeTableHead, encodeTableHead, type TableHead } from './head-record.ts';
@@ -54,7 +54,7 @@ export class TableDatabase {
 
   /** Creates a table without rows. It is durable when the promise resolves. */
   static async create(place: TablePlace, head: SnapshotHead): Promise<TableDatabase> {
-    const database = await openDatabase(place.path, place.options);
+    const database = await openWithData(place.path, place.options);
     const table = new TableDatabase(place, database, { head, rowCount: 0, rowSum: 0 });
     try {
       await table.checkpoint({ head, rows: [] });

@@ -150,6 +150,15 @@ it('a job that encrypts its file in place keeps one file for each cluster, with 
   });
 });
 
+it('a name that an interrupted job has only reserved does not count as a kept file', async () => {
+  writeFileSync(path, 'encrypted');
+  writeFileSync(join(folder, `locks.before-${b}.jsonl`), '');
+
+  await writeBackupFile(path, backupOf(b));
+
+  expect(files()[`locks.before-${b}-2.jsonl`]).toBe('encrypted');
+});
+
 it('an empty file, as mktemp leaves it, is not kept', async () => {
   writeFileSync(path, '');
 

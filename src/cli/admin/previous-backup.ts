@@ -21,12 +21,12 @@ export interface PreviousFile {
  * Keeps the file at `path` durably under another name, unless it is empty or a backup of `ownClusterId`. It replaces
  * only an earlier backup of the same cluster, so clusters that take turns leave one file each.
  *
- * A job that encrypts its file in place finds an unknown file at each run. Only the first one that a cluster meets can be
- * from before that cluster, so only that one is kept.
+ * A job that encrypts its file in place finds an unknown file at each run. So only the first one that a cluster meets
+ * is kept, which may be from before that cluster.
  */
 export async function keepPrevious(path: string, ownClusterId: string | undefined): Promise<PreviousFile | undefined> {
   const found = await entryAt(path);
-  if (found === undefined || !found.isFile() || found.size === 0n) return undefined;
+  if (found === undefined || !hasContent(found)) return undefined;
   const clusterId = await clusterIdOfFile(path);
   if (clusterId === ownClusterId) return undefined;
 
@@ -40,7 +40,7 @@ export async function keepPrevious(path: string, ownClusterId: string | undefine
       await syncDirectory(dirname(path));
       return { file: await replaceEarlier(file, taken), clusterId };
     }
-    if (clusterId === null && (await entryAt(file))?.isFile() === true) return undefined;
+    if (clusterId === null && hasContent(await entryAt(file))) return undefined;
     taken.push(file);
   }
 }
@@ -99,6 +99,9 @@ async function headIfComplete(path: string): Promise<BackupHead | undefined> {
   if ((await entryAt(path))?.isFile() !== true) return undefined;
   return (await readBackup(linesOfFile(path)).catch(() => undefined))?.head;
 }
+
+/** An empty file may be a name that an interrupted run has reserved. */
+const hasContent = (entry: BigIntStats | undefined): boolean => entry?.isFile() === true && entry.size > 0n;
 
 /** Does not follow a link. */
 const entryAt = (path: string): Promise<BigIntStats | undefined> =>

@@ -27,7 +27,7 @@ const explanations: Readonly<Record<ExplainedLimit, (bound: string, max: number)
     'run "holdfast level --raise", or give long waits a client of their own',
   locks: (bound) =>
     `${bound} in the cluster, and too many are in use. Find those that pile up with "holdfast locks" and ` +
-    '"holdfast sessions", and release them',
+    '"holdfast sessions", and release them. A semaphore whose limit was changed counts even while it is free',
   'sticky holds': (bound) =>
     `${bound} in the cluster, and they outlive their processes. Find forgotten ones with "holdfast locks", and end them ` +
     'with "holdfast release NAME --force"',

@@ -1,7 +1,7 @@
 // The program of the worker thread that `readRowsInThread` starts.
 import { parentPort, workerData } from 'node:worker_threads';
 import { encodeChunk } from '../../format/chunk.ts';
-import { openDatabase } from '../../leveldb/database.ts';
+import { openWithData } from '../../leveldb/database.ts';
 import { toStorageError } from '../../translate-error.ts';
 import { type RowTally, readVerifiedRows } from '../verified-rows.ts';
 import type { RowThreadMessage, RowThreadTask } from './read-rows.ts';
@@ -13,7 +13,7 @@ if (typeof tag !== 'number') throw new Error('the task of the thread has no dire
 const post = (message: RowThreadMessage): void => parentPort?.postMessage(message);
 
 async function read(): Promise<RowTally> {
-  const database = await openDatabase(path, options);
+  const database = await openWithData(path, options);
   try {
     return await readVerifiedRows(database, tag, (rows) => post({ kind: 'rows', chunk: encodeChunk(rows) }));
   } finally {

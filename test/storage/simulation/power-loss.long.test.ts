@@ -6,7 +6,7 @@ import { storeLoader } from './store-code.ts';
 
 describe('the store on a simulated file system', { timeout: 120_000 }, () => {
   it('keeps its promises and stays healthy after kills and power losses, in seeds that reach every feature', async () => {
-    expect((await runSeeds(1, 27, 'pool')).missed).toEqual([]);
+    expect((await runSeeds(1, 29, 'pool')).missed).toEqual([]);
   });
 
   it.for(['threads', 'threads without syncs'] as const)('does so with %s, while segments change', async (writer) => {
