@@ -191,7 +191,8 @@ export function addBackup(root: Command): void {
 
 const backupHelp = `
 Sessions and their locks are not in it: they end with the cluster.
-If the file is a backup of another cluster, it is kept beside the new one, with that cluster's id in its name.`;
+If the file is a backup of another cluster, it is kept beside the new one, with that cluster's id
+in its name.`;
 
 export function addRestore(root: Command): void {
   const restore = root

@@ -129,15 +129,20 @@ export const someLocks: readonly string[] = [
 export async function keepBusy(world: SweepWorld): Promise<void> {
   if (world.traits.isLimited === true) for (const nodeId of world.nodeIds) slowDownLists(world, nodeId);
   const steal = () => world.rival.stealLock('a/busy', byRival);
-  let last = steal();
-  await last;
+  const steals = [steal()];
+  await steals[0];
   world.beside(async () => {
     for (let count = 0; count < 6; count += 1) {
-      last = steal();
-      last.catch(() => undefined);
+      steals.push(steal());
+      steals.at(-1)?.catch(() => undefined);
       await world.sleep(world.conditions.delayMs[1]);
     }
-    await world.keep(last);
+    // When a client moves, a request through its new node can overtake earlier ones through the previous node.
+    const handles = (await Promise.allSettled(steals)).flatMap((each) =>
+      each.status === 'fulfilled' ? [each.value] : [],
+    );
+    await steals.at(-1);
+    await world.keep(Promise.resolve(handles.sort((a, b) => a.fencingToken - b.fencingToken).at(-1) ?? null));
   });
 }
 
