@@ -158,7 +158,7 @@ const scripts: readonly SampleScript[] = [
       await recorder.write({ entries: entriesAfter(recorder.last, 1, { bytes: 25_151 }) });
       await recorder.write({ entries: entriesAfter(recorder.last, 1, { bytes: 70_000 }) });
       // The same for the log of the table.
-      await recorder.checkpoint(recorder.at(1), { a: 'x'.repeat(32_543) });
+      await recorder.checkpoint(recorder.at(1), { a: 'x'.repeat(32_521) });
       await recorder.checkpoint(recorder.at(2), { b: '2' });
       return context;
     },
