@@ -33,7 +33,7 @@ event occurred, judge those counts if enough seeds ran, and exit with 1 after an
 
 --minutes    the time for all targets together (search: 10)
 --seeds      runs this many seeds of each target, however long that takes
---fixed      runs the simulators' fixed seeds, as .ci/run does
+--fixed      runs the simulators' fixed seeds, as .ci/run does; those of the sweep only if it is named
 --jobs       number of processes at the same time (default: one for each CPU core)
 --only       only these targets, separated by commas: ${names.join(' ')}
 --from       first seed (search: a random one)
@@ -98,7 +98,8 @@ export function readArguments(): Arguments {
   if (layerName !== 'core' && values.mutant !== undefined) refuse('--mutant needs --layer core');
   if (layerName !== 'sweep' && values.moment !== undefined) refuse('--moment needs --layer sweep');
   const layer = layers.find(({ name }) => name === layerName);
-  const wanted = (layerName ?? values.only)?.split(',').map((name) => choiceOf('only', name, names)) ?? names;
+  const usual = isFixed ? names.filter((name) => name !== 'sweep') : names;
+  const wanted = (layerName ?? values.only)?.split(',').map((name) => choiceOf('only', name, names)) ?? usual;
   const chosen = targets.filter(({ name, runFixed }) => wanted.includes(name) && (!isFixed || runFixed !== undefined));
   if (chosen.length === 0) refuse(`Vitest runs the fixed seeds of ${wanted.join(', ')}`);
   const [seed, minutes] = [numberOf('seed', 0), numberOf('minutes', 0.001, 10_000)];

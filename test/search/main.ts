@@ -52,11 +52,11 @@ async function search(): Promise<void> {
   }
 }
 
-/** Each simulator has one process, because a second one would compile the same code again. */
+/** Each of several simulators has one process, because a second one would compile the same code again. */
 async function runFixedSeeds(): Promise<void> {
   const work = async (): Promise<void> => {
     for (let target = nextTarget(); target !== undefined; target = nextTarget()) {
-      await runTarget(target, { jobs: 1, signal: interruption.signal });
+      await runTarget(target, { jobs: chosen.length === 1 ? jobs : 1, signal: interruption.signal });
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
