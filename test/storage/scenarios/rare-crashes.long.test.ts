@@ -7,7 +7,7 @@ import { Simulation } from '../simulation/simulation.ts';
 import { storeLoader } from '../simulation/store-code.ts';
 
 const seeds = [
-  ['pool', 24],
+  ['pool', 48],
   ['threads', 3],
   ['threads without syncs', 3],
 ] as const;
