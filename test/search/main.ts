@@ -1,4 +1,5 @@
 import { addAbortListener, setMaxListeners } from 'node:events';
+import { unmountBelow } from '../chaos/power/disk-image.ts';
 import type { Layer } from '../sim/layer.ts';
 import { copiesRoot } from '../storage/consistency/image.ts';
 import { temporaryDirectory } from '../support/directory.ts';
@@ -63,8 +64,9 @@ async function runFixedSeeds(): Promise<void> {
 }
 
 async function run(): Promise<number> {
-  // Workers are killed when their time ends, and so cannot remove their files.
+  // Workers are killed when their time ends, and so cannot remove their files or unmount their disks.
   using directory = temporaryDirectory({ parent: copiesRoot });
+  using _disks = { [Symbol.dispose]: () => unmountBelow(directory.path) };
   process.env['TMPDIR'] = directory.path;
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
   const interrupt = (): void => interruption.abort();

@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
-import { DiskImage, unmountAbandoned } from './disk-image.ts';
+import { DiskImage, unmountAbandoned, unmountBelow } from './disk-image.ts';
 import { missingForPowerLoss } from './missing.ts';
 
 const chaos = fileURLToPath(new URL('../../../.programs/test/chaos/main.js', import.meta.url));
@@ -70,5 +70,15 @@ describe.skipIf(missing !== undefined)('a disk image', () => {
 
     expect(mounts()).toEqual([]);
     await until('no loop device', () => devices().length === 0);
+  });
+
+  it('is unmounted with the folder above it, also while the process that mounted it exists', async () => {
+    const disk = await DiskImage.create(folder, 'a');
+    onTestFinished(() => disk.close());
+
+    unmountBelow(folder.slice(0, -1));
+    expect(mounts()).toHaveLength(1);
+    unmountBelow(folder);
+    expect(mounts()).toEqual([]);
   });
 });

@@ -119,6 +119,12 @@ export function unmountAbandoned(): void {
   }
 }
 
+/** Unmounts the disks below a folder, which could not be removed otherwise. */
+export function unmountBelow(folder: string): void {
+  if (process.platform !== 'linux') return;
+  for (const path of mountPoints().keys()) if (path.startsWith(`${folder}/`)) unmount(path);
+}
+
 /** Lazy, because a process that was just killed may still have files open. */
 function unmount(path: string): void {
   if (!mountPoints().has(path)) return;
