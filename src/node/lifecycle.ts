@@ -1,10 +1,10 @@
 import type { Restored } from '../../raft/index.ts';
 import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
-import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
+import { type Founders, firstLevel, knownLevels, type Started } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
 import { Table } from '../table/index.ts';
-import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
+import { type LoggedBootstrap, scanLog } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { lostClusterTtls, thresholdsFor } from './health/thresholds.ts';
 import { NewerRows } from './levels/newer-rows.ts';
@@ -30,6 +30,8 @@ type Done = (outcome: StartOutcome) => void;
 interface Origin extends Pick<MemberParts, 'logged'> {
   /** This process has formed its cluster together with the other first members. */
   readonly isFounder: boolean;
+  /** The starts of nodes that only the stored log has. */
+  readonly starts: readonly Started[];
 }
 
 /** The parts that keep the open requests of this node's sessions. */
@@ -270,8 +272,9 @@ export class NodeLifecycle {
     const table = stored.finish();
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
     if (!table.ok) return this.#quarantine(table.error.message, members);
-    const logged = table.value.founders === undefined ? findBootstrap(restored) : undefined;
-    this.#join(restored, table.value, { isFounder: false, logged });
+    const { bootstrap, starts } = scanLog(restored);
+    const logged = table.value.founders === undefined ? bootstrap : undefined;
+    this.#join(restored, table.value, { isFounder: false, logged, starts });
   }
 
   #form(genesis: Genesis): void {
@@ -284,11 +287,12 @@ export class NodeLifecycle {
       members.formed(outcome.value.identity);
       this.#options.logger.info({ clusterId: genesis.clusterId }, 'this node is a member of a cluster now');
       const isFounder = genesis.configuration.voters.length > 0;
-      this.#join(outcome.value.restored, new Table(this.#options.limits.table), { isFounder, logged: undefined });
+      const origin: Origin = { isFounder, logged: undefined, starts: [] };
+      this.#join(outcome.value.restored, new Table(this.#options.limits.table), origin);
     });
   }
 
-  #join(restored: Restored, table: Table, { isFounder, logged }: Origin): void {
+  #join(restored: Restored, table: Table, { isFounder, logged, starts }: Origin): void {
     if (this.#state.kind !== 'opened' && this.#state.kind !== 'forming') return;
     const { members, links } = this.#state;
     const replica = new Replica(
@@ -312,7 +316,7 @@ export class NodeLifecycle {
     invariant(this.failure === undefined, 'a node that has ended does not become a member');
     const membership: MemberParts = { replica, logged, hasBegun: false };
     this.#state = { kind: 'member', members, links, membership };
-    members.logged(findStarts(restored));
+    members.logged(starts);
     this.#joined(replica);
     const { nodeId: node, incarnation, run } = members.identity;
     this.#options.observer?.began(replica.status, restored, run);

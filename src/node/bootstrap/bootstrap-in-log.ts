@@ -9,22 +9,25 @@ export interface LoggedBootstrap {
   readonly isUsed: boolean;
 }
 
-export function findBootstrap(restored: Restored): LoggedBootstrap {
-  let isUsed = false;
-  for (const entry of entriesAfterCheckpoint(restored)) {
-    for (const command of commandsIn(entry)) {
-      if (command.kind === 'founders') return { founders: command, isUsed: true };
-      isUsed ||= command.kind === 'open';
-    }
-  }
-  return { founders: undefined, isUsed };
+/** What a node must know of its stored log before that is applied. */
+export interface LogFindings {
+  readonly bootstrap: LoggedBootstrap;
+  /** The starts of nodes that the log has and the stored lock table does not, in the order of the log. */
+  readonly starts: readonly Started[];
 }
 
-/** The starts of nodes that the stored log has and the stored lock table does not, in the order of the log. */
-export function findStarts(restored: Restored): readonly Started[] {
-  return entriesAfterCheckpoint(restored).flatMap((entry) =>
-    commandsIn(entry).filter((command) => command.kind === 'started'),
-  );
+export function scanLog(restored: Restored): LogFindings {
+  let founders: RecordedFounders | undefined;
+  let hasSessions = false;
+  const starts: Started[] = [];
+  for (const entry of entriesAfterCheckpoint(restored)) {
+    for (const command of commandsIn(entry)) {
+      if (command.kind === 'founders') founders ??= command;
+      else if (command.kind === 'open') hasSessions = true;
+      else if (command.kind === 'started') starts.push(command);
+    }
+  }
+  return { bootstrap: { founders, isUsed: hasSessions || founders !== undefined }, starts };
 }
 
 /** The table has the effects of the earlier ones, which can have a million commands. */

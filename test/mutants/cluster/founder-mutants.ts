@@ -142,9 +142,9 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'beginning-forgotten',
     guard: 'a restarted node knows without a leader when its cluster began',
-    in: 'findBootstrap',
-    find: '{ founders: command, isUsed: true }',
-    plant: '{ founders: undefined, isUsed }',
+    in: 'scanLog',
+    find: '{ founders, isUsed: hasSessions || founders !== undefined }',
+    plant: '{ founders: undefined, isUsed: hasSessions }',
     killer: two,
   },
   {
