@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -100,4 +100,20 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
 
     expect(await outputOf('onabort.mjs', directory.path)).toBe('last last\n');
   });
+});
+
+it('the command keeps its compiled code among the caches of its user, and its program does not inherit that', async () => {
+  using directory = temporaryDirectory();
+  await using node = await Holdfast.open({ dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
+  const args = [cli, 'lock', 'job', '--endpoints', node.status().members[0]?.address ?? '', '--', 'env'];
+  const run = (XDG_CACHE_HOME: string) =>
+    promisify(execFile)(programOf(newestLts), args, { env: { PATH: process.env['PATH'], XDG_CACHE_HOME } });
+
+  const { stdout } = await run(directory.path);
+  expect(stdout).toContain('HOLDFAST_');
+  expect(stdout).not.toContain('COMPILE_CACHE');
+  expect(readdirSync(join(directory.path, 'holdfast'), { recursive: true }).length).toBeGreaterThan(50);
+
+  expect((await run(join(directory.path, 'missing'))).stderr).toBe('');
+  expect(existsSync(join(directory.path, 'missing'))).toBe(false);
 });
