@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
-import { privateZod, traceableFiles } from './.ci/bundle-plugins.mjs';
+import { lazyBuiltins, privateZod, traceableFiles } from './.ci/bundle-plugins.mjs';
 import { packOnlyPublicDeclarations } from './.ci/declarations.mjs';
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
@@ -22,8 +22,8 @@ const entries = [
 ];
 
 /**
- * What every program loads that imports the package, in one file, because each file takes time. The other groups come
- * first, so programs that need only those stay small.
+ * What every program loads that imports the package, in few files, because each file takes time. The thread of a node or
+ * client needs `core`, but not `library`. The small groups come first, so programs that need only those stay small.
  */
 const groups = [
   { name: 'errors', test: /(src|storage)\/errors\.ts|src\/(error-identity|platform\/ignored-input)\.ts/, priority: 1 },
@@ -32,19 +32,20 @@ const groups = [
   { name: 'basics', test: /src\/platform\/(address|own-package|thrown)\.ts/, priority: 1 },
   { name: 'files', test: /src\/platform\/files\//, priority: 1 },
   {
-    name: 'library',
+    name: 'core',
     test: new RegExp(
       [
         'node_modules/zod/',
-        'src/(access|commands|gateway|platform|session)/',
+        'src/(access|commands|gateway|platform)/',
+        'src/session/session-liveness.ts',
         'src/metrics/(?!index|prometheus|opentelemetry)',
-        'src/api/',
         'src/host/(contract/|modes/|auto-join/joining-settings)',
         'src/settings.ts',
         'src/transport/(tls/(?!security)|errors)',
       ].join('|'),
     ),
   },
+  { name: 'library', test: /src\/(api|session)\// },
   // The parts of the store that run without a node: beside the thread of a node, and in the thread that reads the table.
   { name: 'database', test: /storage\/(directory\/wait-for-lock|format\/chunk|table\/verified-rows)\.ts/ },
 ];
@@ -81,6 +82,7 @@ const modules = {
   input: inputOf(entries),
   plugins: [
     privateZod,
+    lazyBuiltins,
     traceableFiles,
     { name: 'clean', buildStart: () => ['dist/chunks', 'dist/unbundled/sources'].forEach(remove) },
     { name: 'declarations', closeBundle: packOnlyPublicDeclarations },

@@ -1,4 +1,4 @@
-// Plugins for both bundles of the package.
+// Plugins for the bundles of the package.
 import { posix } from 'node:path';
 
 /**
@@ -32,6 +32,25 @@ export const traceableFiles = {
       const paths = [...files].map((file) => `__dirname + "/${posix.relative(folder, `/${file}`)}"`);
       const hint = `\nfunction filesForTracers() { return [${paths.join(', ')}]; }\n`;
       chunk.code = chunk.code.replace(/(?=\/\/# sourceMappingURL=)|$/, hint);
+    }
+  },
+};
+
+/**
+ * An `import` of a module of Node.js reads all its properties, and so loads what they would load on first use: for
+ * `node:http`, that is all of `fetch`. This takes only the named ones from the two modules where that costs most.
+ */
+export const lazyBuiltins = {
+  name: 'lazy-builtins',
+  generateBundle(_, bundle) {
+    for (const chunk of Object.values(bundle).filter(({ type }) => type === 'chunk')) {
+      // Each import stays one line, so the source map stays valid.
+      chunk.code = chunk.code.replace(/^import (\{.+\}) from "node:(http|util)";$/gm, (_line, names, name) => {
+        const [id, loader] = [`"node:${name}"`, `${name}Loader$`];
+        // Node.js 22.2 lacks `getBuiltinModule`.
+        const builtin = `process.getBuiltinModule?.(${id}) ?? ${loader}.createRequire(process.execPath)(${id})`;
+        return `import ${loader} from "node:module"; const ${names.replaceAll(' as ', ': ')} = ${builtin};`;
+      });
     }
   },
 };
