@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { ThreadFiles } from '../storage/index.ts';
 import { AccessControl, type AccessRules } from './access/index.ts';
 import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './commands/index.ts';
 import { outOfRange, wrongType } from './errors.ts';
@@ -85,6 +86,8 @@ export interface Application {
   readonly loop: { readonly blockedMs: number; readonly delays: Histogram };
   /** One attempt to lock a data directory. The application owns the lock, so that it outlives the thread. */
   readonly lockDirectory: (dataDir: string) => Promise<{ close(): Promise<void> }>;
+  /** File threads that were started in advance, if there are any. The caller owns them. */
+  readonly takeFiles: () => ThreadFiles | undefined;
   /** Reports the move of a new log out of LevelDB, before which the node needs the thread pool. */
   readonly onLogMove: (phase: 'expected' | 'begun' | 'over') => void;
 }

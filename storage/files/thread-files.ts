@@ -33,7 +33,7 @@ export class ThreadFiles implements Files {
    * `lost` is called if a thread ends before `close`. Returns undefined where threads would not help: under the
    * permission model outside Linux, where `O_DSYNC` cannot replace a sync.
    */
-  static start(lost: (error: Error) => void): ThreadFiles | undefined {
+  static start(lost: (error: Error) => void = endThread): ThreadFiles | undefined {
     if (process.permission !== undefined && process.platform !== 'linux') return undefined;
     return new ThreadFiles(() => new FileThread(lost));
   }
@@ -85,6 +85,14 @@ export class ThreadFiles implements Files {
   async close(): Promise<void> {
     await Promise.all([this.#forSegments.close(), this.#forOthers.close()]);
   }
+}
+
+/**
+ * Nothing catches this, so the thread of the node ends with its file thread, and the application reports the failure. The
+ * store would notice only at its next write, and an idle node would look healthy until then.
+ */
+function endThread(error: Error): never {
+  throw error;
 }
 
 class ThreadFile implements OpenFile {

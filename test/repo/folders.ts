@@ -90,7 +90,7 @@ export const folders: readonly Folder[] = [
   folder('server', { values: 'commands platform gateway protocol access', types: 'transport' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform access transport node options.ts',
-    types: 'metrics',
+    types: 'metrics storage',
     packages: ['zod'],
   }),
   folder('host/contract', { types: 'platform gateway metrics client' }),

@@ -208,7 +208,7 @@ export class NodeHost implements Host {
     let host: NodeHost;
     let files: ThreadFiles | undefined;
     try {
-      if (settings.application !== undefined) files = ThreadFiles.start(endThread);
+      if (settings.application !== undefined) files = settings.application.takeFiles() ?? ThreadFiles.start();
       const bound = await withPort(settings.listen);
       const trace = journal === undefined ? undefined : openTrace(journal, logger);
       host = new NodeHost(settings, { lock, files, listen: bound, journal: trace }, owner);
@@ -424,14 +424,6 @@ export function leaderlessness(
   const text = withOutage(`node ${nodeId} is ${withArticle(role)} and knows no leader`, peers?.());
   if (runtime.isAlone) return { code: 'NOT_READY', kind: 'unreachable', text: `${text}; it hears from no other node` };
   return { code: 'NOT_READY', kind: 'leaderless', text };
-}
-
-/**
- * Nothing catches this, so the thread of the node ends with its file thread, and the application reports the failure. The
- * store would notice only at its next write, and an idle node would look healthy until then.
- */
-function endThread(error: Error): never {
-  throw error;
 }
 
 function memoryCheck({ logger, application }: NodeSettings, clock: Clock): (() => void) | undefined {

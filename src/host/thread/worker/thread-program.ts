@@ -12,6 +12,7 @@ import { portOf } from '../link/port.ts';
 import { RemoteCalls } from '../link/remote-calls.ts';
 import { LogMove } from './log-move.ts';
 import { Reports } from './reports.ts';
+import { SpareFiles } from './spare-files.ts';
 import { prepareEnd } from './thread-end.ts';
 
 /** How long `/metrics` waits for the application, in milliseconds. After that the page has only the metrics of the node. */
@@ -66,14 +67,18 @@ export class ThreadProgram {
       ...(discover === undefined ? {} : { discover: discover === true ? () => this.#calls.ask('discover') : discover }),
     };
     const startedAt = clock.now();
+    const files = new SpareFiles();
     const application: Application = {
       blockMsMax,
       loop: this.#relay.application,
       lockDirectory: (dataDir) => this.#lock(dataDir),
+      takeFiles: () => files.take(),
       onLogMove: this.#logMove.onPhase,
     };
     const plan = modes[mode]({ ...options, ...own }, application);
-    const host = await plan.open(this.#listener());
+    // In the other modes, a process may never run a node.
+    if (mode === 'embedded') await files.prepare();
+    const host = await plan.open(this.#listener()).finally(() => files.take()?.close());
     this.#host = host;
     this.#relay.serve(host);
     // A host reports only changes, and the role of an embedded node never changes.
