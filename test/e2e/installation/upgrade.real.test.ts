@@ -77,7 +77,7 @@ it.for(releases.slice(releases.indexOf('0.4.0')))(
     };
     const [takeRelease = '', upgrade = '', rollBack = '', raise = ''] = blocksAt(page, '### Upgrading Holdfast');
     const [writeSettings = ''] = blocksAt(page, '## On three machines');
-    const extraSteps = blocksAt(document('docs/upgrades.md'), '### From 0.4.0 on three machines');
+    const extraSteps = blocksAt(document('docs/earlier-releases.md'), '## From 0.4.0 on three machines');
     const preparation = release === '0.4.0' ? [takeRelease, writeSettings, ...extraSteps] : [takeRelease];
     for (const block of preparation) await shop.type(block);
 
