@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 
 const writableByOthers = 0o022;
+const openToOthers = 0o077;
 const sticky = 0o1000;
 
 /**
@@ -31,15 +32,16 @@ export function useCompileCache(): void {
 export function privateFolderIn(caches: string, user: number | undefined = process.geteuid?.()): string | undefined {
   const parent = realpathSync(caches);
   // With `sudo`, the home can be that of another user.
-  if (!isPrivate(parent, user) || !hasSafeAncestors(parent, user)) return undefined;
+  if (!isOwnFolder(parent, user, writableByOthers) || !hasSafeAncestors(parent, user)) return undefined;
   const folder = join(parent, 'holdfast');
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  return isPrivate(folder, user) ? folder : undefined;
+  // The folders that Node.js makes in it can be writable by others, depending on the umask.
+  return isOwnFolder(folder, user, openToOthers) ? folder : undefined;
 }
 
-function isPrivate(folder: string, user: number | undefined): boolean {
+function isOwnFolder(folder: string, user: number | undefined, forbiddenModes: number): boolean {
   const stats = lstatSync(folder);
-  return stats.isDirectory() && stats.uid === user && (stats.mode & writableByOthers) === 0;
+  return stats.isDirectory() && stats.uid === user && (stats.mode & forbiddenModes) === 0;
 }
 
 /** In a sticky folder such as `/tmp`, everybody can add entries, but not replace those of others. */

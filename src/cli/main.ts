@@ -4,4 +4,5 @@
 import { useCompileCache } from './compile-cache.ts';
 
 useCompileCache();
-await import('./process.ts');
+const { runProcess } = await import('./process.ts');
+await runProcess();

@@ -1,5 +1,3 @@
-/** The process of the command `holdfast`, from its first output to its exit. */
-
 import { setTimeout as pause } from 'node:timers/promises';
 import { runProgram } from './index.ts';
 import { endBackgroundOutput, writeErrorsInBackground } from './output/background-output.ts';
@@ -13,18 +11,21 @@ const lastWordsMs = 1_000;
 /** Time limit for the last lines of a node's log. Its supervisor waits for the exit. */
 const lastLinesMs = 2_000;
 
-superviseOutput();
-if (process.argv[2] === 'serve') writeErrorsInBackground();
-process.on('uncaughtException', fail);
-const exitCode = await runProgram();
-await outputFlushed();
-const lost = outputFailure();
-if (lost !== undefined) {
-  printError(`standard output cannot be written: ${lost.message}`);
+/** Runs the command, and ends the process. */
+export async function runProcess(): Promise<void> {
+  superviseOutput();
+  if (process.argv[2] === 'serve') writeErrorsInBackground();
+  process.on('uncaughtException', fail);
+  const exitCode = await runProgram();
   await outputFlushed();
+  const lost = outputFailure();
+  if (lost !== undefined) {
+    printError(`standard output cannot be written: ${lost.message}`);
+    await outputFlushed();
+  }
+  await endBackgroundOutput(lastLinesMs);
+  endProcess(lost === undefined || exitCode !== 0 ? exitCode : exitCodes.output);
 }
-await endBackgroundOutput(lastLinesMs);
-endProcess(lost === undefined || exitCode !== 0 ? exitCode : exitCodes.output);
 
 function fail(error: Error): void {
   printError(error.stack ?? error.message);

@@ -36,6 +36,12 @@ describe.skipIf(process.platform === 'win32')('the folder of the compile cache',
     expect(privateFolderIn(caches)).toBe(folder);
   });
 
+  it('is refused if others can enter it', () => {
+    mkdirSync(folder);
+    chmodSync(folder, 0o755);
+    expect(privateFolderIn(caches)).toBeUndefined();
+  });
+
   it('is refused if it is a link, whose target could be replaced', () => {
     symlinkSync(home, folder);
     expect(privateFolderIn(caches)).toBeUndefined();
