@@ -83,11 +83,21 @@ export function modeOf(options: { readonly join?: unknown; readonly shared?: unk
 
 /** For a failed `import()` of the modules of a node. The usual cause is the native module of LevelDB. */
 export const notLoaded = (cause: unknown): never => {
-  const { code, permission, resource } = Object(cause);
-  const isDenied = code === 'ERR_ACCESS_DENIED' && permission === 'FileSystemRead';
-  const remedy = isDenied ? `: under the permission model of Node.js, add --allow-fs-read=${resource}` : '';
-  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}${remedy}`, { cause });
+  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}${remedyFor(cause)}`, { cause });
 };
+
+/** Continues the message of `cause`. */
+function remedyFor(cause: unknown): string {
+  const { code, permission, resource } = Object(cause);
+  if (code === 'ERR_ACCESS_DENIED' && permission === 'FileSystemRead') {
+    return `: under the permission model of Node.js, add --allow-fs-read=${resource}`;
+  }
+  // This error of node-gyp-build has no code, and its message ends with a line break.
+  if (messageOf(cause).startsWith('No native build was found')) {
+    return 'If you use a bundler, mark the package holdfast as external, and install it beside the bundle';
+  }
+  return '';
+}
 
 function planOfNode(
   settings: NodeSettings,
