@@ -176,7 +176,7 @@ async function removeStaleTables(layout: Layout, current: number): Promise<void>
  * already used: then the identity is older than the data.
  */
 export async function removePartialBootstrap(layout: Layout): Promise<void> {
-  const outdated = 'the identity is that of a blank node, the log beside it is not';
+  const outdated = 'the identity is that of a blank node, but the log beside it has been used';
   // Only a member creates segments.
   if (await exists(layout.segments)) throw corrupt(outdated);
   const tables = (await tableNumbers(layout)).map((number) => layout.table(number));

@@ -69,7 +69,7 @@ const diagnoses: readonly Diagnosis[] = [
       has('EMFILE', 'ENFILE')(symptoms) || ends('too many open files', 'no file descriptors available')(symptoms),
     code: 'BACKEND',
     finding: 'could not be opened, because this process or machine has too many open files',
-    advice: 'raise the limit ("ulimit -n"), or look for what leaves files open',
+    advice: 'raise the limit ("ulimit -n"), or look for a file descriptor leak',
   },
   {
     fits: lacksSpace,
@@ -89,7 +89,7 @@ const diagnoses: readonly Diagnosis[] = [
       has('EROFS')(symptoms) || ends('read-only file system', 'the media is write protected')(symptoms),
     code: 'DATA_DIR_NOT_WRITABLE',
     finding: 'is on a read-only file system',
-    advice: 'mount it writable; if it was, look for errors of the disk',
+    advice: 'mount it writable; if it already was, check for disk errors',
   },
   // On Windows, every failure to open the lock file is a failure to lock, so the causes above come first.
   {
@@ -108,12 +108,12 @@ const diagnoses: readonly Diagnosis[] = [
     fits: (symptoms) => has('EACCES', 'EPERM')(symptoms) || ends('permission denied', 'access is denied')(symptoms),
     code: 'DATA_DIR_NOT_WRITABLE',
     finding: 'cannot be written to by this user',
-    advice: 'give it to the user that the node runs as',
+    advice: 'change its owner to the user that the node runs as',
   },
   {
     fits: has('ENOTDIR', 'EEXIST'),
     code: 'DATA_DIR_UNSAFE',
-    finding: 'is not a directory, or lies below a file',
+    finding: 'is not a directory, or has a file in its path',
     advice: 'check the path',
   },
 ];
@@ -138,7 +138,7 @@ export function toStorageError(error: unknown, path: string): StorageError {
   if (error instanceof StorageError) return error;
   const { codes, text } = symptomsOf(error);
   if (codes.includes('LEVEL_CORRUPTION') || handleOutsideFile.test(text)) {
-    return corrupt(`LevelDB finds ${path} damaged (${text})`, error);
+    return corrupt(`LevelDB reports ${path} as damaged (${text})`, error);
   }
   const denial = causesOf(error).find((cause) => codeOf(cause) === 'ERR_ACCESS_DENIED');
   if (denial !== undefined) {

@@ -46,7 +46,10 @@ async function wasWiped({ root, quarantine }: Layout): Promise<StorageError | un
   const newest = Math.max(0, ...names.map((name) => Number(/^reset-(\d+)$/.exec(name)?.[1] ?? 0)));
   if (newest === 0) return undefined;
   const kept = join(quarantine, `reset-${newest}`);
-  return new StorageError('DATA_DIR_UNSAFE', `${root} holds no data of a node since it was wiped: use ${kept} instead`);
+  return new StorageError(
+    'DATA_DIR_UNSAFE',
+    `${root} holds no data of a node, because it was wiped: use ${kept} instead`,
+  );
 }
 
 /** Locking the directory writes to it. Undefined if that is impossible, and no node is known to use it. */
@@ -72,7 +75,7 @@ async function copyUnchanged(directory: StoppedDirectory, to: string): Promise<v
   // A file that has disappeared fails the copy, but the change is the cause.
   await copying.catch(() => undefined);
   if (JSON.stringify(await dataOf(directory)) !== JSON.stringify(before)) {
-    throw new StorageError('DATA_DIR_IN_USE', `${layout.root} has changed while it was read: stop its node`);
+    throw new StorageError('DATA_DIR_IN_USE', `${layout.root} changed while it was being read: stop its node`);
   }
   await copying;
 }

@@ -29,7 +29,7 @@ export async function readIdentity(
     // A single node that was opened without an id is called "node".
     const growth =
       identity.nodeId === 'node'
-        ? '. If this is a single node that grows, keep the node id node: see "From one node to three" in docs/administration.md'
+        ? '. If you are growing a single node into a cluster, keep "node" as its id: see "From one node to three" in docs/administration.md'
         : '';
     const remedy = `check the path and the volume of the data directory, then the node id. Keep the data${growth}`;
     const message = `${layout.root} belongs to node ${identity.nodeId}, not to ${nodeId}: ${remedy}`;
@@ -42,7 +42,7 @@ export async function readIdentity(
 }
 
 const newer = (found: string): StorageError =>
-  new StorageError('NEWER_FORMAT', `${found}: the data is left as it is, start the version that wrote it`);
+  new StorageError('NEWER_FORMAT', `${found}: the data is left as it is; start the version that wrote it`);
 
 /** The identity is durable when the promise resolves. */
 export async function writeIdentity(layout: Layout, identity: Identity): Promise<void> {
@@ -77,7 +77,7 @@ function parseIdentity(path: string, text: string): Identity {
   const { format, clusterId, nodeId, incarnation, run, check, level, log } = fields;
   if (format === segmentFormat) {
     const origin = 'it was written by an unreleased build that kept the log in segment files';
-    const way = 'go on with that build, or replace this member with an empty directory';
+    const way = 'keep using that build, or replace this member with an empty directory';
     throw new StorageError(
       'NEWER_FORMAT',
       `${path} has format ${format}: ${origin}, which this version cannot read: ${way}`,

@@ -124,7 +124,7 @@ export function encodeBounds(bounds: StoredBounds, body: Buffer = Buffer.allocUn
 }
 
 export function decodeBounds(body: Buffer): StoredBounds {
-  if (body.length !== boundsBytes) throw corrupt('the bounds of the log have another length');
+  if (body.length !== boundsBytes) throw corrupt('the bounds of the log have the wrong length');
   const bounds = { base: readPosition(body, 0), last: readPosition(body, positionBytes) };
   if (bounds.last.index < bounds.base.index) throw corrupt('the log ends before it begins');
   return { ...bounds, table: body.readUInt32BE(2 * positionBytes) };

@@ -77,7 +77,7 @@ interface LogPlace {
 
 async function contentsOf(path: string): Promise<LogContents> {
   const file = await stat(path);
-  if (!file.isFile()) throw corrupt(`${path} is no file`);
+  if (!file.isFile()) throw corrupt(`${path} is not a file`);
   return readLog(await readFile(path));
 }
 
@@ -91,7 +91,7 @@ function sequenceAfter(records: readonly LogRecord[], place: LogPlace): number |
     const fits = expected === undefined ? sequence <= place.lastSequence + 1 : sequence === expected;
     if (!fits) {
       const gap = `batch ${sequence} after ${(expected ?? place.lastSequence + 1) - 1}`;
-      throw corrupt(`${place.path} misses writes before byte ${offset}: ${gap}`);
+      throw corrupt(`${place.path} is missing writes before byte ${offset}: ${gap}`);
     }
     expected = sequence + count;
   }

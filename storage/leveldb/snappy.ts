@@ -48,6 +48,6 @@ const littleEndian = (bytes: Buffer): number => bytes.readUIntLE(0, bytes.length
 
 /** Copies byte by byte, because source and target may overlap. Snappy encodes repetitions in this way. */
 function repeat(output: Buffer, filled: number, { length, distance }: Copy): void {
-  if (distance === 0 || distance > filled) throw corrupt('a packed block that refers to what is not there');
+  if (distance === 0 || distance > filled) throw corrupt('a packed block that refers to missing data');
   for (let at = filled; at < filled + length; at += 1) output[at] = output[at - distance] ?? 0;
 }

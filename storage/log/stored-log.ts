@@ -49,13 +49,13 @@ export function verifyEntries({ bounds, hardState }: LogState, entries: readonly
   for (const entry of entries) {
     const { index } = entry;
     if (index !== before.index + 1) throw corrupt(`the log has a hole after entry ${before.index}`);
-    if (index > last.index) throw corrupt(`the log goes on after its last entry ${last.index}`);
+    if (index > last.index) throw corrupt(`the log continues past its last entry ${last.index}`);
     if (entry.chain !== chainOf(before.chain, entry)) throw corrupt(`log entry ${index} does not continue its chain`);
-    if (entry.term < before.term) throw corrupt(`log entry ${index} is of a lower term than the one before`);
+    if (entry.term < before.term) throw corrupt(`log entry ${index} has a lower term than the one before`);
     before = entry;
   }
   if (before.index !== last.index) throw corrupt(`the log ends at ${before.index} instead of ${last.index}`);
-  if (before.chain !== last.chain || before.term !== last.term) throw corrupt('the log ends with another entry');
+  if (before.chain !== last.chain || before.term !== last.term) throw corrupt('the log ends with an unexpected entry');
   if (hardState.term < last.term) {
     throw corrupt(`the log holds entries of term ${last.term}, the hard state is of term ${hardState.term}`);
   }

@@ -68,7 +68,7 @@ function unpack(bytes: Uint8Array): unknown {
 
 function list(value: unknown, length?: number): readonly unknown[] {
   if (Array.isArray(value) && (length === undefined || value.length === length)) return value;
-  throw corrupt('the head of the table has another shape');
+  throw corrupt('the head of the table has an unexpected shape');
 }
 
 function count(value: unknown): number {

@@ -163,7 +163,9 @@ export class TableDatabase {
 
   #verify({ rowCount, rowSum }: RowTally): void {
     if (rowCount !== this.#head.rowCount || rowSum !== this.#head.rowSum) {
-      throw corrupt(`${this.place.path} holds ${rowCount} rows that are not the ${this.#head.rowCount} it should hold`);
+      throw corrupt(
+        `${this.place.path} holds ${rowCount} rows, which do not match the ${this.#head.rowCount} it should hold`,
+      );
     }
   }
 

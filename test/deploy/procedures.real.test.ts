@@ -62,7 +62,7 @@ it('one node grows to three with its data, and one of them moves to a new machin
   await using single = await Holdfast.open(machines.optionsOf(1));
   await writeBalance(single);
   await single.close();
-  await expect(Holdfast.open({ ...machines.optionsOf(1), nodeId: 'a' })).rejects.toThrow('keep the node id node');
+  await expect(Holdfast.open({ ...machines.optionsOf(1), nodeId: 'a' })).rejects.toThrow('keep "node" as its id');
 
   const node = await machines.open(1, first);
   const b = await machines.open(2, second);

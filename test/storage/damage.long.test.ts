@@ -82,7 +82,7 @@ describe('a log damaged in the middle', () => {
       return Buffer.concat([bytes.subarray(0, block), bytes.subarray(2 * block)]);
     });
 
-    expect(await reasonOf(machine)).toMatch(/damaged|misses writes/);
+    expect(await reasonOf(machine)).toMatch(/damaged|is missing writes/);
   });
 
   test('by a missing write is quarantined, detected by the sequence numbers alone', async () => {
@@ -94,7 +94,7 @@ describe('a log damaged in the middle', () => {
       return Buffer.concat([bytes.subarray(0, gone.from), bytes.subarray(gone.to, 32 * 1024)]);
     });
 
-    expect(await reasonOf(machine)).toMatch(/misses writes before byte \d+: batch \d+ after \d+/);
+    expect(await reasonOf(machine)).toMatch(/is missing writes before byte \d+: batch \d+ after \d+/);
   });
 
   test('stays quarantined, keeps the data unchanged, and keeps a copy as evidence', async () => {

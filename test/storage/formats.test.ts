@@ -186,6 +186,6 @@ test('valid snappy data is decompressed, and invalid data is refused', () => {
   expect(() => unpack('03 08 616263', 2)).toThrow('a packed block of 3 bytes');
   expect(() => unpack('04 08 616263')).toThrow('shorter than it says');
   expect(() => unpack('02 08 616263')).toThrow('longer than it says');
-  expect(() => unpack('07 04 6162 05 03')).toThrow('refers to what is not there');
+  expect(() => unpack('07 04 6162 05 03')).toThrow('refers to missing data');
   expect(() => unpack('03 08 6162')).toThrow('cut short');
 });

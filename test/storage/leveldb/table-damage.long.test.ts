@@ -154,6 +154,6 @@ describe('damaged table files (S71)', () => {
     await level.del(Buffer.from('0row-7'));
     await level.close();
 
-    expect(await reasonOf(machine)).toMatch(/holds 49 rows that are not the 50/);
+    expect(await reasonOf(machine)).toMatch(/holds 49 rows, which do not match the 50/);
   });
 });

@@ -75,7 +75,7 @@ describe("LevelDB's log of a table, damaged in the middle", () => {
       return Buffer.concat([bytes.subarray(0, gone.from), bytes.subarray(gone.to, 32 * 1024)]);
     });
 
-    expect(await reasonOf(machine)).toMatch(/misses writes before byte \d+: batch \d+ after \d+/);
+    expect(await reasonOf(machine)).toMatch(/is missing writes before byte \d+: batch \d+ after \d+/);
   });
 
   test('is quarantined with its data unchanged, and a copy of what LevelDB would rewrite', async () => {

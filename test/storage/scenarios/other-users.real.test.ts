@@ -291,7 +291,7 @@ describe('beside a node that the lock has not kept out', () => {
 
     await expect(backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)).rejects.toMatchObject({
       code: 'DATA_DIR_IN_USE',
-      message: expect.stringContaining('has changed while it was read'),
+      message: expect.stringContaining('changed while it was being read'),
     });
   });
 });

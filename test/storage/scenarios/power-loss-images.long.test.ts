@@ -231,7 +231,7 @@ describe('a table at rest (S71)', () => {
     });
     const bare = await altered((level) => level.clear());
 
-    expect(await reasonOf(emptied)).toMatch(/holds 0 rows that are not the 3 it should hold/);
+    expect(await reasonOf(emptied)).toMatch(/holds 0 rows, which do not match the 3 it should hold/);
     expect(await reasonOf(headless)).toMatch(/has no head/);
     expect(await reasonOf(doubled)).toMatch(/record of row 7a fails its checksum/);
     expect(await reasonOf(bare)).toMatch(/has no head/);
