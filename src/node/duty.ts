@@ -59,5 +59,5 @@ export type LeadershipEnd = 'stepped-down' | 'stopped';
 /** The answers to requests that are still open when leadership ends. */
 export const failureAtEnd: Readonly<Record<LeadershipEnd, Failure>> = {
   'stepped-down': leaderChanged,
-  stopped: { code: 'CONNECTION', text: 'this node has stopped: try again at another one' },
+  stopped: { code: 'CONNECTION', text: 'this node has stopped: try again on another node' },
 };

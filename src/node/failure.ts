@@ -15,7 +15,7 @@ export function failureOf(error: Error): Failure {
 function textOf(error: Error, code: string | undefined): string {
   if (code === 'NEWER_FORMAT') return `NEWER_FORMAT: ${error.message}`;
   if (!(error instanceof InvariantViolation)) return error.message;
-  return `a broken invariant stopped this node, its data is left as it is: ${error.message}`;
+  return `a broken invariant stopped this node, and its data is left as it is: ${error.message}`;
 }
 
 /** Makes an `Error` of any thrown value. `instanceof` would miss errors of another `node:vm` context, as under Jest. */

@@ -285,7 +285,7 @@ export class NodeLifecycle {
       if (this.phase !== 'forming') return;
       if (!outcome.ok) return this.#fail(failureOf(outcome.error));
       members.formed(outcome.value.identity);
-      this.#options.logger.info({ clusterId: genesis.clusterId }, 'this node is a member of a cluster now');
+      this.#options.logger.info({ clusterId: genesis.clusterId }, 'this node is now a member of a cluster');
       const isFounder = genesis.configuration.voters.length > 0;
       const origin: Origin = { isFounder, logged: undefined, starts: [] };
       this.#join(outcome.value.restored, new Table(this.#options.limits.table), origin);
@@ -329,7 +329,7 @@ export class NodeLifecycle {
 
   #begun(membership: MemberParts, isCurrent: boolean): void {
     if (!isCurrent) {
-      const what = `the cluster knows a later run of node ${this.#options.nodeId}`;
+      const what = `the cluster has seen a later run of node ${this.#options.nodeId}`;
       return this.#quarantineAndFail(`${what}: this data directory is an old copy, or the node was replaced`);
     }
     membership.hasBegun = true;
@@ -382,7 +382,7 @@ export class NodeLifecycle {
     const remedy =
       founders === undefined
         ? 'its data can no longer be used. To let it join again, start it with --join and an empty data directory'
-        : 'its process moves the data aside, goes on as a client, and joins again by itself when the fleet has a place';
+        : 'its process moves the data aside, continues as a client, and joins again by itself when the fleet has a place';
     this.#fail({ code: 'REMOVED', text: `node ${nodeId} was removed from its cluster (${reason}); ${remedy}` });
   }
 

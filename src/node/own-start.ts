@@ -26,7 +26,10 @@ export function recordStart(started: Started, deps: OwnStartDeps, done: (isCurre
   const answered = (isCurrent: boolean): void => {
     if (replica.views.canRecordStartOf(node)) return done(isCurrent);
     const effect = 'after a restart, the locks of its former process stay held until their session expires';
-    logger.warn({ nodeId: node }, `the cluster has no room to record another node id, so ${node} has none: ${effect}`);
+    logger.warn(
+      { nodeId: node },
+      `the cluster has no room to record another node id, so ${node} is not recorded: ${effect}`,
+    );
     done(true);
   };
   let hasLogged = false;

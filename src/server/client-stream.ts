@@ -286,7 +286,7 @@ export class ClientStream {
     if (command.kind === 'malformed') return this.#disconnect(command.reason);
     const known = this.#openings.size + this.#attaching.size + this.#sessions.size;
     if (this.#openings.size >= limits.openings || known >= limits.sessions) {
-      const text = `this client has ${known} sessions, at most ${limits.sessions} are allowed, and ${limits.openings} being opened: one ends when nothing is held or awaited in it any more`;
+      const text = `this client has ${known} sessions; at most ${limits.sessions} are allowed, and at most ${limits.openings} can be opening at once. A session ends when it no longer holds or waits for anything`;
       return this.#fail(id, { code: 'OVERLOADED', text });
     }
     const member = this.#member(false);

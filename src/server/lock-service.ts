@@ -114,7 +114,7 @@ export class LockService implements ClientAcceptor {
     const node = this.#options.node();
     const isClosing = this.#closesAt !== undefined;
     if (isClosing || node === undefined) {
-      const text = 'this node does not serve clients now';
+      const text = 'this node is not serving clients at the moment';
       return { code: isClosing ? 'SHUTTING_DOWN' : 'NOT_READY', text, isExpected: true };
     }
     const { proof } = hello;

@@ -86,7 +86,7 @@ export class ClusterFollower {
     const { clock, logger, random } = this.#deps;
     const { cluster, foreign } = result;
     if (foreign !== undefined && foreign.text !== this.#lastSearch?.foreign?.text) {
-      logger.warn({ reason: foreign.text }, 'a cluster was found that has other founders');
+      logger.warn({ reason: foreign.text }, 'found a cluster with different founders');
     }
     this.#lastSearch = result;
     this.#searches += 1;

@@ -158,7 +158,8 @@ function inOrder(one: FleetCluster, other: FleetCluster): number {
 function foreignClusterOf(cluster: FleetCluster, own: readonly string[], hasOurs: boolean): ForeignCluster {
   const { endpoints, founders = cluster.members.map(({ id }) => id) } = cluster;
   const theirs = `the cluster at ${endpoints[0]} has the founders ${founders.join(', ')}`;
-  if (isOfFleet(cluster, own)) return { text: `${theirs} at other addresses than this process`, isRelated: hasOurs };
+  if (isOfFleet(cluster, own))
+    return { text: `${theirs} at different addresses than this process expects`, isRelated: hasOurs };
   return { text: `${theirs}, and this process names ${own.join(', ')}`, isRelated: hasOurs };
 }
 

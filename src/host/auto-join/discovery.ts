@@ -30,7 +30,7 @@ export function discovererOf(
 ): Discover {
   const logged = new LoggedReasons();
   const warn = (text: string): void => {
-    if (logged.admit(text)) logger.warn({ reason: text }, 'discovery has no useful answer, and is asked again');
+    if (logged.admit(text)) logger.warn({ reason: text }, 'discovery gave no usable answer, and will be retried');
   };
   if (source === undefined) return (done) => clock.soon(() => done([]));
   const ask = typeof source === 'string' ? () => lookUp(source) : async () => source();

@@ -183,7 +183,7 @@ export class JoiningHost extends SwitchingHost {
 }
 
 const ifDisksAreLost =
-  'If they run, and voters have lost their data, see "The majority is lost" in docs/recovery/fleet.md';
+  'If they are running, and voters have lost their data, see "The majority is lost" in docs/recovery/fleet.md';
 
 /** Says what was found, and what to do next. */
 function whyNot(
@@ -194,7 +194,7 @@ function whyNot(
   const names = Object.keys(founders).join(', ');
   if (lastSearch?.foreign !== undefined) return `${lastSearch.foreign.text}: give all processes the same founders`;
   if (ownOutage !== undefined) return ownOutage.text;
-  if (lastSearch?.cluster !== undefined) return outage?.text ?? 'the cluster was found, but does not serve yet';
+  if (lastSearch?.cluster !== undefined) return outage?.text ?? 'the cluster was found, but is not serving yet';
   const found = `no cluster was found at the founders (${names}) and ${lastSearch?.discovered ?? 0} discovered addresses`;
   if (isFounded) return `${found}, and ${foundingIsForbidden}`;
   if (Object.hasOwn(founders, own.nodeId)) {

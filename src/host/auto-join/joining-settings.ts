@@ -41,7 +41,7 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
     ...rest
   }: Partial<JoiningOptions> & Pick<JoiningOptions, 'dataDir'> = options;
   if ('members' in rest && rest.members !== undefined) {
-    throw wrongType("members contradicts join: 'auto': name the same nodes in founders, which found the cluster");
+    throw wrongType("members contradicts join: 'auto': name the same nodes in founders instead");
   }
   if (given === undefined || given === null) {
     const example = "founders: 'holdfast-{0..2}.holdfast:7400'";

@@ -7,14 +7,14 @@ export type OwnData = { readonly clusterId: string } | 'unreadable' | 'none';
 /** Why a process hosts no node while other data lie in place of its own files. */
 export const otherData: Failure = {
   code: 'QUARANTINED',
-  text: 'the data directory was replaced while this process ran. Put its own files back; otherwise the other data are moved aside once the cluster serves it. If they are its own latest data, restart the process',
+  text: 'the data directory was replaced while this process ran. Put the original files back; otherwise the new ones are moved aside once the cluster serves this process. If the new files are its own latest data, restart the process',
 };
 
 /** A node has not started, because the directory no longer holds what the process had found there. */
 export const directoryChanged: Failure = {
   code: 'NOT_READY',
   kind: 'directory-changed',
-  text: 'the data directory has changed while a node was about to start: this process looks at it again',
+  text: 'the data directory has changed while a node was about to start: this process will check it again',
 };
 
 /**

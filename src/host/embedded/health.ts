@@ -209,7 +209,7 @@ export class Health {
       check('entries', !node.isBehind, 'lacks entries that the majority stored seconds ago'),
       check('place', node.hasPlace, status.reason ?? 'has not taken its place among the members yet'),
       writing(node, this.#options.readyWriteMsMax),
-      check('disk', !node.isDiskLow, 'too little room for new locks'),
+      check('disk', !node.isDiskLow, 'not enough disk space for new locks'),
       check('certificate', !this.#isExpired, 'the TLS certificate has expired: replace its files'),
     ];
   }

@@ -107,15 +107,15 @@ export async function removeOldSockets(dataDir: string, last: string | undefined
 
 async function temporaryPath(dataDir: string): Promise<string> {
   const folder = join(tmpdir(), elsewhere);
-  const limit = `the path of a socket has at most ${pathBytesMax} bytes`;
+  const limit = `a socket path can have at most ${pathBytesMax} bytes`;
   if (!fits(join(`${folder}XXXXXX`, 'node'))) {
-    const text = `${limit}, and neither ${dataDir} nor ${tmpdir()} allows that`;
+    const text = `${limit}, and both ${dataDir} and ${tmpdir()} are too long`;
     throw new BackendError(`${text}: use a shorter dataDir, or set TMPDIR to a shorter path`);
   }
   try {
     return join(await mkdtemp(folder), 'node');
   } catch (cause) {
-    const text = `${limit}, which ${dataDir} does not allow, and ${tmpdir()} cannot be used (${messageOf(cause)})`;
+    const text = `${limit}, so ${dataDir} is too long, and ${tmpdir()} cannot be used (${messageOf(cause)})`;
     throw new BackendError(`${text}: use a shorter dataDir, or set TMPDIR to a writable folder`, { cause });
   }
 }

@@ -376,7 +376,7 @@ export class SharedNode extends SwitchingHost {
     const isTyped = error instanceof LockError || failure.code === 'INVALID_ARGUMENT';
     if (this.#refuse !== undefined) this.#refuse(isTyped ? error : errorFor(failure, { cause: error }));
     else if (finalCodes.has(failure.code)) this.#fail(failure);
-    else this.#settings.logger.warn({ err: error }, 'this process could not take over the node, and tries again');
+    else this.#settings.logger.warn({ err: error }, 'this process could not take over the node, and will try again');
     return retryMs;
   }
 

@@ -101,7 +101,7 @@ export function refusalOfFounders(
     const [theirs, ours] = [recorded, founders].map(({ nodeIds }) => [...nodeIds].sort().join(', '));
     if (theirs === ours) return undefined;
     const text = `the cluster has the founders ${theirs}, and this process names ${ours}`;
-    return { code: 'WRONG_CLUSTER', text: `${text}: name those of the cluster, because they cannot change` };
+    return { code: 'WRONG_CLUSTER', text: `${text}: use the cluster's founders, because they cannot be changed` };
   }
   if (!areEnoughFounders(voters, founders)) return tooFewFounders(voters, founders);
   if (![...views.sessionIds()].some((id) => (views.session(id)?.ttlMs ?? 0) > founders.ttlMax)) return undefined;

@@ -96,7 +96,7 @@ export class ReturnWait {
   answerTo(request: AdminRequest): AdminOutcome | undefined {
     if (request.kind !== 'tokens' || request.asksIfServesAll !== true) return undefined;
     if (this.servesAll) return this.#deps.table().lastToken === 0 ? undefined : { ok: true };
-    return { ok: false, failure: { code: 'CONNECTION', text: 'the cluster has just returned: try again' } };
+    return { ok: false, failure: { code: 'CONNECTION', text: 'the cluster has only just come back: try again' } };
   }
 
   executed(command: Command): void {

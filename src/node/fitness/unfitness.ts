@@ -25,7 +25,7 @@ export function describeUnfitness(found: Unfitness): string {
     case 'disk':
       return `has a slow disk (writes take ${found.ms} ms or more)`;
     case 'loop':
-      return `has a blocked or throttled event loop (${found.ms} ms late, again and again)`;
+      return `has a blocked or throttled event loop (${found.ms} ms late, repeatedly)`;
     case 'links':
       return `${sicknessTexts.links} (a majority takes ${found.ms} ms or more to answer)`;
     case 'hanging-disk':
@@ -41,7 +41,7 @@ export function describeUnfitness(found: Unfitness): string {
     case 'no-majority':
       return 'is not connected to a majority of the voters';
     case 'just-started':
-      return 'has just started, and would open no session for some seconds';
+      return 'has just started, and would not open sessions for a few seconds';
     case 'measuring':
       return 'is still measuring its own delays';
     case 'not-faster':

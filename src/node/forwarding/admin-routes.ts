@@ -26,7 +26,10 @@ const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
 /** These requests work at any feature level, and whatever the other members run. */
 function unknownToLeader(leader: string): Failure {
   const text = `the leader ${leader} runs an earlier version of holdfast, which does not know this request`;
-  return { code: 'UPGRADE_PENDING', text: `${text}: upgrade that node, which hands leadership on when it is stopped` };
+  return {
+    code: 'UPGRADE_PENDING',
+    text: `${text}: upgrade that node, which hands over leadership when it is stopped`,
+  };
 }
 
 /** Requests after which nobody reads the table of this node. One that has left could not even catch up. */

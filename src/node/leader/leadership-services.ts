@@ -41,7 +41,7 @@ export interface LeadershipServicesDeps
 /** The text must differ from that of release 0.2.0, which `ReturnWait` recognises by it. */
 const notLeader: AdminOutcome = {
   ok: false,
-  failure: { code: 'CONNECTION', text: 'this node does not lead: try again' },
+  failure: { code: 'CONNECTION', text: 'this node is not the leader: try again' },
 };
 
 /**

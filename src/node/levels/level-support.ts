@@ -54,6 +54,6 @@ export function refusalOfLevels(hello: Hello, level: number): Refused | undefine
   if (min <= level && level <= max) return undefined;
   const knows =
     max < level ? `only up to level ${max}: install a newer` : `only from level ${min} on: install an earlier`;
-  const text = `the cluster is at feature level ${level}, and node ${hello.nodeId} knows ${knows} release of holdfast on it`;
+  const text = `the cluster is at feature level ${level}, and node ${hello.nodeId} supports ${knows} release of holdfast on it`;
   return { code: 'PROTOCOL', text };
 }

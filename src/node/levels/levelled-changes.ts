@@ -152,7 +152,7 @@ export class LevelledChanges implements Duty {
     const text = `this needs feature level ${level}, but an administrator holds the level`;
     return {
       code: 'UPGRADE_PENDING',
-      text: `${text}: run "holdfast level --raise" when no node has to go back (in a program, raiseLevel())`,
+      text: `${text}: run "holdfast level --raise" once no node needs to roll back (in a program, raiseLevel())`,
     };
   }
 
@@ -258,7 +258,7 @@ function restoreStep(part: RestorePart, table: Table, above: () => number): Step
   const isSame = restore === part.restore;
   if (isSame && refusal !== null) return { code: 'INVALID_ARGUMENT', text: `the backup was refused: ${refusal}` };
   if (isSame && applied > part.part) return undefined;
-  if (phase === 'open') return { code: 'INVALID_ARGUMENT', text: `this cluster is open already: ${startNew}` };
+  if (phase === 'open') return { code: 'INVALID_ARGUMENT', text: `this cluster is already open: ${startNew}` };
   if (phase === 'none' && table.hasHadSessions) {
     return { code: 'INVALID_ARGUMENT', text: `this cluster has granted locks already: ${startNew}` };
   }
@@ -272,7 +272,10 @@ const startNew =
 
 const incomplete: Failure = {
   code: 'NOT_READY',
-  text: 'a restore is incomplete: run "holdfast restore" again, and the cluster opens at its end',
+  text: 'a restore is incomplete: run "holdfast restore" again, and the cluster opens when it finishes',
 };
 
-const interrupted: Failure = { code: 'NOT_READY', text: 'another restore has begun since, so this one has ended' };
+const interrupted: Failure = {
+  code: 'NOT_READY',
+  text: 'another restore has started in the meantime, so this one was aborted',
+};

@@ -35,7 +35,7 @@ const movedOn: Failure = {
 const forgotten: Failure = {
   code: 'NOT_READY',
   kind: 'outdated',
-  text: 'too many other changes were made since this one was called: see "holdfast members", and try again',
+  text: 'too many other changes were made since this one was requested: see "holdfast members", and try again',
 };
 
 /**

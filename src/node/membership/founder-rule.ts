@@ -61,7 +61,7 @@ export function refusalOfOthers(
 /** Why these voters are refused. */
 export function tooFewFounders(voters: readonly Member[], founders: Founders): Failure {
   const others = voters.filter((voter) => !isFounder(voter, founders)).map(({ id }) => nodeIdOf(id));
-  const rule = `at most ${othersMax(voters.length)} of ${voters.length} voters can have other names than the founders`;
+  const rule = `at most ${othersMax(voters.length)} of ${voters.length} voters can be nodes other than the founders`;
   const text = `${rule} (${founders.nodeIds.join(', ')}), and these would be ${others.join(', ')}`;
   return { code: 'INVALID_ARGUMENT', text: `${text}: start a missing founder and add it first` };
 }

@@ -182,7 +182,7 @@ export class MemberChanges implements Duty {
       case 'no-new-quorum':
         return this.#end(this.#lostQuorum(change, now));
       case 'bad-change':
-        return this.#end(invalid('the members have changed meanwhile: see "holdfast members"'));
+        return this.#end(invalid('the members have changed in the meantime: see "holdfast members"'));
       case 'not-leader':
       case 'no-quorum':
         return this.#end({ code: 'CONNECTION', text: 'the leader has no quorum: try again' });

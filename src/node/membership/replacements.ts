@@ -41,13 +41,13 @@ const noBlankNode = (member: MemberId): AdminOutcome =>
 /** Explains the core's refusal to the administrator. */
 const refusalTexts: Readonly<Record<Refusal, string>> = {
   'not-leader': 'the leader changed: try again',
-  'no-quorum': 'no quorum of voters answers: a replacement needs one',
+  'no-quorum': 'a replacement needs a quorum, but too few voters answer',
   overloaded: 'the leader is overloaded: try again',
   transferring: 'leadership is being handed over: try again',
   'change-in-progress': 'another change of members is under way, or the leader has only just been elected: try again',
   'not-caught-up': 'the new node is not up to date yet: try again',
   'no-new-quorum': 'the new voters would have no majority: start them first',
-  'bad-change': 'it is not a voter of this cluster, or has been replaced already',
+  'bad-change': 'it is not a voter of this cluster, or has already been replaced',
 };
 
 /**
@@ -157,7 +157,7 @@ export class Replacements {
       other.member !== member && nodeIdOf(other.member) === nodeIdOf(member);
     const overtaken = this.#underWay.filter(isOvertaken);
     this.#underWay = this.#underWay.filter((other) => !isOvertaken(other));
-    for (const { done } of overtaken) done(refused('another new incarnation was put in its place meanwhile'));
+    for (const { done } of overtaken) done(refused('another new incarnation has taken its place in the meantime'));
   }
 
   /** This node stops, so all open replacements fail. */
@@ -166,7 +166,7 @@ export class Replacements {
     this.#repeated = [];
     this.#asked.clear();
     this.#underWay = [];
-    for (const { done } of open) done(interrupted('this node has stopped: see "holdfast status" at another one'));
+    for (const { done } of open) done(interrupted('this node has stopped: see "holdfast status" on another node'));
   }
 
   /**
@@ -188,7 +188,7 @@ export class Replacements {
       if (isIn(member)) done({ ok: true });
       else if (wasRemoved) done(refused('the new node was removed before it could vote'));
       else if (leads) this.#underWay.push(replacement);
-      else done(interrupted('the leader changed; the new one goes on with the replacement: see "holdfast status"'));
+      else done(interrupted('the leader changed; the new one continues the replacement: see "holdfast status"'));
     }
   }
 }

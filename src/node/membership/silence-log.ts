@@ -9,7 +9,7 @@ interface SilenceLogDeps extends DutyDeps {
 }
 
 /** Silence does not tell whether a member has ended, hangs, is cut off or is refused. */
-const ifEnded = 'if it runs, see "holdfast doctor". Otherwise start it again';
+const ifEnded = 'if it is running, see "holdfast doctor". Otherwise start it again';
 
 /** Logs when a member has not answered this leader for long, and when it answers again. */
 export class SilenceLog implements Duty {
@@ -50,9 +50,9 @@ export class SilenceLog implements Duty {
   #remedyFor(id: MemberId): string {
     const { table, options, members } = this.#deps;
     if (members.isDistrusted(nodeIdOf(id)))
-      return 'it runs, but the handshake fails. Check the certificates and the ca of both nodes, and keep its disk';
+      return 'it is running, but the handshake fails. Check the certificates and the ca of both nodes, and keep its disk';
     if (!hasStarted(id, table()))
-      return 'start it, and if the other nodes cannot reach that address, correct its advertise';
+      return 'start it, and if the other nodes cannot reach that address, correct its advertise option';
     if (options.founders === undefined) return `${ifEnded}, or replace it if its disk is lost`;
     return options.founders.nodeIds.includes(nodeIdOf(id))
       ? `${ifEnded}, with an empty data directory if its disk is lost`

@@ -110,7 +110,7 @@ export class VoterKeeper implements Duty {
     const stuckMs = Math.max(health.of(id).silentMs(now), now - this.#newcomer.at);
     if (stuckMs < settings().deadAfterMs) return;
     proposals.propose({ kind: 'remove-learner', member: id }, (answer) => {
-      const text = `the replacement of ${nodeIdOf(id)} is given up: its new node has made no progress for ${seconds(stuckMs)}`;
+      const text = `the replacement of ${nodeIdOf(id)} was abandoned: its new node has made no progress for ${seconds(stuckMs)}`;
       if (answer.kind === 'accepted') logger.warn({ index: answer.index }, text);
     });
   }

@@ -46,11 +46,11 @@ export class BlankWait {
     if (own.joins === true) return this.#withoutMember(answers);
     if (claimedFrom.length > 0) {
       const remedy =
-        'check that they run and that this node reaches them. Restart it only if that cluster is gone for good';
-      return `founds no cluster, because the members of one have dialled it from ${claimedFrom.join(', ')}: ${remedy}`;
+        'check that they are running and that this node can reach them. Restart it only if that cluster is gone for good';
+      return `will not start a new cluster, because members of an existing one have contacted it from ${claimedFrom.join(', ')}: ${remedy}`;
     }
     const obstacles = answers.filter(({ refusal }) => refusal?.kind !== 'awaits-agreement');
-    return `waits until all first members run and reach each other${listOf(obstacles)}`;
+    return `waits until all first members are running and can reach each other${listOf(obstacles)}`;
   }
 
   /** An attempt to connect has failed; `rejection` is set if it was refused. Attempts follow each other all the time. */
@@ -80,20 +80,20 @@ export class BlankWait {
   #admission(command: 'replace' | 'members add'): string {
     return this.#deps.members.own.founders === undefined
       ? waitsForAdmission(command, this.#deps.members.identity.nodeId)
-      : 'waits until the leader admits it: if that lasts, check with "holdfast status" that there is one';
+      : 'waits until the leader admits it: if that takes long, check with "holdfast status" that there is a leader';
   }
 
   /** This node only joins, and no member answers. */
   #withoutMember(answers: readonly Answer[]): string {
     if (this.#deps.members.own.founders !== undefined) {
-      return `may not found a cluster, and reaches no member of one${listOf(answers)}`;
+      return `may not start a new cluster, and cannot reach any member of an existing one${listOf(answers)}`;
     }
-    const flag = 'was started with --join (join: true), so it founds no cluster';
+    const flag = 'was started with --join (join: true), so it will not start a new cluster';
     const areBlank = answers.length > 0 && answers.every(({ refusal }) => refusal?.code === 'NOT_READY');
     const remedy =
       'check their data directories and volumes. If no cluster runs elsewhere and you want a new one, as for a restore, start all first members without --join';
     if (areBlank) return `${flag}, and all listed members are blank too: ${remedy}`;
-    return `${flag}, and reaches no member of one${listOf(answers)}: check that the members run, and that this node reaches them`;
+    return `${flag}, and cannot reach any member of an existing one${listOf(answers)}: check that the members are running, and that this node can reach them`;
   }
 }
 

@@ -54,5 +54,5 @@ export function warnOfOtherMembers(members: FirstMembers | undefined, restored: 
   const given = Object.keys(members ?? {}).sort();
   const logged = restored.checkpoint.configuration.configuration.voters.map((voter) => nodeIdOf(voter.id)).sort();
   if (given.length === 0 || logged.length === 0 || given.join() === logged.join()) return;
-  logger.warn({ given, logged }, 'the members option differs from the log, which wins');
+  logger.warn({ given, logged }, 'the members option differs from the log, which takes precedence');
 }

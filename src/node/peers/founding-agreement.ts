@@ -73,8 +73,8 @@ export class FoundingAgreement {
   meet(hello: Hello): Refused {
     const nodeId = this.#nodeId;
     if (this.#own.joins === true) {
-      const why = this.#own.founders === undefined ? 'was started with --join, so it founds' : 'may found';
-      return { code: 'NOT_READY', text: `node ${nodeId} is blank and ${why} no cluster` };
+      const why = this.#own.founders === undefined ? 'was started with --join, so it will not' : 'may not';
+      return { code: 'NOT_READY', text: `node ${nodeId} is blank and ${why} start a new cluster` };
     }
     if (hello.membersHash !== this.membersHash) {
       return {
@@ -84,7 +84,7 @@ export class FoundingAgreement {
     }
     const promised = this.#promise?.find((member) => nodeIdOf(member.id) === hello.nodeId);
     if (promised !== undefined && incarnationOf(promised.id) !== hello.incarnation) {
-      const text = `another data directory of ${hello.nodeId} has been met before: is it running twice? If the former is gone, restart ${nodeId}`;
+      const text = `${hello.nodeId} was seen before with another data directory: is it running twice? If the earlier one is gone, restart ${nodeId}`;
       if (this.#own.founders === undefined) return { code: 'MEMBERS_DIFFER', text };
       // Founders can lose their disks one after the other. As after a restart, this node announces another set.
       this.#promise = undefined;

@@ -63,7 +63,8 @@ export class KnownPeerProcesses {
     const { nodeId, incarnation, run, boot } = hello;
     const known = this.#known(nodeId, incarnation);
     const newer = known.find((process) => isOlder(hello, process));
-    if (newer !== undefined) return `${nodeId} says run ${run}, the cluster knows another process of run ${newer.run}`;
+    if (newer !== undefined)
+      return `${nodeId} reports run ${run}, but the cluster has seen another process with run ${newer.run}`;
     if (hello.clusterId !== undefined) return undefined;
     // A directory never becomes blank again under the same incarnation, so the run does not matter.
     const hasJoinedBefore = known.some((process) => process.hasJoined && process.boot !== boot);

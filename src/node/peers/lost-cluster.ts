@@ -139,7 +139,7 @@ export class LostCluster {
     if (membership === undefined || membership.leader !== undefined) return undefined;
     const { voters, outgoing } = membership.configuration;
     if (voters.length === 0) {
-      return { code: 'REMOVED', text: 'the cluster has lost its leader before it sent any data to this new member' };
+      return { code: 'REMOVED', text: 'the cluster lost its leader before it sent any data to this new member' };
     }
     for (const members of [voters, outgoing]) {
       const gone = members.filter((member) => this.#isGone(member, membership.self));

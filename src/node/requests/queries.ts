@@ -64,7 +64,7 @@ export class Queries {
 
   ask(query: TableQuery, done: (outcome: QueryOutcome) => void): void {
     if (this.#open.size >= openMax) {
-      const failure = { code: 'OVERLOADED', text: `${openMax} queries wait already` } as const;
+      const failure = { code: 'OVERLOADED', text: `${openMax} queries are already waiting` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
     const timedOut = query.consistency === 'local' ? stillBlank : tooLate;

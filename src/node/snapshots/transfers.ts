@@ -42,7 +42,7 @@ export class SnapshotTransfers {
         sent(to, failure === undefined);
       },
       unreadable: (to, { message: reason }) =>
-        logger.error({ to, reason }, 'the table cannot be read, so that no snapshot of it can be sent'),
+        logger.error({ to, reason }, 'the table cannot be read, so no snapshot of it can be sent'),
     });
     this.#incoming = new IncomingSnapshot({
       store,

@@ -52,7 +52,9 @@ function backupIn(opened: Opened, loader: TableLoader): StoredBackup {
     for (const command of commands) table.apply(index, stamp, command, () => undefined);
   }
   if (table.isSealed || (table.seal.phase === 'none' && !table.hasHadSessions)) {
-    throw new Error('this node has not heard of any session, or of the whole restore of its cluster: use another one');
+    throw new Error(
+      'this node has not seen any session, or has not received the complete restore of its cluster: use another node',
+    );
   }
   const { counters, others, sessionTtlMax } = table.facts();
   const facts = [counters, ...others].map(factText);

@@ -80,7 +80,7 @@ describe('holdfast restore', () => {
     });
     expect(await run(['restore', backup], environmentOf(serving))).toMatchObject({
       code: 64,
-      stderr: expect.stringContaining('open already'),
+      stderr: expect.stringContaining('already open'),
     });
   });
 

@@ -328,7 +328,7 @@ export const fleetMutants: readonly Mutant[] = [
     id: 'blank-member-denies-break',
     guard: 'a follower of this release is not taken for one of 0.2.0',
     in: 'notLeader',
-    find: 'this node does not lead: try again',
+    find: 'this node is not the leader: try again',
     plant: 'the leader changed: try again',
     killer: { tests: ['test/node/scenarios/returning-cluster.long.test.ts'] },
   },

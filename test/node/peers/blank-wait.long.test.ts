@@ -35,7 +35,7 @@ describe('a blank node', () => {
     const cluster = allJoining();
     cluster.isolate('a');
 
-    expect(reasonOf(cluster, 'a')).toMatch(/check that the members run, and that this node reaches them$/);
+    expect(reasonOf(cluster, 'a')).toMatch(/check that the members are running, and that this node can reach them$/);
   });
 
   it('logs its reason after ten seconds, and then once a minute', () => {
@@ -58,7 +58,7 @@ describe('a blank node', () => {
     cluster.kill('c');
 
     expect(reasonOf(cluster, 'a')).toBe(
-      'waits until all first members run and reach each other (c does not answer at c:7400; d does not answer at d:7400)',
+      'waits until all first members are running and can reach each other (c does not answer at c:7400; d does not answer at d:7400)',
     );
   });
 
@@ -67,7 +67,9 @@ describe('a blank node', () => {
     cluster.joining.add('c');
     cluster.startAll();
 
-    expect(reasonOf(cluster, 'a')).toContain('(node c is blank and was started with --join, so it founds no cluster)');
+    expect(reasonOf(cluster, 'a')).toContain(
+      '(node c is blank and was started with --join, so it will not start a new cluster)',
+    );
   });
 
   it('names the first member that was started with other members', () => {
@@ -101,7 +103,9 @@ describe('a blank node', () => {
     const cluster = new SimulatedCluster(['a']);
     cluster.join('d');
 
-    expect(reasonOf(cluster, 'd')).toContain('reaches no member of one (a does not answer at a:7400)');
+    expect(reasonOf(cluster, 'd')).toContain(
+      'cannot reach any member of an existing one (a does not answer at a:7400)',
+    );
   });
 
   it('says that it is blank when a local query times out, and does not advise a local query', () => {

@@ -247,7 +247,7 @@ describe('a member that does not answer', () => {
 
     expect(early).toEqual([]);
     expect(late).toEqual([
-      `${dead} does not answer at ${dead}:7400: if it runs, see "holdfast doctor". Otherwise start it again, or replace it if its disk is lost`,
+      `${dead} does not answer at ${dead}:7400: if it is running, see "holdfast doctor". Otherwise start it again, or replace it if its disk is lost`,
     ]);
     expect(reported.slice(1)).toEqual([`${dead} answers again`]);
   });

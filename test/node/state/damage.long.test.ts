@@ -130,7 +130,7 @@ describe('damage and replacement', () => {
     replace('second');
     cluster.time.until(() => outcomes.size === 2, 60_000, 'both are answered');
 
-    const overtaken = { code: 'INVALID_ARGUMENT', text: expect.stringContaining('meanwhile') };
+    const overtaken = { code: 'INVALID_ARGUMENT', text: expect.stringContaining('in the meantime') };
     expect(outcomes.get('first')).toEqual({ ok: false, failure: overtaken });
     expect(outcomes.get('second')).toEqual({ ok: true });
     expect(cluster.leader()).toBe(leader);
