@@ -8,7 +8,7 @@ export const mendCredentials = (nodes: string): string =>
 
 /** The remedy for nodes at whose address nobody listens. */
 export const startAgain = (nodes: string): string =>
-  `start ${nodes} again, unless the end of a node's log names another step. If it runs, check its listen address and the firewall`;
+  `start ${nodes} again, unless the end of a node's log says otherwise. If it is running, check its listen address and the firewall`;
 
 /** The remedy for nodes that give no sign at all. */
 export const lookAt = (nodes: string): string =>

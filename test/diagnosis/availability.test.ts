@@ -49,12 +49,12 @@ it.each([
   [
     'two have lost their data',
     [answerOf('a', 'candidate'), answerOf('b', 'blank'), answerOf('c', 'blank')],
-    /^nothing is granted: 1 of 3 voters work.*the data directory of b and c. "holdfast replace" needs a majority.*begin a new cluster/,
+    /^nothing is granted: 1 of 3 voters work.*the data directory of b and c. "holdfast replace" needs a majority.*start a new cluster/,
   ],
   [
     'a majority elects a leader',
     [answerOf('a', 'candidate'), answerOf('b', 'follower'), answerOf('c', 'down')],
-    /^nothing is granted at the moment: a majority runs, but has no leader/,
+    /^nothing is granted at the moment: a majority is running, but has no leader/,
   ],
   ['none has a cluster yet', [answerOf('a', 'blank'), answerOf('b', 'down')], /^no member of a cluster answers/],
   ['nobody answers', [answerOf('a', 'down')], /^no node answers/],
@@ -129,7 +129,7 @@ it('a fleet whose majority is blank is saved and stopped first, and then sent to
   const advice = adviceFor([survivor, answerOf('b', 'blank'), answerOf('c', 'blank')]);
 
   expect(advice).toMatch(/^nothing is granted.*backup FILE --local.*stop all processes.*check the path/);
-  expect(advice).toMatch(/make sure that the lost nodes have ended.*"The majority is lost" in docs\/backup\.md/);
+  expect(advice).toMatch(/make sure that the lost nodes have stopped.*"The majority is lost" in docs\/backup\.md/);
   expect(advice).not.toContain('holdfast replace');
 });
 

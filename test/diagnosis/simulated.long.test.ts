@@ -170,7 +170,11 @@ it('tells the operator to wait while a member is being replaced', () => {
   cluster.time.until(() => cluster.runtime(lost).status().role === 'learner', 5_000, 'it is admitted');
 
   expect(findingsOf(cluster)).toMatchObject([
-    { nodeId: lost, message: expect.stringContaining('gets its data again'), remedy: expect.stringContaining('wait') },
+    {
+      nodeId: lost,
+      message: expect.stringContaining('is receiving its data again'),
+      remedy: expect.stringContaining('wait'),
+    },
     { check: 'spare' },
   ]);
 });

@@ -138,12 +138,12 @@ const seeFindings = (nodes: string): string => `see the findings on ${nodes}`;
 
 /** The first step of the recovery, which cannot wait for the search. */
 const stopFleet =
-  'the other members may move theirs to quarantine/ after two minutes. So save those that have no volume with ' +
+  'the other members may move their data to quarantine/ after two minutes. So save those that have no volume with ' +
   '"holdfast backup FILE --local --endpoints ADDRESS", keep the files outside the containers, ' +
   'and stop all processes of the fleet now';
 
 const beginAnew =
-  'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +
+  'make sure that the lost nodes have stopped and are not just cut off. Then start a new cluster with the data that is ' +
   'left: see "The majority is lost" in docs/backup.md';
 
 function withoutLeader(votes: Votes, { leaderlessMs, refusals: [refusal] }: ClusterState): Finding {
@@ -160,7 +160,7 @@ function withoutLeader(votes: Votes, { leaderlessMs, refusals: [refusal] }: Clus
   const brief = isRecent
     ? `the ${noun}s elect a leader: nothing is granted until then`
     : `there is no leader: nothing is granted until ${numberWord(needed)} of ${idsOf(voters)} reach each other`;
-  return { ...found, message: 'nothing is granted at the moment: a majority runs, but has no leader', brief };
+  return { ...found, message: 'nothing is granted at the moment: a majority is running, but has no leader', brief };
 }
 
 const sealed: Finding = {
@@ -168,7 +168,7 @@ const sealed: Finding = {
   severity: 'error',
   message: 'nothing is granted, because the cluster is sealed',
   remedy:
-    'make sure that no former cluster still serves the same applications. Then run "holdfast restore" to fill it from a backup, or "holdfast unseal" to begin empty',
+    'make sure that no former cluster still serves the same applications. Then run "holdfast restore" to fill it from a backup, or "holdfast unseal" to start empty',
   brief: 'the cluster is sealed: nothing is granted until it is opened',
 };
 
@@ -183,7 +183,7 @@ const fullLeader = (leader: Reply, { voters }: Votes): Finding => ({
 function withoutSpare({ voters, missing }: Votes): Finding {
   const found = { check: 'spare', severity: 'warning' } as const;
   if (missing.length > 0) {
-    const message = `no failure to spare: grants stop if one more voter fails, beside ${idsOf(missing)}`;
+    const message = `no failure to spare: grants stop if one more voter fails, in addition to ${idsOf(missing)}`;
     return { ...found, message, remedy: `bring ${idsOf(missing)} back before you stop or restart any other node` };
   }
   const cause = voters.length === 1 ? `the only voter, ${idsOf(voters)},` : 'one of the two voters';
@@ -209,7 +209,7 @@ function withoutMembers(replies: readonly Reply[]): Finding {
     message: `no member of a cluster answers: ${states.join('; ')}`,
     remedy: isAnyHalted
       ? 'see its log, and run "holdfast status" with the address of another node if there is one'
-      : 'if a node runs but does not answer the others, compare its listen address with its entry in members or founders, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, but "holdfast status" with the addresses of all members can. If it had data, check the path and the volume of its data directory',
+      : 'if a node is running but does not answer the others, compare its listen address with its entry in members or founders, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, but "holdfast status" with the addresses of all members can. If it had data, check the path and the volume of its data directory',
     brief: `node ${replies[0]?.status.nodeId} ${isAnyHalted ? 'takes no part in its cluster' : 'belongs to no cluster yet'}`,
   };
 }

@@ -33,7 +33,7 @@ function failedHandshake({ endpoint }: Silence, { members }: ClusterState): Find
     check: 'certificate',
     severity: 'error',
     nodeId,
-    message: `the certificate of ${node}, or that of its authority, has expired by the clock of this machine: new connections fail`,
+    message: `the certificate of ${node}, or that of its authority, has expired according to the clock of this machine: new connections fail`,
     remedy,
   };
 }

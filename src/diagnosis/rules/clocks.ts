@@ -9,7 +9,7 @@ const found = {
   check: 'clock',
   severity: 'warning',
   remedy:
-    'synchronize the clocks, for example with NTP. Locks do not depend on them, but shown times and scheduled jobs do',
+    'synchronize the clocks, for example with NTP. Locks do not depend on them, but displayed times and scheduled jobs do',
 } as const;
 
 /** Clocks that differ from each other, or all from that of the observer. */

@@ -52,9 +52,9 @@ function remedyWithoutReplies(silences: readonly Silence[], { answers, defaultEn
     return `if the nodes are far away or busy, raise --connect-timeout. Otherwise ${lookAt('each')}`;
   }
   if (silences.every(({ cause }) => cause === 'refused')) {
-    return `check the addresses, or name another node with --endpoints. Start the nodes that have ended, and see their logs. ${needsListen}. ${unseenFounders}`;
+    return `check the addresses, or name another node with --endpoints. Start the nodes that are down, and see their logs. ${needsListen}. ${unseenFounders}`;
   }
   return `check the address and the TLS settings, or name another node with --endpoints. ${needsListen}`;
 }
 
-const needsListen = 'An embedded or shared node can be asked only if it has the option listen';
+const needsListen = 'An embedded or shared node can be queried only if it has the listen option';

@@ -30,6 +30,6 @@ function hiddenBy(reply: Reply): readonly Finding[] {
   return unknown(
     [...ofConfiguration, 'releases'],
     'shows its configuration only to administrators',
-    'run this command with a certificate or token that has the permission admin',
+    'run this command with a certificate or token that has the admin permission',
   );
 }

@@ -23,9 +23,9 @@ export function refusalRemedy({ code }: Refusal): string {
     case 'UNAUTHENTICATED':
       return `${mendCredentials('the nodes that refuse each other')}. Keep their disks`;
     case 'WRONG_CLUSTER':
-      return 'a node of another cluster answers in the place of a member: check its address and its data directory, and keep its disk';
+      return 'a node of another cluster answers instead of a member: check its address and its data directory, and keep its disk';
     case 'WRONG_NODE':
-      return 'another node answers in the place of a member: check the node ids, the advertised addresses, DNS and proxies';
+      return 'another node answers instead of a member: check the node ids, the advertised addresses, DNS and proxies';
     default:
       return 'see the logs of the nodes that refuse each other, and keep their disks';
   }
@@ -46,7 +46,7 @@ function brokenLinks({ members, leader, refusals }: ClusterState): readonly Find
       .filter((other) => misses(one, other) && misses(other, one))
       .map((other) => ({
         ...warning,
-        message: `${one.id} and ${other.id} reach the leader but not each other, so they may elect no new one if it fails`,
+        message: `${one.id} and ${other.id} reach the leader but not each other, so they may be unable to elect a new leader if it fails`,
         remedy: `check the network between ${one.address} and ${other.address}`,
       })),
   );

@@ -24,7 +24,7 @@ const whyHidden = {
   ],
   denied: [
     'this client may not see losses',
-    'run this command with a certificate or token that has the permission inspect',
+    'run this command with a certificate or token that has the inspect permission',
   ],
   unanswered: ['no node has reported its losses in time', 'run this command again, with a longer --connect-timeout'],
 } as const;

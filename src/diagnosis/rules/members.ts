@@ -68,8 +68,8 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
       return { ...found, message, remedy: replaceDisk(state), brief: 'its data is old' };
     }
     case 'returning': {
-      const message = `${nodeId} gets its data again, and does not vote yet`;
-      return { ...found, message, remedy: 'wait, and restart no other node', brief: 'it is being replaced' };
+      const message = `${nodeId} is receiving its data again, and does not vote yet`;
+      return { ...found, message, remedy: 'wait, and do not restart any other node', brief: 'it is being replaced' };
     }
     case 'cut-off': {
       const message = `${nodeId} runs, but the leader does not hear it`;
@@ -77,7 +77,7 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
       const remedy =
         refusal !== undefined
           ? refusalRemedy(refusal)
-          : `check the network between the nodes, that they reach it at ${member.address}, and its log`;
+          : `check its log, the network between the nodes, and that they can reach it at ${member.address}`;
       return { ...found, message, remedy, brief: 'the leader does not hear it' };
     }
     case 'halted':
@@ -122,8 +122,8 @@ function refill(nodeId: string, state: ClusterState): string {
 
 const replaceDisk = (state: ClusterState): string =>
   hasWorkingMajority(state)
-    ? 'the other voters have all data, so replace this node: see "A disk is lost" in docs/backup.md'
-    : 'keep its disk until a majority of the voters is seen to work without it. If there can be none, see docs/backup.md';
+    ? 'the other voters have all the data, so replace this node: see "A disk is lost" in docs/backup.md'
+    : 'keep its disk until a majority of the voters is seen to work without it. If that is not possible, see docs/backup.md';
 
 /** That is not the cluster's fault, but nothing else can be checked of this node. */
 function outOfReach({ id, silence, witness }: MemberState): Finding | undefined {
@@ -136,7 +136,7 @@ function outOfReach({ id, silence, witness }: MemberState): Finding | undefined 
     message: `${id} ${evidence}, but it cannot be checked from here at ${silence.endpoint}: ${reasonOf(silence)}`,
     remedy: isDistrust(silence)
       ? mendCredentials(`${id} and of this command`)
-      : 'add an address that leads to it to --endpoints, or run this command in the network of the nodes. If that address should work, see its log',
+      : 'add an address that reaches it to --endpoints, or run this command in the network of the nodes. If that address should work, see its log',
     brief: `it ${evidence}, but from here: ${reasonOf(silence)}`,
   };
 }

@@ -30,7 +30,7 @@ const denied: Finding = {
   check: 'quota',
   severity: 'unknown',
   message: 'this client may not see how full the quotas are',
-  remedy: 'run this command with the permission admin, or inspect for all names',
+  remedy: 'run this command with the admin permission, or with inspect for all names',
 };
 
 const unsupported: Finding = {

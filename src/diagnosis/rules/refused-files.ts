@@ -19,7 +19,7 @@ export const refusedFiles = ({ replies }: ClusterState): readonly Finding[] =>
         severity: 'warning',
         message: `${reply.status.nodeId} refuses the ${files} on its disk, and still uses the former ones: ${reason}`,
         remedy:
-          'correct the files, or put the former ones back: with these, a node that restarts may fail or be locked out. A running node reads them within 10 seconds',
+          'correct the files, or put the former ones back: a node that restarts with the current files may fail or be locked out. A running node reads them within 10 seconds',
         brief: `it refuses the ${files} on its disk`,
       };
     }),

@@ -39,7 +39,7 @@ function inodes(reply: Reply): Shortage | undefined {
   return {
     check: 'disk',
     message: `the disk of ${reply.status.nodeId} has ${free} inodes left, and the node stops when it cannot create a file`,
-    remedy: 'lower the number of files on its disk, outside of the data directory: see "df -i"',
+    remedy: 'reduce the number of files on its disk, outside of the data directory: see "df -i"',
     brief: `the disk has ${free} inodes left`,
   };
 }
@@ -52,7 +52,7 @@ function heap(reply: Reply): Shortage | undefined {
   const use = `uses ${mebibytes(low.liveBytes)} of the ${mebibytes(low.limitBytes)} of ${memory}`;
   return {
     check: 'heap',
-    message: `${reply.status.nodeId} ${use}, and ends when that is full`,
+    message: `${reply.status.nodeId} ${use}, and will be terminated when that is full`,
     remedy: `raise ${limit}, and look for locks, results and registers that pile up`,
     brief: `it ${use}`,
   };
@@ -78,8 +78,9 @@ function eventLoop(reply: Reply): Shortage | undefined {
   return {
     check: 'event-loop',
     message: `${reply.status.nodeId} shares the event loop of its application, which was blocked or paused ${when}`,
-    remedy: 'open it with thread: true, so that the node goes on while the application is busy: see docs/threads.md',
-    brief: `its event loop stood still ${when}`,
+    remedy:
+      'open it with thread: true, so that the node keeps running while the application is busy: see docs/threads.md',
+    brief: `its event loop was stalled ${when}`,
   };
 }
 
@@ -88,7 +89,7 @@ const snapshots = (leader: Reply): readonly Finding[] =>
     check: 'snapshots',
     severity: 'warning',
     nodeId,
-    message: `${nodeId} cannot catch up: the snapshot from ${leader.status.nodeId} has failed ${count} times in a row, last because ${reason}`,
+    message: `${nodeId} cannot catch up: the snapshot from ${leader.status.nodeId} has failed ${count} times in a row, most recently because ${reason}`,
     remedy:
       'see its log and its disk. A proxy between the nodes must pass requests of any size: see "Proxies for HTTP/2" in docs/balancers.md',
     brief: `its snapshot has failed ${count} times`,

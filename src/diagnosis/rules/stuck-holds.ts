@@ -13,12 +13,12 @@ export const stuckHolds = ({ clusters }: ClusterState): readonly Finding[] =>
 function findingOf(count: number, names: readonly string[]): Finding {
   const listed = names.map((name) => JSON.stringify(name)).join(', ');
   const more = count > names.length ? `, and ${count - names.length} more` : '';
-  const which = names.length === 0 ? '. Only administrators are told which' : `: ${listed}${more}`;
+  const which = names.length === 0 ? '. Only administrators can see which' : `: ${listed}${more}`;
   const locks = count === 1 ? '1 lock has' : `${count} locks have`;
   return {
     check: 'stuck-holds',
     severity: 'warning',
-    message: `${locks} a sticky hold whose maxHold does not run, because its session ended before that began${which}`,
+    message: `${locks} a sticky hold whose maxHold timer is not running, because its session ended before the timer started${which}`,
     remedy:
       'from feature level 6 on, such holds end by themselves: upgrade all nodes and run "holdfast level --raise". "holdfast release" ends one now',
   };

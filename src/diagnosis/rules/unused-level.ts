@@ -12,7 +12,7 @@ export function unusedLevel(state: ClusterState): readonly Finding[] {
   if (supported <= used || holds.includes('held')) return [];
   const message = `the cluster is at feature level ${used}, although all members support level ${supported}`;
   if (!holds.includes('free')) {
-    const remedy = 'run "holdfast level" with the permission admin, which shows whether the level is frozen';
+    const remedy = 'run "holdfast level" with the admin permission, which shows whether the level is frozen';
     return [{ check: 'level', severity: 'unknown', message, remedy }];
   }
   const remedy = 'run "holdfast level --raise", or "holdfast level --hold" while a node may have to roll back';
