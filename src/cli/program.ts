@@ -104,6 +104,6 @@ Exit codes:
   74  the output cannot be written, as on a full disk
   75  the lock was not acquired in time, or waiting for it would cause a deadlock
   76  the lock was lost and the command was killed
-  77  the certificate, token or permissions of this client do not suffice
+  77  the certificate, token or permissions of this client are not sufficient
   128 + n  ended by signal n
   lock, elect: otherwise the command's own; 126 and 127 if it cannot be started`;

@@ -70,7 +70,7 @@ function* blocksOf(lines: readonly string[]): Generator<string, undefined> {
 async function targetOf(path: string): Promise<string> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return resolve(path);
-  if (!found.isFile()) throw usageFailure(`${path}: expected the name of a file, got something else`);
+  if (!found.isFile()) throw usageFailure(`${path}: expected a regular file, got something else`);
   const target = await realpath(path);
   const dataDir = dataDirAbove(target);
   if (dataDir !== undefined && !(await isBackup(target))) {

@@ -87,7 +87,7 @@ export interface RestoreFlags extends ClientFlags {
 /** Fills a new cluster from a backup, and unseals it. */
 export async function restore(path: string, flags: RestoreFlags): Promise<void> {
   if (path === standardStream && process.stdin.isTTY) {
-    throw usageFailure('expected a backup on standard input, got a terminal; a file named - is written ./-');
+    throw usageFailure('expected a backup on standard input, got a terminal; for a file named -, write ./-');
   }
   await using client = await connectWith(flags);
   await client.restore(linesOfFile(path), { wait: flags.wait, onWait });
@@ -96,7 +96,7 @@ export async function restore(path: string, flags: RestoreFlags): Promise<void> 
 }
 
 const onWait = (ms: number): void =>
-  printError(`the cluster opens in ${Math.ceil(ms / 1_000)} s, when no holder of a lost cluster is left`);
+  printError(`the cluster opens in ${Math.ceil(ms / 1_000)} s, when no holder from a lost cluster remains`);
 
 /** Opens a sealed cluster without a backup. */
 export async function openSealed(flags: UnsealFlags): Promise<void> {

@@ -263,7 +263,7 @@ function openssl(cwd: string, words: readonly string[]): void {
   } catch (error) {
     const isMissing = codeOf(error) === 'ENOENT';
     const output = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : String(error);
-    const text = isMissing ? 'the program openssl is needed, and was not found' : `openssl failed: ${output}`;
+    const text = isMissing ? 'the program openssl is required, but was not found' : `openssl failed: ${output}`;
     throw new CommandFailure(exitCodes.internal, text);
   }
 }

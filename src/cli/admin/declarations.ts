@@ -52,7 +52,7 @@ function addMembersRemove(members: Command): void {
     .command('remove')
     .description('remove nodes from the cluster; several in one step')
     .argument('<nodes...>', 'their node ids')
-    .option('--force', 'also if they are running')
+    .option('--force', 'even if they are running')
     .addHelpText('after', examples(['Remove two nodes that are stopped', 'holdfast members remove d e']))
     .action(async (nodes: readonly string[], flags: MembersFlags & { force?: boolean }) => {
       const { removeMembers } = await import('./members.ts');
@@ -64,7 +64,7 @@ function addMembersRemove(members: Command): void {
 function addMembersResize(members: Command): void {
   const resize = members
     .command('resize')
-    .description('change the number of voting members; fewer: the nodes that are furthest behind are removed')
+    .description('change the number of voting members; lowering it removes the nodes that are furthest behind')
     .argument('<voters>', '1 to 9', count('voters', 9))
     .addHelpText('after', examples(['Return to three voters', 'holdfast members resize 3']))
     .action(async (voters: number, flags: MembersFlags) => {
@@ -108,7 +108,7 @@ function addMembersTransferLeader(members: Command): void {
       'after',
       examples(
         ['Before you stop the leader for maintenance', 'holdfast members transfer-leader'],
-        ['Let node b lead', 'holdfast members transfer-leader b'],
+        ['Make node b the leader', 'holdfast members transfer-leader b'],
       ),
     )
     .action(async (node: string | undefined, flags: MembersFlags) => {
@@ -121,7 +121,7 @@ function addMembersTransferLeader(members: Command): void {
 export function addReplace(root: Command): void {
   const command = root
     .command('replace')
-    .description('replace a lost or quarantined node by its new, blank data directory')
+    .description('replace a lost or quarantined node with its new, blank data directory')
     .argument('<node>', 'its node id')
     .addOption(durationOption('--timeout', 'how long to wait until the new node is a voter', replaceTimeoutMs))
     .addHelpText('after', replaceHelp)
@@ -162,10 +162,10 @@ export function addBackup(root: Command): void {
       'write registers, limits of semaphores, sticky holds, leases and the counters to a file; it contains secrets',
     )
     .argument('<file>', 'replaced only when the new backup is complete; - for standard output', homePath)
-    .option('--local', 'take what the connected node has, without asking a quorum')
+    .option('--local', 'back up what the connected node has, without asking a quorum')
     .option(
       '--data-dir <path>',
-      'read the data of a stopped node instead; they are not changed, and may be read-only',
+      'read the data of a stopped node instead; it is not changed, and may be read-only',
       homePath,
     )
     .addHelpText('after', backupHelp)
@@ -233,9 +233,12 @@ export function addUnseal(root: Command): void {
 export function addLevel(root: Command): void {
   const command = root
     .command('level')
-    .description('show the feature level of the cluster, and which levels its nodes know')
-    .option('--hold', 'keep it where it is, so that nodes can return to the earlier version')
-    .option('--raise', 'raise it to that of the newest features; nodes cannot return to an earlier version after that')
+    .description('show the feature level of the cluster, and which levels its nodes support')
+    .option('--hold', 'keep it where it is, so that nodes can roll back to the earlier version')
+    .option(
+      '--raise',
+      'raise it to enable the newest features; after that, nodes cannot roll back to an earlier version',
+    )
     .addHelpText(
       'after',
       examples(
@@ -277,7 +280,7 @@ export function addTokens(root: Command): void {
 export function addCert(root: Command): void {
   const cert = root
     .command('cert')
-    .description('make certificates with OpenSSL, and at first an authority for them')
+    .description('make certificates with OpenSSL; the first run also creates their authority')
     .addHelpText(
       'after',
       examples(
@@ -295,7 +298,10 @@ export function addCert(root: Command): void {
       .command('node')
       .description('make the certificate of a node')
       .argument('<node>', 'its node id')
-      .argument('[hosts...]', 'names and IP addresses where others connect to it; with --renew, the former ones')
+      .argument(
+        '[hosts...]',
+        'names and IP addresses where others connect to it; with --renew, defaults to the current ones',
+      )
       .addHelpText(
         'after',
         examples(
@@ -322,7 +328,7 @@ export function addCert(root: Command): void {
 export function addToken(root: Command): void {
   const command = root
     .command('token')
-    .description('make a secret token for a client, and its line for the file of permissions')
+    .description('make a secret token for a client, and its line for the permissions file')
     .argument('<name>', 'the name of the client in permissions and events')
     .addOption(
       new Option('--quiet', 'print only the token; its line for --auth goes to standard error').conflicts('json'),

@@ -38,7 +38,7 @@ export async function addMembers(nodeIds: readonly string[], flags: AddFlags): P
   const members = await client.members();
   const added = members.filter(({ id }) => nodeIds.includes(id));
   if (flags.json === true) printJson({ added: added.map(({ id, role }) => ({ id, role })) });
-  else print(added.map(({ id, role }) => `${id} is a member now: ${role}`).join('\n'));
+  else print(added.map(({ id, role }) => `${id} is now a member: ${role}`).join('\n'));
   if (added.some(isVoter)) warnOfEven(members.filter(isVoter).length, flags);
 }
 

@@ -63,5 +63,5 @@ export async function wipe(dataDir: string, flags: { readonly yes?: boolean; rea
     throw new CommandFailure(exitCodes.dataDir, messageFor(error), { cause: error });
   }
   if (flags.json === true) printJson({ wiped: dataDir });
-  else print(`${dataDir} is blank; what it held is kept in its folder quarantine`);
+  else print(`${dataDir} is blank; its old data is kept in its quarantine folder`);
 }

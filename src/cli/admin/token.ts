@@ -18,7 +18,7 @@ export function makeToken(name: string, { json, quiet }: TokenFlags): void {
   const token = randomBytes(tokenBytes).toString('base64url');
   const hash = `sha256:${createHash('sha256').update(token).digest('hex')}`;
   if (json === true) return printJson({ name, token, hash });
-  const line = `its line for "tokens" in the file of --auth:\n  ${JSON.stringify(name)}: ${JSON.stringify(hash)}`;
+  const line = `its line for "tokens" in the --auth file:\n  ${JSON.stringify(name)}: ${JSON.stringify(hash)}`;
   if (quiet === true) {
     print(token);
     printError(line);

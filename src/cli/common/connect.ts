@@ -57,7 +57,8 @@ export async function connectWith(flags: ClientFlags, params: ConnectOverrides =
   });
   const isSearchShown = isReporting(flags) && params.requireLeader !== false;
   const slow = setTimeout(() => {
-    if (isSearchShown) printError(`no node that knows a leader answers yet at ${endpoints.join(', ')}; still trying`);
+    if (isSearchShown)
+      printError(`no node that knows a leader has answered yet at ${endpoints.join(', ')}; still trying`);
   }, slowMs);
   try {
     return await connecting;

@@ -13,7 +13,10 @@ export function addClientFlags(command: Command, connectTimeoutMs: number = conn
     .optionsGroup('Connection:')
     .option('--endpoints <host:port,...>', `addresses of nodes (HOLDFAST_ENDPOINTS); default ${endpointsDefault}`)
     .option('--insecure', 'allow unencrypted connections beyond loopback (HOLDFAST_INSECURE)')
-    .option('--tls-dir <path>', 'directory with ca.crt, and tls.crt and tls.key without a token (HOLDFAST_TLS_DIR)')
+    .option(
+      '--tls-dir <path>',
+      'directory with ca.crt, plus tls.crt and tls.key unless a token is used (HOLDFAST_TLS_DIR)',
+    )
     .option('--tls-ca <file>', 'certificates of the trusted authorities (HOLDFAST_TLS_CA)')
     .option('--tls-cert <file>', 'certificate of this client (HOLDFAST_TLS_CERT)')
     .option('--tls-key <file>', 'its private key (HOLDFAST_TLS_KEY)')

@@ -7,7 +7,7 @@ export function addCompletion(root: Command): void {
   root
     .command('completion')
     .description('print a script that completes commands, flags and choices in a shell')
-    .addArgument(new Argument('<shell>', 'its first lines say how to install it').choices(shells))
+    .addArgument(new Argument('<shell>', 'the first lines of the script say how to install it').choices(shells))
     .addHelpText(
       'after',
       examples(['Install it for fish', 'holdfast completion fish > ~/.config/fish/completions/holdfast.fish']),

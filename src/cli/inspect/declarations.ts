@@ -19,7 +19,7 @@ export function addStatus(root: Command, end: End): void {
     .addHelpText('after', statusHelp)
     .addHelpText(
       'after',
-      examples(['Ask one node, and through it all others', 'holdfast status --endpoints db1:7400 --tls-dir ops']),
+      examples(['Ask all nodes, given the address of one', 'holdfast status --endpoints db1:7400 --tls-dir ops']),
     )
     .action(async (flags: ClientFlags & { json?: boolean }) => {
       const { showStatus } = await import('./status.ts');
@@ -51,7 +51,7 @@ export function addDoctor(root: Command, end: End): void {
 
 const doctorHelp = `
 It changes nothing. A finding is an error, a warning, or unknown if a node cannot be asked, runs an
-earlier release, or wants the permission admin. The exit code is 0 unless there is an error: then
+earlier release, or needs the admin permission. The exit code is 0 unless there is an error: then
 69, or 77 if certificates or tokens keep this client from all nodes.`;
 
 export function addLocks(root: Command): void {
@@ -86,7 +86,7 @@ export function addSessions(root: Command, end: End): void {
     .option('--local', 'read the table of the connected node, without asking a quorum')
     .option(
       '--close <session>',
-      'close this session at once and release its locks; its process can have further sessions, or open one',
+      'close this session at once and release its locks; its process may have other sessions, or open a new one',
       count('--close', Number.MAX_SAFE_INTEGER),
     )
     .addHelpText(

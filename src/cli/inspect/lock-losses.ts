@@ -57,8 +57,8 @@ export function mergeLosses(answers: readonly (LossList | null)[]): LockLosses {
 export function lossesText(losses: LockLosses, level?: number): string {
   const text = rememberedText(losses);
   if (losses.lossesSince === null || level === undefined || level >= abandonLevel) return text;
-  const hidden = 'a holder that notices its loss first appears to release the lock or to close its session';
-  return `${text}\nat feature level ${level}, ${hidden}: run "holdfast level --raise" when no node has to go back`;
+  const hidden = 'a loss that the holder notices first looks like a normal release or a closed session';
+  return `${text}\nat feature level ${level}, ${hidden}: run "holdfast level --raise" once no node needs to roll back`;
 }
 
 function rememberedText({ losses, lossCount, lossesSince }: LockLosses): string {

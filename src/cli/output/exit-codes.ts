@@ -89,7 +89,7 @@ const fileErrors: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'does not exist'],
   ['EACCES', 'cannot be opened: this user has no permission'],
   ['EISDIR', 'is a directory, not a file'],
-  ['ENOTDIR', 'lies below a file'],
+  ['ENOTDIR', 'has a file instead of a directory in its path'],
 ]);
 
 /** Rewrites texts of the system and the library for users of the command line. */

@@ -28,7 +28,7 @@ export function addLock(root: Command, end: End): void {
         .conflicts(['shared', 'write']),
     )
     .option('--permits <count>', 'number of permits to hold; default 1', count('--permits', permitsMax))
-    .option('--owner <text>', 'the owner for deadlock detection; a request that would cause a deadlock ends with 75')
+    .option('--owner <text>', 'the owner for deadlock detection; a request that would cause a deadlock exits with 75')
     .option('--timeout <duration>', 'how long to wait for the lock; default: no limit', durationFlag('--timeout'))
     .addOption(durationOption('--ttl', 'how long the lock outlives this process', ttlDefaultMs))
     .option(
@@ -36,17 +36,14 @@ export function addLock(root: Command, end: End): void {
       'from SIGTERM to SIGKILL; default a fifth of --ttl, at most 2s',
       durationFlag('--grace'),
     )
-    .option('--quiet', 'on a terminal, do not report the wait for the lock and its grant')
+    .option('--quiet', 'on a terminal, do not report waiting for the lock or acquiring it')
     .option('--json', 'report acquired, released and lost locks as JSON lines on standard error')
     .usage('[options] <name...> -- <command...>')
     .addHelpText('after', lockHelp)
     .addHelpText(
       'after',
       examples(
-        [
-          'Run a job, unless another holds its lock for 5 more seconds',
-          'holdfast lock nightly --timeout 5s -- ./report.sh',
-        ],
+        ['Run a job, waiting at most 5 seconds for its lock', 'holdfast lock nightly --timeout 5s -- ./report.sh'],
         ['Run at most three at a time', 'holdfast lock encoders --semaphore 3 -- ./encode.sh'],
       ),
     )
@@ -75,11 +72,11 @@ Without --shared, --write or --semaphore, the lock is exclusive. All processes m
 the same kind of lock: if some use --shared, the others use --write. With several names, all locks
 are of the same kind.
 
-The command finds in its environment
-  HOLDFAST_LOCK_NAME         the name of the lock; of several, the first
+The command gets these environment variables:
+  HOLDFAST_LOCK_NAME         the name of the lock, or the first of several
   HOLDFAST_LOCK_TOKEN        its fencing token; pass it to the protected resource
   HOLDFAST_LOCKS             all of them, as JSON: [{"name":"a","token":7},{"name":"b","token":8}]
-  HOLDFAST_LOCK_DEADLINE_MS  until when the lock is held if no further heartbeat succeeds, in
+  HOLDFAST_LOCK_DEADLINE_MS  when the lock expires if no further heartbeat succeeds, in
                              milliseconds since 1970 by the clock of this host
 
 The command runs in its own process group. A watchdog process ends the group if heartbeats fail
@@ -96,7 +93,7 @@ export function addElect(root: Command, end: End): void {
     .argument('<name>', 'the election')
     .argument('[command...]', 'after --: the command and its arguments')
     .option('--value <text>', 'a value that all participants see, such as the address of the leader; default: empty')
-    .option('--once', 'end after one term, with the exit code of the command')
+    .option('--once', 'exit after one term, with the exit code of the command')
     .option('--observe', 'only print the leader and each change, until interrupted')
     .addOption(durationOption('--ttl', 'how long the leadership outlives this process', ttlDefaultMs))
     .option(
@@ -105,7 +102,7 @@ export function addElect(root: Command, end: End): void {
       durationFlag('--grace'),
     )
     .addOption(durationOption('--retry-delay', 'minimum time between two campaigns', retryDelayMs))
-    .option('--quiet', 'on a terminal, do not report the wait for the leadership and its begin')
+    .option('--quiet', 'on a terminal, do not report waiting for leadership or winning it')
     .option(
       '--json',
       'print JSON lines: with --observe the leader, otherwise the progress of each term on standard error',

@@ -196,7 +196,7 @@ async function stop(
   void systemd.stopping();
   const failure = await Promise.race([serveOn(node, settings, logger), node.whenFailed()]);
   if (failure !== undefined) return await failed(running, failure, settings, outputs);
-  logger.info({}, `node ${nodeId} hands over and closes; a second signal ends it at once`);
+  logger.info({}, `node ${nodeId} is handing over and closing; a second signal ends it at once`);
   await closeViews();
   if (mayStopSlowly(settings)) await node.dismissLargeCrowd(dismissalMsMax);
   await (node instanceof HoldfastNode ? node.close({ leave: leaveOnStop }) : node.close());
@@ -270,7 +270,7 @@ function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
   const steps = `keep this disk unless "holdfast status" shows that the other nodes have a leader. If they do, and no other process runs as ${nodeId}: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
   // A fleet replaces a blank member by itself.
   if (join === 'auto') return steps;
-  return `${steps} with --join and the others in --members,\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
+  return `${steps} with --join and the others in --members,\nthen holdfast replace ${nodeId} --endpoints <a working node>`;
 }
 
 /** Time limit for the log after a second signal. */

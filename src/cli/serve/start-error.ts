@@ -29,7 +29,7 @@ function listenErrorText(error: unknown, settings: ServeSettings, nameOf: NameOf
       return `${address} needs more permissions, as ports below 1024 usually do: choose a higher port ${other}`;
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return `the name ${host} has no address: choose an address of this machine ${other}`;
+      return `the name ${host} does not resolve: choose an address of this machine ${other}`;
     default:
       return undefined;
   }

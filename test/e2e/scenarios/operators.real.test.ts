@@ -82,7 +82,7 @@ describe('holdfast sessions --close', () => {
     const again = await run(['sessions', '--close', session], environment());
 
     expect([first.code, again.code]).toEqual([0, 1]);
-    expect(first.stderr).toContain('can have further sessions');
+    expect(first.stderr).toContain('may have other sessions');
     expect(await lossOf(held.signal)).toMatchObject({ reason: 'forced', by: { actor: 'ann', reason: '' } });
     expect(again.stderr).toContain(`no session ${session}`);
   });
