@@ -200,5 +200,5 @@ function whyNot(
   if (Object.hasOwn(founders, own.nodeId)) {
     return `${found}. A new one is founded when all founders run with empty data directories and reach each other: start them. ${ifDisksAreLost}`;
   }
-  return `${found}. Only these founders can found one, and ${own.nodeId} is none: start processes with their node ids, or correct founders. ${ifDisksAreLost}`;
+  return `${found}. ${own.nodeId} is not a founder, so it cannot start a new cluster: start processes with the node ids of the founders, or correct the option founders. ${ifDisksAreLost}`;
 }

@@ -125,7 +125,7 @@ it('a process that finds no founder reports after readyTimeout which nodes can f
     .poll(() => alone().catch((error: unknown) => error))
     .toMatchObject({
       code: 'NOT_READY',
-      message: expect.stringContaining('Only these founders can found one, and d is none: start processes'),
+      message: expect.stringContaining('d is not a founder, so it cannot start a new cluster: start processes'),
     });
 });
 
