@@ -137,7 +137,7 @@ export async function keepBusy(world: SweepWorld): Promise<void> {
       steals.at(-1)?.catch(() => undefined);
       await world.sleep(world.conditions.delayMs[1]);
     }
-    // When a client moves, a request through its new node can overtake earlier ones through the previous node.
+    // Steals leave in order, but a follower forwards them in several packets, which the network may reorder.
     const handles = (await Promise.allSettled(steals)).flatMap((each) =>
       each.status === 'fulfilled' ? [each.value] : [],
     );
