@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type IteratorOptions, Level } from 'level';
+import { type ChainedBatch, type IteratorOptions, Level } from 'level';
 import { syncDirectory } from '../descriptor-sync.ts';
 import { corrupt, StorageError } from '../errors.ts';
 import { unusedKey } from '../format/keys.ts';
@@ -68,12 +68,26 @@ const opensMax = 20;
  * LevelDB begins a new write-ahead log at each open. A job that removes empty files would take it, and later writes would be lost
  * with it. So this writes a record without any effect. If the job was faster, nothing is lost yet, and another open makes a new log.
  */
-export async function openWithData(path: string, options: DatabaseOptions): Promise<Database> {
+export function openWithData(path: string, options: DatabaseOptions): Promise<Database> {
+  return openWithBatch(path, options, (batch) => {
+    batch.del(unusedKey);
+  });
+}
+
+/**
+ * Like `openWithData`, but `fill` makes the first batch, which is durable when the promise resolves. It is called for each open, and
+ * only the last batch is stored.
+ */
+export async function openWithBatch(
+  path: string,
+  options: DatabaseOptions,
+  fill: (batch: ChainedBatch<Database, Buffer, Buffer>) => void,
+): Promise<Database> {
   for (let opens = 0; opens < opensMax; opens += 1) {
     const database = await openDatabase(path, options);
     try {
       const batch = database.batch();
-      batch.del(unusedKey);
+      fill(batch);
       await batch.write({ sync: true });
       if ((await readdir(path)).some((name) => /^\d+\.log$/.test(name))) return database;
     } catch (error) {

@@ -14,7 +14,7 @@ import {
   unwrapRecord,
   wrapRecord,
 } from '../format/record.ts';
-import { type Database, type DatabaseOptions, openDatabase, openWithData, scan } from '../leveldb/database.ts';
+import { type Database, type DatabaseOptions, openWithBatch, openWithData, scan } from '../leveldb/database.ts';
 import { toStorageError } from '../translate-error.ts';
 import { type StoredLog, verifyEntries, type WriteContext } from './stored-log.ts';
 
@@ -53,16 +53,11 @@ export class LogDatabase implements StoredLog {
   static async create(place: LogPlace, table: number): Promise<LogDatabase> {
     const { tag } = place;
     const found = { bounds: { ...emptyLog, table }, hardState: { term: 0, votedFor: undefined } };
-    const database = await openDatabase(place.path, place.options);
-    try {
-      const batch = database.batch();
+    // Not `openWithData`: `wasUsed` takes a second batch for use, also in earlier releases.
+    const database = await openWithBatch(place.path, place.options, (batch) => {
       batch.put(hardStateKey, wrapRecord(hardStateKey, tag, encodeHardState(found.hardState)));
       batch.put(boundsKey, wrapRecord(boundsKey, tag, encodeBounds(found.bounds)));
-      await batch.write({ sync: true });
-    } catch (error) {
-      await database.close();
-      throw toStorageError(error, place.path);
-    }
+    });
     return new LogDatabase(database, tag, found);
   }
 

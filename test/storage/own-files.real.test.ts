@@ -4,8 +4,9 @@ import { Level } from 'level';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { poolFiles } from '../../storage/files/pool-files.ts';
 import type { OwnFiles, Reopening } from '../../storage/index.ts';
+import { wasUsed } from '../../storage/leveldb/preflight.ts';
 import { LevelDbMachine, reasonOf, usedMachine } from './leveldb-machine.ts';
-import { asked, entriesAfter, genesis, start, write } from './samples.ts';
+import { asked, chunksOf, entriesAfter, genesis, start, write } from './samples.ts';
 
 const entries = entriesAfter(start, 2);
 
@@ -121,24 +122,80 @@ test.each(['LevelDB', 'segments'] as const)(
   },
 );
 
+/** Removes the empty write-ahead log of the database `name` just before its first batch, in two opens in a row. */
+function cleanUpJob(name: string): Disposable & { readonly removals: () => number } {
+  const { batch } = Level.prototype;
+  let removals = 0;
+  const spy = vi.spyOn(Level.prototype, 'batch').mockImplementation(function (this: Level) {
+    const files = basename(this.location) === name && removals < 2 ? readdirSync(this.location) : [];
+    for (const path of files.filter((file) => /^\d+\.log$/.test(file)).map((file) => join(this.location, file))) {
+      if (statSync(path).size > 0) continue;
+      rmSync(path);
+      removals += 1;
+    }
+    return Reflect.apply(batch, this, []);
+  });
+  return { removals: () => removals, [Symbol.dispose]: () => spy.mockRestore() };
+}
+
 test.each(['log', 'table-1'])(
   'nothing is lost if the empty write-ahead log of %s is removed during a start',
   async (name) => {
     const { machine } = await usedMachine(2);
     onTestFinished(() => machine.remove());
-    const { batch } = Level.prototype;
-    let removals = 0;
-    {
-      using _cleaner = vi.spyOn(Level.prototype, 'batch').mockImplementation(function (this: Level) {
-        if (basename(this.location) === name && removals++ < 2) {
-          for (const file of readdirSync(this.location)) if (/^\d+\.log$/.test(file)) rmSync(join(this.location, file));
-        }
-        return Reflect.apply(batch, this, []);
-      });
-      await machine.open();
-      await machine.stop();
-    }
+    using job = cleanUpJob(name);
 
-    expect([removals, await reasonOf(machine)]).toEqual([3, 'opened as member']);
+    await machine.open();
+    await machine.stop();
+
+    expect([job.removals(), await reasonOf(machine)]).toEqual([2, 'opened as member']);
   },
 );
+
+test.each(['log', 'table-1'])(
+  'nothing is lost if the empty write-ahead log of %s is removed while the node becomes a member',
+  async (name) => {
+    const machine = await LevelDbMachine.make();
+    onTestFinished(() => machine.remove());
+    const { store } = await machine.open();
+    const hardState = { term: 1, votedFor: 'a/1' };
+    using job = cleanUpJob(name);
+
+    await asked((done) => store.form(genesis, done));
+    await write(store, { hardState, entries });
+    await machine.stop();
+
+    expect((await machine.open()).found).toMatchObject({ kind: 'member', restored: { hardState, entries } });
+    expect(job.removals()).toBe(2);
+  },
+);
+
+test('a log that was created again after such a removal does not count as used', async () => {
+  const machine = await LevelDbMachine.make();
+  onTestFinished(() => machine.remove());
+  const { store } = await machine.open();
+  using job = cleanUpJob('log');
+
+  await asked((done) => store.form(genesis, done));
+  await machine.stop();
+
+  expect([job.removals(), await wasUsed(machine.path('log'))]).toEqual([2, false]);
+});
+
+test('nothing is lost if the empty write-ahead log of a received snapshot is removed', async () => {
+  const [{ machine: sender }, { machine }] = [await usedMachine(8), await usedMachine(2)];
+  onTestFinished(() => sender.remove());
+  onTestFinished(() => machine.remove());
+  const reader = (await sender.open()).store.readSnapshot();
+  const { store } = await machine.open();
+  using job = cleanUpJob('table-2');
+
+  const receiver = store.receiveSnapshot(reader.head);
+  for (const chunk of await chunksOf(reader)) await asked<void>((done) => receiver.put(chunk, done));
+  await asked<void>((done) => receiver.finish(reader.total, done));
+  await write(store, { install: { snapshot: reader.head, keepsSuffix: false } });
+  await machine.stop();
+
+  expect((await machine.open()).found).toMatchObject({ kind: 'member', restored: { checkpoint: reader.head } });
+  expect(job.removals()).toBe(2);
+});
