@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { cp } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -99,6 +100,14 @@ describe('the program of the thread, started by another version after an upgrade
     await once(worker, 'exit');
 
     expect(messages.at(-1)).toMatchObject({ kind: 'done', tally: { rowCount: names.length } });
+  });
+
+  it('leaves no empty write-ahead log, which a clean-up job would remove', async () => {
+    await once(started({ owner: 7 }), 'exit');
+
+    const path = join(root, 'original');
+    const logs = (await readdir(path)).filter((name) => name.endsWith('.log'));
+    expect(logs.map((name) => statSync(join(path, name)).size > 0)).toEqual([true]);
   });
 
   it('does not start for a task that it cannot read, so that no damage is reported', async () => {
