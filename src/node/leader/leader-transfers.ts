@@ -66,7 +66,8 @@ export class LeaderTransfers implements Duty {
     if (status.term < term) return done(tryAgain('this node is no longer the leader: try again'));
     const among = otherVotersIn(status).filter((id) => to === undefined || nodeIdOf(id) === to);
     if (among.length === 0) return done({ ok: false, failure: noSuchVoter(to, status) });
-    if (this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, now)) {
+    // A leader that is stopping leaves even if no voter agrees, so it must not answer that it stays.
+    if (this.#resignation !== undefined || this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, now)) {
       return done(tryAgain('the leader or the members are changing: try again'));
     }
     const failure = call && this.#records.beginTransfer(call, to);

@@ -65,15 +65,57 @@ describe('a replacement that the next leader completes', () => {
   });
 });
 
-it('a transfer succeeds if the leader begins to stop before the voters have answered it', async () => {
-  const world = await worldOf(['a', 'b', 'c']);
-  const leader = world.leader() ?? '';
-  await world.advance(1_000);
-  world.cluster.linkMs = () => 20;
-  const transfer = world.hosts.node(leader === 'a' ? 'b' : 'a').transferLeader();
-  await world.advance(30);
+describe.each([
+  ['any voter', undefined],
+  ['the first other voter', 0],
+  ['the second other voter', 1],
+])('a transfer to %s', (_whom, place) => {
+  async function prepare() {
+    const nodeIds = ['a', 'b', 'c'];
+    const world = await worldOf(nodeIds);
+    const leader = world.leader() ?? '';
+    const others = nodeIds.filter((id) => id !== leader);
+    const to = place === undefined ? undefined : others[place];
+    await world.advance(1_000);
+    world.cluster.linkMs = () => 20;
+    return {
+      world,
+      others,
+      expected: to === undefined ? others : [to],
+      /** Stops the leader while it asks the voters. Resolves once the call has its result, which may be an error. */
+      async transferDuringStop(): Promise<unknown> {
+        const transfer = errorOf(world.hosts.node(others[0] ?? '').transferLeader(to));
+        await world.advance(30);
+        world.cluster.stop(leader, 5_000, () => undefined);
+        return await world.settle(transfer);
+      },
+    };
+  }
 
-  world.cluster.stop(leader, 5_000, () => undefined);
+  it('succeeds if the leader begins to stop before the voters have answered it', async () => {
+    const { expected, transferDuringStop } = await prepare();
 
-  expect(await world.settle(transfer)).not.toBe(leader);
+    expect(expected).toContain(await transferDuringStop());
+  });
+
+  it('succeeds if it is repeated at a stopping leader to which no voter has agreed', async () => {
+    const { world, others, expected, transferDuringStop } = await prepare();
+    const { cluster } = world;
+    const setBytesFree = (bytesFree: number | undefined): void => {
+      for (const id of others) Object.assign(cluster.disks.get(id) ?? {}, { bytesFree });
+    };
+    setBytesFree(1);
+    await world.advance(2_000);
+    // The leader still leads when the call is repeated. The voters are fit again by the time of the election.
+    const { arrivals, arriving } = cluster;
+    const isOrderToLead = (packet: Parameters<typeof arrivals>[2]): boolean =>
+      packet?.kind === 'raft' && packet.message.kind === 'timeout-now';
+    cluster.arrivals = (from, to, packet) => (isOrderToLead(packet) ? [400] : arrivals(from, to, packet));
+    cluster.arriving = (from, to, packet, deliver) => {
+      if (isOrderToLead(packet)) setBytesFree(undefined);
+      arriving(from, to, packet, deliver);
+    };
+
+    expect(expected).toContain(await transferDuringStop());
+  });
 });
