@@ -144,6 +144,7 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   if (
     !isMissed &&
     !isLimited &&
+    !hasLostItsStart(world, call, failure) &&
     !hasReason(world, call, code, isTimeUp || isUnconfirmed || mayStay) &&
     !world.calls.some(isShared)
   ) {
@@ -214,6 +215,19 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
     default:
       return false;
   }
+}
+
+/**
+ * Whether a reader of events may have missed a request of its own client:
+ *
+ *   1. The reader asks a node where the log ends, and another call or a hold of its client sends a request.
+ *   2. The client reconnects before it has the answer, so the next node can only name a later start.
+ */
+function hasLostItsStart(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
+  if (code !== 'EVENTS_LOST' || !message.includes('before it named the start')) return false;
+  const maySend = (other: Call): boolean =>
+    other.process === call.process && !['query', 'read events'].includes(other.kind) && other.mayActAfter(call.began);
+  return call.kind === 'read events' && world.reconnected.has(call) && world.calls.some(maySend);
 }
 
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */

@@ -41,6 +41,8 @@ export class ScenarioWorld extends ProviderWorld {
   readonly calls: Call[] = [];
   /** The calls that were open and not at work when their client completed a planned move, after it asked to close its session. */
   readonly movedWhileClosing: Set<Call> = new Set();
+  /** The calls that were open when their client connected to a node. */
+  readonly reconnected: Set<Call> = new Set();
   readonly holds: Hold[] = [];
   readonly grants: Grant[] = [];
   readonly tickets: Ticket[] = [];
@@ -117,7 +119,9 @@ export class ScenarioWorld extends ProviderWorld {
       const wasPlanned = lastLines.get(host) === 'the spare link takes over: the other one is worse';
       lastLines.set(host, text);
       const process = this.#processes.get(host);
-      if (!wasPlanned || text !== 'a node serves this client' || process?.closingSince === undefined) return;
+      if (text !== 'a node serves this client') return;
+      for (const call of this.calls) if (call.process === process && call.isPending) this.reconnected.add(call);
+      if (!wasPlanned || process?.closingSince === undefined) return;
       if (!this.probe.closingSessionsAt.has(host)) return;
       for (const call of this.calls)
         if (call.process === process && call.isPending && !call.isWorking) this.movedWhileClosing.add(call);
