@@ -220,7 +220,7 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
 /**
  * Whether a reader of events may have missed a request of its own client:
  *
- *   1. The reader asks a node where the log ends, and another call or a hold of its client sends a request.
+ *   1. The reader asks a node where the log ends, and another call of its client sends a request.
  *   2. The client reconnects before it has the answer, so the next node can only name a later start.
  */
 function hasLostItsStart(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
