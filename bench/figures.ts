@@ -1,4 +1,4 @@
-import { type Summary, summaryOf } from './statistics.ts';
+import { median, type Summary, summaryOf } from './statistics.ts';
 
 /** What is measured, of whichever subject. */
 export interface Metric {
@@ -14,6 +14,8 @@ export interface Sample extends Metric {
   readonly subject: string;
   readonly round: number;
   readonly value: number;
+  /** The value in each turn of the round, if the subjects took turns. In a file, a turn without one has null. */
+  readonly turns?: readonly (number | null)[];
 }
 
 /** All rounds of one metric of one subject. */
@@ -76,12 +78,40 @@ export class Figures {
     );
   }
 
-  /** By round: `over` divided by `under`, for the rounds that both have. 5 / 0 is infinite, and 0 / 0 is left out. */
+  /**
+   * By round: `over` divided by `under`, for the rounds that both have. If they took turns within a round, it is the
+   * median of the ratios of those turns. 5 / 0 is infinite, and 0 / 0 is left out.
+   */
   ratios(over: string, under: string, metric: Metric): readonly number[] {
-    const bySubject = this.#samples.get(keyOf(metric));
-    const [top, bottom] = [bySubject?.get(over) ?? [], bySubject?.get(under) ?? []];
-    return top
-      .map(({ value }, at) => value / (bottom[at]?.value ?? Number.NaN))
+    const unmatched = [...this.#counterpartsOf(under, metric)];
+    return this.#samplesOf(over, metric)
+      .map((top) => {
+        const at = unmatched.findIndex(({ round }) => round === top.round);
+        const [bottom] = at < 0 ? [] : unmatched.splice(at, 1);
+        return bottom === undefined ? Number.NaN : ratioOf(top, bottom);
+      })
       .filter((ratio) => !Number.isNaN(ratio));
   }
+
+  /** Whether the samples of this subject consist of turns. */
+  hasTurns(subject: string, metric: Metric): boolean {
+    return this.#samplesOf(subject, metric).some(({ turns }) => turns !== undefined);
+  }
+
+  #samplesOf(subject: string, metric: Metric): readonly Sample[] {
+    return this.#samples.get(keyOf(metric))?.get(subject) ?? [];
+  }
+
+  /** Other services have no place `remote`. Their client of the leader is what corresponds to a client of Holdfast. */
+  #counterpartsOf(subject: string, metric: Metric): readonly Sample[] {
+    const same = this.#samplesOf(subject, metric);
+    if (same.length > 0) return same;
+    return this.#samplesOf(subject, { ...metric, point: metric.point.replace(/^remote x /, 'leader x ') });
+  }
+}
+
+function ratioOf(top: Sample, bottom: Sample): number {
+  if (top.turns === undefined || bottom.turns === undefined) return top.value / bottom.value;
+  const ratios = top.turns.map((value, turn) => (value ?? Number.NaN) / (bottom.turns?.[turn] ?? Number.NaN));
+  return median(ratios.filter((ratio) => !Number.isNaN(ratio)));
 }

@@ -1,18 +1,30 @@
-import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import type { Figure, Sample } from './figures.ts';
+import { UsageError } from './options.ts';
 
 /** One line of a file of results. */
 export type JournalLine =
   | ({ readonly line: 'run' } & RunEnvironment)
   | ({ readonly line: 'sample'; readonly load1m: number } & Sample)
   | ({ readonly line: 'figure' } & Figure)
+  | ({ readonly line: 'warmth' } & Warmth)
   /** What a suite with tables of its own has measured. */
   | { readonly line: 'record'; readonly record: object }
   /** The results lack what this would have measured. */
   | { readonly line: 'failed'; readonly what: string; readonly reason: string }
   | { readonly line: 'skipped'; readonly subject: string; readonly reason: string };
+
+/** What a warm-up came to. */
+export interface Warmth {
+  readonly subject: string;
+  readonly isSteady: boolean;
+  /** The time of its own load. */
+  readonly seconds: number;
+  /** Pairs a second in each window. */
+  readonly rates: readonly number[];
+}
 
 /** Under which circumstances a run was made. */
 export interface RunEnvironment {
@@ -41,6 +53,14 @@ export const runEnvironment = (suite: string, settings: object): RunEnvironment 
 });
 
 export const load1m = (): number => Math.round((loadavg()[0] ?? 0) * 100) / 100;
+
+export function readJournal(path: string): readonly JournalLine[] {
+  if (!existsSync(path)) throw new UsageError(`there is no file ${path}`);
+  return readFileSync(path, 'utf8')
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line));
+}
 
 /** A file of results: JSON, one line each, written at once, so that a run that is stopped leaves what it measured. */
 export class Journal {

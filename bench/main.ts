@@ -19,6 +19,7 @@ import { Revision } from './revisions/worktree.ts';
 import { sickSuite } from './sick/suite.ts';
 import { soakSuite } from './soak/suite.ts';
 import { type Run, recordFailure, type SharedSettings, type Suite } from './suite.ts';
+import { summarize } from './summary.ts';
 import { tableSuite } from './table/suite.ts';
 import { threadSuite } from './thread/suite.ts';
 
@@ -66,7 +67,7 @@ function helpOf(suite: Suite<object>): string {
     helpLine(name, isOnlyByName === true ? `${about} (only if named)` : about),
   );
   return [
-    'npm run bench -- [SUITE] [options]\nnpm run bench -- chart FILE [SVG]',
+    'npm run bench -- [SUITE] [options]\nnpm run bench -- chart FILE... [SVG]\nnpm run bench -- summary FILE...',
     `Suites, of which the first is the default. Each has its own --help; see also bench/README.md.
 ${suites.map(({ name, about }) => helpLine(name, about)).join('\n')}`,
     ...(parts.length > 0 ? [`Parts of ${suite.name}:\n${parts.join('\n')}`] : []),
@@ -132,6 +133,7 @@ async function runCommand(args: readonly string[]): Promise<void> {
   const [name, ...rest] = args;
   if (name === undefined || name.startsWith('-')) return await runSuite(locksSuite, args);
   if (name === 'chart') return console.log(drawChart(rest));
+  if (name === 'summary') return console.log(summarize(rest));
   const suite = suites.find((each) => each.name === (formerNames.get(name) ?? name));
   if (suite === undefined) throw new UsageError(`there is no suite "${name}"`);
   await runSuite(suite, rest);

@@ -9,9 +9,9 @@ const noiseMark = '~';
 const comparedSubjects = [
   ['holdfast', 'other'],
   ['holdfast-thread', 'holdfast'],
-  ['holdfast', 'etcd'],
-  ['holdfast', 'zookeeper'],
-  ['holdfast', 'redlock-always'],
+  ...['holdfast', 'holdfast-thread'].flatMap((ours) =>
+    ['etcd', 'zookeeper', 'redlock-always', 'postgres'].map((theirs) => [ours, theirs] as const),
+  ),
 ] as const;
 
 const ratioTables = {
@@ -50,7 +50,8 @@ export function tablesOf(figures: Figures, comparison: Comparison = 'rounds'): r
 const tableOf = (header: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
   rows.length === 0 ? [] : [textTable(header, rows)];
 
-const rowName = ({ point, figure, unit }: Metric): string => `${point}: ${figure}${unit === '' ? '' : ` [${unit}]`}`;
+export const rowName = ({ point, figure, unit }: Metric): string =>
+  `${point}: ${figure}${unit === '' ? '' : ` [${unit}]`}`;
 
 function rangeText(figure: Figure | undefined): string {
   if (figure === undefined || figure.rounds === 1) return '-';
@@ -69,11 +70,11 @@ function medianRatioRows(
   return Number.isNaN(ratio) ? [] : [[rowName({ ...metric, unit: '' }), figureText(ratio)]];
 }
 
-/** One row, or none if there are no rounds to agree or disagree. */
+/** One row, or none if there are no rounds or turns to agree or disagree. */
 function roundRatioRows(figures: Figures, over: string, under: string, metric: Metric): readonly (readonly string[])[] {
-  const hasRounds = [over, under].every((subject) => (figures.of(subject, metric)?.rounds ?? 0) > 1);
+  const isRepeated = (figures.of(over, metric)?.rounds ?? 0) > 1 || figures.hasTurns(over, metric);
   const ratios = figures.ratios(over, under, metric);
-  if (!hasRounds || ratios.length === 0) return [];
+  if (!isRepeated || ratios.length === 0) return [];
   const { median, min, max } = summaryOf(ratios);
   const above = ratios.filter((ratio) => ratio > 1).length;
   return [[rowName({ ...metric, unit: '' }), ...[median, min, max].map(figureText), `${above} of ${ratios.length}`]];

@@ -1,7 +1,7 @@
-import { rotated } from '../locks/rounds.ts';
 import { count, positive, toggle, word } from '../options.ts';
 import { installedSubjects } from '../subjects/choice.ts';
 import { attempt, chosenParts, type Suite } from '../suite.ts';
+import { rotated } from '../turns.ts';
 import { defaults, type Settings } from './settings.ts';
 import { measureTurn, parts } from './turn.ts';
 

@@ -7,10 +7,10 @@ import { LoopDelay } from './loop-delay.ts';
 import type { Commands, LoadReport, Window } from './messages.ts';
 
 /** So that a service that is away is not asked as fast as the processor allows. */
-const failurePauseMs = 20;
+export const failurePauseMs = 20;
 
 /** How often the event loop is looked at. A shorter gap would itself show in the processor time of a pair. */
-const watchGapMs = 10;
+export const watchGapMs = 10;
 
 /** Workers that acquire and release until the window ends; what lies within the window counts. */
 export async function closedLoop(client: LockClient, command: Commands['load']): Promise<LoadReport> {
@@ -60,6 +60,7 @@ class Tally {
   readonly #acquires: number[] = [];
   readonly #pairs: number[] = [];
   #longestWaitMs = 0;
+  #allPairs = 0;
 
   constructor(window: Window, workers: number) {
     this.window = window;
@@ -77,6 +78,7 @@ class Tally {
 
   released(askedAt: number, releasedAt: number): void {
     const { fromMs, untilMs } = this.window;
+    this.#allPairs += 1;
     if (releasedAt >= fromMs && releasedAt <= untilMs) this.#pairs.push(releasedAt - askedAt);
   }
 
@@ -84,6 +86,7 @@ class Tally {
     return {
       grants: this.#grants,
       pairs: this.#pairs.length,
+      allPairs: this.#allPairs,
       acquire: latencyOf(this.#acquires),
       pair: latencyOf(this.#pairs),
       longestWaitMs: this.#longestWaitMs,

@@ -12,6 +12,7 @@ import type { Answers, Commands, LoadProcessSettings } from './messages.ts';
 import { Neighbour } from './neighbour.ts';
 import { drain, openLoop, saturate } from './open-loop.ts';
 import { pacedLoop } from './paced-loop.ts';
+import { pairsLoop } from './pairs-loop.ts';
 import { Profiler } from './profiler.ts';
 import { timeReads } from './reads.ts';
 import { Watch } from './watch.ts';
@@ -44,6 +45,7 @@ const countLost = (): Answers['lost'] => ({
 
 const handlers: Handlers<Commands, Answers> = {
   load: (command) => closedLoop(client, command),
+  pairs: (command) => pairsLoop(client, command),
   warm,
   pace: (command) => pacedLoop(client, command),
   batch: async ({ pairs, name }) => {

@@ -1,6 +1,7 @@
 import type { AdapterSettings } from '../adapters/settings.ts';
 import type { SlotReport } from '../alternation/slots.ts';
 import type { Latency } from '../statistics.ts';
+import type { TurnLength } from '../turns.ts';
 import type { ArrivalPlan, ArrivalReport } from './arrivals.ts';
 import type { HotSpot } from './hot-spots.ts';
 import type { ClientStatus, ReadKind } from './lock-client.ts';
@@ -29,6 +30,8 @@ export interface Commands {
     /** Workers of one process hand the lock to each other, if the service can do that. */
     readonly isLocal?: boolean | undefined;
   };
+  /** Workers with a lock each, below `name`. The window opens after `warmMs`, once each of them has made a pair. */
+  readonly pairs: TurnLength & { readonly workers: number; readonly name: string };
   /** Acquires and releases this many pairs, which let V8 and the service's runtime compile the code. */
   readonly warm: {
     readonly pairs: number;
@@ -94,6 +97,7 @@ export interface Commands {
 /** What it answers. */
 export interface Answers {
   readonly load: LoadReport;
+  readonly pairs: PairsReport;
   readonly warm: Record<never, never>;
   readonly pace: Latency;
   readonly batch: Window;
@@ -129,6 +133,8 @@ export interface LoadReport {
   /** Grants of each worker. */
   readonly grants: readonly number[];
   readonly pairs: number;
+  /** Also those before and after the window. */
+  readonly allPairs: number;
   readonly acquire: Latency;
   readonly pair: Latency;
   /** The longest wait that touches the window; one that had not ended counts up to its end. */
@@ -138,6 +144,23 @@ export interface LoadReport {
   readonly firstFailure?: string | undefined;
   /** How much later than due the event loop turned, 99th percentile. */
   readonly loopDelayMs: number;
+}
+
+/** What the pairs that began within a window came to. Times are milliseconds. */
+export interface PairsReport {
+  readonly perSecond: number;
+  readonly acquiresMs: readonly number[];
+  readonly pairsMs: readonly number[];
+  /** Also those before and after the window. */
+  readonly allPairs: number;
+  /** CPU time of this process, as a share of one processor. */
+  readonly cpuShare: number;
+  /** The share of the time in which its event loop did not wait for events. */
+  readonly busyShare: number;
+  /** How much later than due the event loop turned, 99th percentile. */
+  readonly loopDelayMs: number;
+  readonly failures: number;
+  readonly firstFailure?: string | undefined;
 }
 
 /** What happened in each slot within the window. */

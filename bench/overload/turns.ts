@@ -1,6 +1,6 @@
-import { rotated } from '../locks/rounds.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { attempt } from '../suite.ts';
+import { rotated } from '../turns.ts';
 import type { OverloadRun } from './settings.ts';
 
 /** Calls `work` for each subject in each round. Another subject begins in each round, and a failure ends only its turn. */

@@ -1,6 +1,7 @@
 import { batch } from './batch.ts';
 import { burst } from './burst.ts';
 import { contended, handOff } from './contended.ts';
+import type { TurnWorkload } from './contest.ts';
 import { crashes } from './crashes.ts';
 import { failover, holder } from './failures.ts';
 import { held } from './held.ts';
@@ -17,4 +18,11 @@ const onlyByName = [handOff, burst, batch, ...reads, crashes, scaling, ...profil
 }));
 
 /** Of those that run by default, the ones that kill come last. */
-export const workloads: readonly Workload[] = [pairs, contended, held, holder, failover, ...onlyByName];
+export const workloads: readonly (Workload | TurnWorkload)[] = [
+  pairs,
+  contended,
+  held,
+  holder,
+  failover,
+  ...onlyByName,
+];

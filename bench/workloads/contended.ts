@@ -1,25 +1,32 @@
 import { cpus } from 'node:os';
-import type { Metric } from '../figures.ts';
-import { jainIndex } from '../statistics.ts';
-import { type Load, runLoad } from './load.ts';
-import { note, type Round, type Workload } from './round.ts';
+import { jainIndex, sum } from '../statistics.ts';
+import {
+  type Contest,
+  entryOf,
+  meanOver,
+  type Turn,
+  type TurnFigure,
+  type TurnWorkload,
+  totalCost,
+} from './contest.ts';
+import { type Load, type LoadOutcome, runLoad } from './load.ts';
+import type { Round } from './round.ts';
+
+/** Fairness and the longest wait show only in a window in which the queue of a slow service goes round. */
+const stretch = 3;
 
 /** One lock, wanted by many in three processes at once. */
-export const contended: Workload = {
+export const contended: TurnWorkload = {
   name: 'contended',
   about: 'one lock, with waiters spread over three processes: hand-offs, fairness, longest wait',
-  run: async (round) => {
-    for (const waiters of round.settings.crowds) await measure(round, waiters, 'contended');
-  },
+  contests: (rounds, { crowds }) => crowds.map((waiters) => contestOf(rounds, waiters, 'contended')),
 };
 
 /** Other services run the same load as in `contended`. */
-export const handOff: Workload = {
+export const handOff: TurnWorkload = {
   name: 'hand-off',
   about: 'like contended, but the waiters of one process hand the lock to each other',
-  run: async (round) => {
-    for (const waiters of round.settings.crowds) await measure(round, waiters, 'hand-off');
-  },
+  contests: (rounds, { crowds }) => crowds.map((waiters) => contestOf(rounds, waiters, 'hand-off')),
 };
 
 type Contention = 'contended' | 'hand-off';
@@ -30,27 +37,37 @@ export function contendedLoad({ deployment: { three } }: Round, waiters: number,
   return { workers, naming: 'shared', name: `bench/${workload}`, isLocal: workload === 'hand-off' };
 }
 
-async function measure(round: Round, waiters: number, workload: Contention): Promise<void> {
-  const { reports, seconds, cost } = await runLoad(round, contendedLoad(round, waiters, workload));
-  const grants = reports.flatMap((report) => report.grants);
-  const metric = (figure: string, unit: string): Metric => ({
-    part: workload,
-    point: `${waiters} waiters${workload === 'hand-off' ? ', local hand-off' : ''}`,
-    figure,
-    unit,
-  });
-  const handOffs = grants.reduce((sum, count) => sum + count, 0);
-  note(round, metric('hand-offs/s', ''), handOffs / seconds);
-  note(round, metric('Jain index', ''), jainIndex(grants));
-  note(round, metric('longest wait', 'ms'), Math.max(...reports.map((report) => report.longestWaitMs)));
-  const { cpuUs, machineUs, stealUs } = cost;
-  if (cpuUs === undefined || machineUs === undefined || stealUs === undefined) return;
-  const percentOfMachine = (us: number): number => us / 1e4 / seconds / cpus().length;
-  note(round, metric('CPU/hand-off', 'us'), cpuUs / handOffs);
-  note(round, metric('other programs', '%'), percentOfMachine(Math.max(0, machineUs - cpuUs)));
-  note(round, metric('steal time', '%'), percentOfMachine(stealUs));
-}
-
 /** The part of `whole` that the one at `at` of `parts` gets; no two differ by more than one. */
 export const share = (whole: number, parts: number, at: number): number =>
   Math.floor(whole / parts) + (at < whole % parts ? 1 : 0);
+
+/** Grants of one lock come one by one, so a fixed window counts them well. The queue drains after it. */
+function contestOf(rounds: readonly Round[], waiters: number, part: Contention): Contest {
+  const point = `${waiters} waiters${part === 'hand-off' ? ', local hand-off' : ''}`;
+  const entries = rounds.map((round) =>
+    entryOf(round, { part, point }, figures, (length) =>
+      runLoad({ ...round, settings: { ...round.settings, ...length } }, contendedLoad(round, waiters, part)),
+    ),
+  );
+  return { name: `${waiters} waiters`, stretch, entries };
+}
+
+type Turns = readonly Turn<LoadOutcome>[];
+
+const grantsOf = ({ reports }: LoadOutcome): readonly number[] => reports.flatMap(({ grants }) => grants);
+
+const reportsOf = (turns: Turns): LoadOutcome['reports'] => turns.flatMap(({ outcome }) => outcome.reports);
+
+const percentOfMachine = (turns: Turns, us: number): number =>
+  us / 1e4 / sum(turns.map(({ seconds }) => seconds)) / cpus().length;
+
+const othersUs = (turns: Turns): number => Math.max(0, totalCost(turns, 'machineUs') - totalCost(turns, 'cpuUs'));
+
+const figures: readonly TurnFigure<LoadOutcome>[] = [
+  ['hand-offs/s', '', meanOver((outcome) => sum(grantsOf(outcome)) / outcome.seconds)],
+  ['Jain index', '', meanOver((outcome) => jainIndex(grantsOf(outcome)))],
+  ['longest wait', 'ms', (turns) => Math.max(...reportsOf(turns).map(({ longestWaitMs }) => longestWaitMs))],
+  ['CPU/hand-off', 'us', (turns) => totalCost(turns, 'cpuUs') / sum(reportsOf(turns).map(({ allPairs }) => allPairs))],
+  ['other programs', '%', (turns) => percentOfMachine(turns, othersUs(turns))],
+  ['steal time', '%', (turns) => percentOfMachine(turns, totalCost(turns, 'stealUs'))],
+];

@@ -1,6 +1,5 @@
-import { nowMs, sleepUntil } from '../clock.ts';
+import { nowMs } from '../clock.ts';
 import type { Commands, LoadReport, Window } from '../load-generator/messages.ts';
-import { type Cost, costBetween, costOf } from '../processes/cost.ts';
 import type { LoadProcess } from '../processes/load-process.ts';
 import type { Round } from './round.ts';
 
@@ -19,32 +18,26 @@ export interface LoadOutcome {
   readonly reports: readonly LoadReport[];
   /** The slowest event loop of all load generators. */
   readonly loopDelayMs: number;
-  /** All processes together; `flushes` are those of the whole disk. */
-  readonly cost: Cost;
 }
 
 /** More failures than this part of all requests, and the figures would be about something else. */
 const failureRatioMax = 0.01;
 
-/** Runs a load over one window, with the cost of everything that takes part. */
+/** Runs a load over one window, and waits until none of its calls is open. */
 export async function runLoad(round: Round, load: Load): Promise<LoadOutcome> {
-  const { deployment, folder } = round;
   const window = windowOf(round);
-  const { generators } = deployment;
-  const asked = Promise.all(
+  const { generators } = round.deployment;
+  const reports = await Promise.all(
     generators.map((generator) =>
       generator.ask('load', { ...window, ...load, workers: load.workers.get(generator) ?? 0, name: load.name }),
     ),
   );
-  const cost = costDuring(window, () => costOf(deployment.pids, folder));
-  const [reports, spent] = await Promise.all([asked, cost]);
   const working = reports.filter(({ grants }) => grants.length > 0);
   checkFailures(working);
   return {
     seconds: (window.untilMs - window.fromMs) / 1_000,
     reports: working,
     loopDelayMs: Math.max(...reports.map(({ loopDelayMs }) => loopDelayMs)),
-    cost: spent,
   };
 }
 
@@ -54,17 +47,10 @@ export function windowOf({ settings }: Round): Window {
   return { fromMs, untilMs: fromMs + settings.windowMs };
 }
 
-async function costDuring({ fromMs, untilMs }: Window, readCost: () => Cost): Promise<Cost> {
-  await sleepUntil(fromMs);
-  const before = readCost();
-  await sleepUntil(untilMs);
-  return costBetween(before, readCost());
-}
-
 /** Throws if too many requests have failed. */
-export function checkFailures(reports: readonly LoadReport[]): void {
+export function checkFailures(reports: readonly Pick<LoadReport, 'failures' | 'firstFailure' | 'allPairs'>[]): void {
   const failures = reports.reduce((sum, report) => sum + report.failures, 0);
-  const pairs = reports.reduce((sum, report) => sum + report.pairs, 0);
+  const pairs = reports.reduce((sum, report) => sum + report.allPairs, 0);
   if (failures <= pairs * failureRatioMax) return;
   const first = reports.find(({ firstFailure }) => firstFailure !== undefined)?.firstFailure;
   throw new Error(`${failures} requests failed while ${pairs} pairs were done; the first: ${first}`);

@@ -1,67 +1,55 @@
-import type { Metric } from '../figures.ts';
-import type { LoadReport } from '../load-generator/messages.ts';
+import type { PairsReport } from '../load-generator/messages.ts';
+import type { Cost } from '../processes/cost.ts';
+import { latencyOf, median, sum } from '../statistics.ts';
 import type { Place } from '../subjects/deployment.ts';
-import { type LoadOutcome, runLoad } from './load.ts';
-import { note, type Round, type Workload } from './round.ts';
+import { type Entry, entryOf, meanOver, type Turn, type TurnFigure, type TurnWorkload, totalCost } from './contest.ts';
+import { checkFailures } from './load.ts';
+import type { Round } from './round.ts';
 
 /** Above this the figures of one place say enough. */
 const widthMaxElsewhere = 256;
 
 /** Acquire and release of distinct names, from one at a time to many at once, at each place. */
-export const pairs: Workload = {
+export const pairs: TurnWorkload = {
   name: 'pairs',
   about: 'acquire + release of distinct names at leader, follower and remote client, one at a time to 1,024 at once',
-  run: async (round) => {
-    const { places, widthMax = Number.POSITIVE_INFINITY } = round.subject;
-    for (const width of round.settings.widths.filter((each) => each <= widthMax)) {
-      for (const place of places.filter((each) => round.settings.places.includes(each))) {
-        if (place === 'leader' || width <= widthMaxElsewhere) await measure(round, place, width);
-      }
-    }
-  },
+  contests: (rounds, { widths, places }) =>
+    widths.map((width) => ({
+      name: `${width} at once`,
+      stretch: 1,
+      entries: places
+        .filter((place) => place === 'leader' || width <= widthMaxElsewhere)
+        .flatMap((place) =>
+          rounds
+            .filter(({ subject }) => subject.places.includes(place) && width <= (subject.widthMax ?? width))
+            .map((round) => pairsEntry(round, 'pairs', place, width)),
+        ),
+    })),
 };
 
-/** On a machine that is busy with other things, a short window may pass without a pair. */
-const attemptsMax = 3;
-
-async function measure(round: Round, place: Place, width: number): Promise<void> {
-  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const outcome = await load(round, place, width);
-    const [report] = outcome.reports;
-    if (report === undefined || report.pairs === 0) continue;
-    tell(round, metricAt(`${place} x ${width}`), { report, outcome });
-    return;
-  }
-  throw new Error(`no pair was done at the ${place} in ${attemptsMax} windows of ${round.settings.windowMs} ms`);
-}
-
-/** The same names in every round: what a service keeps of a name that it saw must not grow from round to round. */
-async function load(round: Round, place: Place, width: number): Promise<LoadOutcome> {
-  const generator = await round.deployment.at(place);
-  return await runLoad(round, { workers: new Map([[generator, width]]), naming: 'distinct', name: `bench/${place}` });
-}
-
-const metricAt =
-  (point: string) =>
-  (figure: string, unit: string): Metric => ({
-    part: 'pairs',
-    point,
-    figure,
-    unit,
+/** The same names in every turn: what a service keeps of a name that it saw must not grow from turn to turn. */
+export const pairsEntry = (round: Round, part: string, place: Place, workers: number): Entry =>
+  entryOf(round, { part, point: `${place} x ${workers}` }, figures, async (length) => {
+    const generator = await round.deployment.at(place);
+    const command = { ...length, workers, name: `bench/${place}` };
+    const report = await generator.ask('pairs', command, length.warmMs + length.windowMs);
+    checkFailures([report]);
+    return report;
   });
 
-function tell(
-  round: Round,
-  metric: ReturnType<typeof metricAt>,
-  { report, outcome }: { readonly report: LoadReport; readonly outcome: LoadOutcome },
-): void {
-  const { pairs: count, pair, acquire } = report;
-  const { cost, seconds, loopDelayMs } = outcome;
-  note(round, metric('pairs/s', ''), count / seconds);
-  note(round, metric('acquire p50', 'ms'), acquire.p50);
-  note(round, metric('pair p50', 'ms'), pair.p50);
-  note(round, metric('pair p99', 'ms'), pair.p99);
-  note(round, metric('loop delay p99', 'ms'), loopDelayMs);
-  if (cost.cpuUs !== undefined) note(round, metric('CPU/pair', 'us'), cost.cpuUs / count);
-  if (cost.flushes !== undefined) note(round, metric('flushes/pair', ''), cost.flushes / count);
-}
+type Turns = readonly Turn<PairsReport>[];
+
+const costPerPair = (turns: Turns, kind: keyof Cost): number =>
+  totalCost(turns, kind) / sum(turns.map(({ outcome }) => outcome.allPairs));
+
+const figures: readonly TurnFigure<PairsReport>[] = [
+  ['pairs/s', '', meanOver(({ perSecond }) => perSecond)],
+  ["CPU of the callers' process", '%', meanOver(({ cpuShare }) => 100 * cpuShare)],
+  ["callers' loop busy", '%', meanOver(({ busyShare }) => 100 * busyShare)],
+  ['acquire p50', 'ms', (turns) => median(turns.flatMap(({ outcome }) => outcome.acquiresMs))],
+  ['pair p50', 'ms', (turns) => median(turns.flatMap(({ outcome }) => outcome.pairsMs))],
+  ['pair p99', 'ms', (turns) => latencyOf(turns.flatMap(({ outcome }) => outcome.pairsMs)).p99],
+  ['loop delay p99', 'ms', (turns) => median(turns.map(({ outcome }) => outcome.loopDelayMs))],
+  ['CPU/pair', 'us', (turns) => costPerPair(turns, 'cpuUs')],
+  ['flushes/pair', '', (turns) => costPerPair(turns, 'flushes')],
+];

@@ -5,6 +5,10 @@ export interface LoadSettings {
   readonly rounds: number;
   /** The measured part of each load. */
   readonly windowMs: number;
+  /** The longest window of a turn of `pairs`. */
+  readonly turnMs: number;
+  /** The most load that a subject gets to become steady. */
+  readonly steadyMs: number;
   /** Pairs with which each service is warmed up after its start. */
   readonly warmPairs: number;
   /** What comes before each window and does not count. */
@@ -28,6 +32,8 @@ export interface LoadSettings {
 export const defaultSettings: LoadSettings = {
   rounds: 3,
   windowMs: 3_000,
+  turnMs: 500,
+  steadyMs: 45_000,
   warmPairs: 5_000,
   warmMs: 1_000,
   widths: [1, 16, 64, 256, 1_024],

@@ -55,6 +55,8 @@ describe('the benchmark', () => {
       '4',
       '--crowds',
       '4',
+      '--steady-ms',
+      '100',
     ];
     const parts = 'pairs,contended,verify,kept-result,failover';
     const what = ['--only', parts, '--places', 'leader,remote', '--reads', '4', '--kills', '1', '--out', out];
@@ -69,6 +71,7 @@ describe('the benchmark', () => {
       .map((line) => JSON.parse(line));
     const figures = lines.filter((line) => line.line === 'figure').map(({ point, figure }) => `${point}: ${figure}`);
     expect(stdout).toContain('4 waiters: Jain index');
+    expect(stdout).toContain('NOT STEADY: holdfast');
     expect(figures).toContain('leader x 4: pairs/s');
     expect(figures).toContain('remote x 4: pair p50');
     expect(figures.filter((figure) => figure === 'remote x 4: all reads')).toHaveLength(2);
