@@ -7,12 +7,16 @@ const processors = Math.min(availableParallelism(), 4);
 /** With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
 
+/** The tests that run the benchmarks. They are a step of a release, and `.ci/run` leaves them out. */
+const benchTests = ['test/bench/**/*.{real,heavy}.test.ts'];
+
 /** The tiers beyond `npm test`. test/README.md says which one a new file belongs to. */
 const slowTiers = [
   { name: 'long', include: ['test/**/*.long.test.ts'], maxWorkers: processors },
   // These tests often wait, so more of them can run than there are processors.
-  { name: 'real', include: ['test/**/*.real.test.ts'], maxWorkers: 4, env },
-  { name: 'heavy', include: ['test/**/*.heavy.test.ts'], maxWorkers: 2, env },
+  { name: 'real', include: ['test/**/*.real.test.ts'], exclude: benchTests, maxWorkers: 4, env },
+  { name: 'heavy', include: ['test/**/*.heavy.test.ts'], exclude: benchTests, maxWorkers: 2, env },
+  { name: 'bench', include: benchTests, maxWorkers: 2, env },
   {
     name: 'runtimes',
     include: ['test/runtimes/*.test.ts'],
