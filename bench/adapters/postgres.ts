@@ -12,6 +12,7 @@ interface PostgresPackage {
     readonly user: string;
     readonly database: string;
     readonly max: number;
+    readonly idleTimeoutMillis: number;
   }) => PostgresPool;
 }
 
@@ -32,7 +33,9 @@ const connectionsMax = 300;
 /** Session-level advisory locks, as prepared statements; the key is a hash of the name. */
 export async function openPostgres({ packages, port, user }: PostgresSettings): Promise<LockClient> {
   const { Pool } = packageAt<PostgresPackage>(packages, 'pg');
-  const pool = new Pool({ host: '127.0.0.1', port, user, database: 'postgres', max: connectionsMax });
+  // By default the pool closes a connection after 10 s without use, which pass while other subjects are measured.
+  const size = { max: connectionsMax, idleTimeoutMillis: 0 };
+  const pool = new Pool({ host: '127.0.0.1', port, user, database: 'postgres', ...size });
   pool.on('error', () => undefined);
   return {
     acquire: async (name) => lockOn(await pool.connect(), name),
