@@ -17,6 +17,7 @@ export interface Settings {
   readonly rounds: number;
   readonly warmMs: number;
   readonly windowMs: number;
+  readonly steadyMs: number;
   readonly timeoutMs: number;
   readonly clients: number;
   readonly manyClients: number;
@@ -37,6 +38,7 @@ export const defaults: Settings = {
   rounds: 1,
   warmMs: 4_000,
   windowMs: 3_000,
+  steadyMs: 45_000,
   timeoutMs: 1_000,
   clients: 8,
   manyClients: 400,

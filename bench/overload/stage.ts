@@ -1,19 +1,12 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { nowMs, sleepUntil } from '../clock.ts';
 import type { ArrivalReport } from '../load-generator/arrivals.ts';
 import type { Answers, Commands } from '../load-generator/messages.ts';
 import { freezeUntil } from '../processes/freeze.ts';
-import type { LoadProcess } from '../processes/load-process.ts';
-import { pinApart } from '../processes/pinning.ts';
 import { sum } from '../statistics.ts';
-import type { Deployment } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
-import { share } from '../workloads/contended.ts';
-import type { EmbeddedPlace, OverloadRun } from './settings.ts';
+import { type Callers, type Cast, processesOf, saturate, withCast } from './cast.ts';
+import type { OverloadRun } from './settings.ts';
 import { merged } from './timeline.ts';
-
-const capacityCallers = 512;
 
 /** Clients open their spare connections, and move to the leader, over a time that grows with their number. */
 const warmMsPerClient = 30;
@@ -23,11 +16,6 @@ const leadMs = 100;
 
 const drainMsMax = 20_000;
 
-/** Where calls come from. Other services always have one process with one client of their leader. */
-export type Callers =
-  | { readonly kind: 'clients'; readonly count: number }
-  | { readonly kind: 'embedded'; readonly place: EmbeddedPlace; readonly thread: boolean };
-
 /** Load for some seconds. */
 export interface Offer {
   /** For each second, as a multiple of the capacity. */
@@ -35,13 +23,6 @@ export interface Offer {
   readonly limit: Commands['arrive']['limit'];
   /** The seconds in which the servers are frozen. */
   readonly frozen?: { readonly from: number; readonly until: number } | undefined;
-}
-
-interface Cast {
-  readonly deployment: Deployment;
-  readonly callers: readonly LoadProcess[];
-  /** In each process of `callers`. */
-  readonly clients: number;
 }
 
 /** A new deployment whose capacity is known, and in which each process and each client holds a lock. */
@@ -64,25 +45,9 @@ export class Stage {
     callers: Callers,
     work: (stage: Stage) => Promise<T>,
   ): Promise<T> {
-    const folder = await mkdtemp(join(run.folder, 'cluster-'));
-    const cast = await start(subject, folder, callers);
-    const { deployment } = cast;
-    try {
-      const { serverPids } = deployment;
-      const others = processesOf(cast).flatMap(({ pid }) => (serverPids.includes(pid) ? [] : [pid]));
-      if (callers.kind === 'clients' && !run.settings.unpinned) await pinApart(serverPids, others);
-      await Promise.all(
-        processesOf(cast).map((each, at) =>
-          each.ask('keep', { name: `kept/${at}`, count: cast.callers.includes(each) ? cast.clients : 1 }),
-        ),
-      );
-      return await work(new Stage(cast, await capacityOf(run, subject, cast), run.settings.timeoutMs));
-    } finally {
-      // A process with a backlog would take long to close.
-      await Promise.all(processesOf(cast).map((each) => each.kill()));
-      await deployment.close();
-      await rm(folder, { recursive: true, force: true, maxRetries: 5 });
-    }
+    return await withCast(run, subject, callers, async (cast) =>
+      work(new Stage(cast, await capacityOf(run, cast), run.settings.timeoutMs)),
+    );
   }
 
   async offer({ loads, limit, frozen }: Offer): Promise<ArrivalReport> {
@@ -121,38 +86,7 @@ export class Stage {
   }
 }
 
-const processesOf = ({ deployment, callers }: Cast): readonly LoadProcess[] => [
-  ...new Set([...deployment.generators, ...callers]),
-];
-
-async function start(subject: Subject, folder: string, callers: Callers): Promise<Cast> {
-  const options = { thread: callers.kind === 'embedded' && callers.thread };
-  const ours = await subject.startWith?.(folder, { options });
-  const deployment = ours ?? (await subject.start(folder));
-  try {
-    const leader = await deployment.at('leader');
-    if (ours === undefined) return { deployment, callers: [leader], clients: 1 };
-    if (callers.kind === 'clients') {
-      return { deployment, callers: [await ours.clients(callers.count)], clients: callers.count };
-    }
-    return { deployment, callers: callers.place === 'all' ? ours.three : [await ours.at(callers.place)], clients: 1 };
-  } catch (error) {
-    await deployment.close();
-    throw error;
-  }
-}
-
-async function capacityOf({ settings }: OverloadRun, subject: Subject, { callers, clients }: Cast): Promise<number> {
-  const width = Math.min(capacityCallers, subject.widthMax ?? capacityCallers);
-  const saturate = async (name: string, forMs: number): Promise<number> => {
-    const untilMs = nowMs() + forMs;
-    const all = await Promise.all(
-      callers.map((caller, at) =>
-        caller.ask('saturate', { untilMs, workers: share(width, callers.length, at), name: `${name}/${at}` }),
-      ),
-    );
-    return sum(all.map(({ perSecond }) => perSecond));
-  };
-  await saturate('warm', settings.warmMs + warmMsPerClient * clients);
-  return await saturate('row/0', settings.windowMs);
+async function capacityOf({ settings }: OverloadRun, cast: Cast): Promise<number> {
+  await saturate(cast, 'warm', settings.warmMs + warmMsPerClient * cast.clients);
+  return await saturate(cast, 'row/0', settings.windowMs);
 }

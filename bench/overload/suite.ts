@@ -1,13 +1,14 @@
 import { count, counts, positives, someOf, toggle, word } from '../options.ts';
 import { installedSubjects } from '../subjects/choice.ts';
 import { chosenParts, type Suite } from '../suite.ts';
+import { capacity } from './capacity.ts';
 import { faultParts } from './faults.ts';
 import { popular } from './popular.ts';
 import { defaults, embeddedPlaces, hotKinds, type Settings } from './settings.ts';
 import { sweep } from './sweep.ts';
 import { steadySeconds } from './timeline.ts';
 
-const parts = [...faultParts, popular, sweep];
+const parts = [...faultParts, popular, sweep, capacity];
 
 /** ZooKeeper's JVM takes longer to reach its speed. */
 const peersDefaults = { warmMs: 8_000 } as const;
@@ -19,12 +20,13 @@ export const overloadSuite: Suite<Settings> = {
   takesCompare: true,
   needsLinux: true,
   options: {
-    peers: toggle('also etcd, ZooKeeper, Redlock and PostgreSQL, in stall, spike and sweep'),
+    peers: toggle('also etcd, ZooKeeper, Redlock and PostgreSQL, in stall, spike, sweep and capacity'),
     subjects: word('LIST', 'only some of the subjects, such as holdfast,etcd'),
     unpinned: toggle('servers and clients share all processors'),
-    rounds: count('runs of each part but popular, each with a new cluster'),
+    rounds: count('runs of each part but popular, each with a new cluster but in capacity'),
     warmMs: count('load before the capacity is measured; 8000 with --peers'),
     windowMs: count('the time in which the capacity is measured'),
+    steadyMs: count('the most load that a subject gets to become steady in the part capacity'),
     timeoutMs: count('the timeout of each call'),
     clients: count('clients of Holdfast'),
     manyClients: count('the same in stall-many'),
