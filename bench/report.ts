@@ -9,8 +9,9 @@ const noiseMark = '~';
 const comparedSubjects = [
   ['holdfast', 'other'],
   ['holdfast-thread', 'holdfast'],
+  ['etcd-go', 'etcd'],
   ...['holdfast', 'holdfast-thread'].flatMap((ours) =>
-    ['etcd', 'zookeeper', 'redlock-always', 'postgres'].map((theirs) => [ours, theirs] as const),
+    ['etcd', 'etcd-go', 'zookeeper', 'redlock-always', 'postgres'].map((theirs) => [ours, theirs] as const),
   ),
 ] as const;
 

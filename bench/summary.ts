@@ -12,7 +12,7 @@ export type RunLines = readonly JournalLine[];
 const ours: readonly string[] = ['holdfast-thread', 'holdfast'];
 
 /** The services that also give exclusion, durability and order. */
-const comparable: readonly string[] = ['etcd', 'zookeeper'];
+const comparable: readonly string[] = ['etcd', 'etcd-go', 'zookeeper'];
 
 /** The summary of the files of results that `paths` name. */
 export function summarize(paths: readonly string[]): string {

@@ -7,8 +7,11 @@ const stopTimeoutMs = 10_000;
 
 /** A process that load comes from, as the bench sees it. */
 export class LoadProcess extends CommandProcess<Commands, Answers> {
+  readonly adapter: AdapterSettings;
+
   constructor(name: string, adapter: AdapterSettings, isProfiled = false) {
     super(name, new URL('../load-generator/main.js', import.meta.url), { adapter, isProfiled });
+    this.adapter = adapter;
   }
 
   /** Lets it close, and kills it if that takes long. */

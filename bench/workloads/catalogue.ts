@@ -3,6 +3,7 @@ import { burst } from './burst.ts';
 import { contended, handOff } from './contended.ts';
 import type { TurnWorkload } from './contest.ts';
 import { crashes } from './crashes.ts';
+import { etcdGo } from './etcd-go.ts';
 import { failover, holder } from './failures.ts';
 import { held } from './held.ts';
 import { pairs } from './pairs.ts';
@@ -12,7 +13,7 @@ import type { Workload } from './round.ts';
 import { scaling } from './scaling.ts';
 
 /** They need an option that earlier revisions lack, overload the cluster, take minutes, or explain other figures. */
-const onlyByName = [handOff, burst, batch, ...reads, crashes, scaling, ...profiles].map((workload) => ({
+const onlyByName = [handOff, etcdGo, burst, batch, ...reads, crashes, scaling, ...profiles].map((workload) => ({
   ...workload,
   isOnlyByName: true,
 }));

@@ -37,14 +37,18 @@ export const pairsEntry = (round: Round, part: string, place: Place, workers: nu
     return report;
   });
 
+export const rateFigures: readonly TurnFigure<Pick<PairsReport, 'perSecond' | 'cpuShare'>>[] = [
+  ['pairs/s', '', meanOver(({ perSecond }) => perSecond)],
+  ["CPU of the callers' process", '%', meanOver(({ cpuShare }) => 100 * cpuShare)],
+];
+
 type Turns = readonly Turn<PairsReport>[];
 
 const costPerPair = (turns: Turns, kind: keyof Cost): number =>
   totalCost(turns, kind) / sum(turns.map(({ outcome }) => outcome.allPairs));
 
 const figures: readonly TurnFigure<PairsReport>[] = [
-  ['pairs/s', '', meanOver(({ perSecond }) => perSecond)],
-  ["CPU of the callers' process", '%', meanOver(({ cpuShare }) => 100 * cpuShare)],
+  ...rateFigures,
   ["callers' loop busy", '%', meanOver(({ busyShare }) => 100 * busyShare)],
   ['acquire p50', 'ms', (turns) => median(turns.flatMap(({ outcome }) => outcome.acquiresMs))],
   ['pair p50', 'ms', (turns) => median(turns.flatMap(({ outcome }) => outcome.pairsMs))],
