@@ -42,7 +42,7 @@ async function measure(run: OverloadRun, casts: readonly Cast[]): Promise<void> 
   const { turns, windowMs } = turnsOf(run.settings, turnMs);
   for (let round = 0; round < rounds; round += 1) {
     run.say(`round ${round + 1} of ${rounds}: ${metric.part}`);
-    const entries = subjects.map((subject) => ({ ...subject, rates: new Array<number>() }));
+    const entries = subjects.map((subject) => ({ ...subject, rates: [] as number[] }));
     for (let turn = 0; turn < turns; turn += 1) {
       for (const { rateIn, rates } of orderIn(entries, round * turns + turn)) rates.push(await rateIn(windowMs));
     }

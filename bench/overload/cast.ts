@@ -85,4 +85,3 @@ async function start(subject: Subject, folder: string, callers: Callers): Promis
     throw error;
   }
 }
-

@@ -1,8 +1,8 @@
 import type { ArrivalReport } from '../load-generator/arrivals.ts';
 import type { Answers } from '../load-generator/messages.ts';
 import { figureText, textTable } from '../text-table.ts';
-import type { OverloadPart, OverloadRun, Settings } from './settings.ts';
 import type { Callers } from './cast.ts';
+import type { OverloadPart, OverloadRun, Settings } from './settings.ts';
 import { type Offer, Stage } from './stage.ts';
 import { droppedPercent, errorsText, lossesText, meanOf, secondsUntilBack, steadySeconds } from './timeline.ts';
 import { onlyHoldfast, takeTurns } from './turns.ts';
