@@ -9,6 +9,9 @@ import { WholePairs } from './whole-pairs.ts';
 
 type Usage = Pick<PairsReport, 'cpuShare' | 'busyShare' | 'loopDelayMs'>;
 
+/** With this many failures beyond one in a hundred, the load ends. It would otherwise run into the turns of others. */
+const failuresSpare = 20;
+
 /** Workers that acquire and release a lock each, without a pause. Resolves when no call is open any more. */
 export async function pairsLoop(client: LockClient, command: Commands['pairs']): Promise<PairsReport> {
   const whole = new WholePairs(command.workers, command, nowMs());
@@ -18,11 +21,12 @@ export async function pairsLoop(client: LockClient, command: Commands['pairs']):
   let allPairs = 0;
   let stopWatching: (() => Usage) | undefined;
   let usage: Usage | undefined;
+  const isHopeless = (): boolean => failures.count > failuresSpare + allPairs / 100;
   const work = async (worker: number): Promise<void> => {
     const name = `${command.name}/${worker}`;
     // A pair begins when the last one ends, so failed attempts are part of its time.
     let askedAt = nowMs();
-    while (!whole.isOver) {
+    while (!whole.isOver && !isHopeless()) {
       try {
         const held = await client.acquire(name);
         const grantedAt = nowMs();
@@ -43,8 +47,10 @@ export async function pairsLoop(client: LockClient, command: Commands['pairs']):
     usage ??= stopWatching?.();
   };
   await Promise.all(Array.from({ length: command.workers }, (_, worker) => work(worker)));
-  if (usage === undefined) throw new Error('pairs need at least one worker');
   const { count, first } = failures;
+  if (!whole.isOver || usage === undefined) {
+    throw new Error(`${count} requests failed while ${allPairs} pairs were done; the first: ${first}`);
+  }
   return { perSecond: whole.perSecond, acquiresMs, pairsMs, allPairs, ...usage, failures: count, firstFailure: first };
 }
 
