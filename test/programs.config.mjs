@@ -25,7 +25,6 @@ const programs = [
   'bench/sick/case/main',
   'bench/sick/host/main',
   'bench/soak/process/main',
-  'bench/table/node/main',
   'bench/table/replicas/main',
   'bench/table/throttle/main',
 ];

@@ -22,15 +22,26 @@ export async function dashboardAt(root: string): Promise<typeof import('holdfast
 export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<LockClient> {
   const { root, nodeId, members, dataDir, limits, options } = settings;
   const { Holdfast } = await libraryAt(root);
-  const node = await Holdfast.open({ nodeId, members, listen: members[nodeId], dataDir, limits, ...options });
+  let snapshots = 0;
+  const hear = (line: string): void => {
+    if (line.includes('a snapshot was installed')) snapshots += 1;
+  };
+  // Only these nodes load the logger's package, which would add to the start and the memory of all others.
+  const logging =
+    settings.countsSnapshots === true
+      ? { logger: (await import('../sick/line-logger.ts')).lineLogger('info', hear) }
+      : {};
+  const listen = members[nodeId];
+  const node = await Holdfast.open({ nodeId, members, listen, dataDir, limits, ...logging, ...options });
   return {
     acquire: (name, timeoutMs) => node.acquireLock(name, timeoutMs === undefined ? undefined : { timeout: timeoutMs }),
     ...limitedAndKept(() => node),
     acquireLocally: (name) => node.acquireLock(name, { localHandOff: true }),
     prepareRead: (kind, name) => prepareRead(node, kind, name),
+    backup: () => node.backup(),
     status: async () => {
       const { role, leader, term, commitIndex, appliedIndex } = node.status();
-      return { isLeader: role === 'leader', leader, term, commitIndex, appliedIndex };
+      return { isLeader: role === 'leader', leader, term, commitIndex, appliedIndex, snapshots };
     },
     close: () => node.close(),
   };

@@ -21,6 +21,8 @@ export interface HoldfastNodeSettings {
   readonly dataDir: string;
   /** For measuring how a node catches up; the defaults otherwise. */
   readonly limits?: { readonly checkpointEntries: number; readonly keptEntries: number } | undefined;
+  /** Its log is not printed, but searched for installed snapshots. */
+  readonly countsSnapshots?: boolean | undefined;
   /** Further options of `Holdfast.open`. */
   readonly options?:
     | Pick<HoldfastOptions, 'tls' | 'auth' | 'healthListen' | 'waitForLeader' | 'sessionTtl' | ThreadOption>

@@ -1,11 +1,10 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defaultTableLimits as quotas } from '../../src/commands/index.ts';
-import { freePorts } from '../../test/support/ports.ts';
 import { until } from '../clock.ts';
 import { positive } from '../options.ts';
+import { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { attempt, chosenParts, type Part, type Report, type Run, reportFor, type Suite } from '../suite.ts';
-import { Nodes } from '../table/nodes.ts';
 import { type Contents, Filler } from './filler.ts';
 import { SpaceWatch } from './space-watch.ts';
 
@@ -71,7 +70,6 @@ export const diskSuite: Suite<Settings> = {
   },
 };
 
-const nodeIds = ['a', 'b', 'c'];
 const rewrites = 3;
 
 /** More than the 64 MiB that nodes keep for one that lags, and the 16 MiB between two checkpoints. */
@@ -82,47 +80,45 @@ const patienceMs = 600_000;
 
 async function measure(run: Run, { name, contents }: DiskPart, { percent }: Settings): Promise<void> {
   const { root } = run;
-  const endpoints = (await freePorts(nodeIds.length)).map((port) => `127.0.0.1:${port}`);
-  const members = Object.fromEntries(endpoints.map((endpoint, at) => [nodeIds[at], endpoint]));
-  const dataDir = await mkdtemp(join(run.folder, 'cluster-'));
-  const nodes = new Nodes({ root, thread: false, limits: undefined, members, dataDir });
-  using watch = new SpaceWatch(nodeIds.map((nodeId) => join(dataDir, nodeId)));
-  await using filler = new Filler({ root, endpoints, contents: shareOf(contents, percent) });
+  const folder = await mkdtemp(join(run.folder, 'cluster-'));
+  const deployment = await HoldfastDeployment.start(root, folder, { countsSnapshots: true });
   try {
-    await Promise.all(nodeIds.map((nodeId) => nodes.start(nodeId)));
-    await takeSteps({ nodes, filler, watch, report: reportFor(run, 'holdfast', 'disk', name) });
+    using watch = new SpaceWatch(deployment.three.map((node) => deployment.dataDirOf(node.name)));
+    await using filler = new Filler({ root, endpoints: deployment.endpoints, contents: shareOf(contents, percent) });
+    await takeSteps({ deployment, filler, watch, report: reportFor(run, 'holdfast', 'disk', name) });
   } finally {
-    await nodes.kill();
+    await deployment.kill();
   }
 }
 
 interface Setup {
-  readonly nodes: Nodes;
+  readonly deployment: HoldfastDeployment;
   readonly filler: Filler;
   readonly watch: SpaceWatch;
   readonly report: Report;
 }
 
-async function takeSteps({ nodes, filler, watch, report }: Setup): Promise<void> {
+async function takeSteps({ deployment, filler, watch, report }: Setup): Promise<void> {
   const step = async (name: string, work: () => Promise<unknown>): Promise<void> => {
     await work();
-    await nodes.caughtUp();
+    await deployment.allCaughtUp();
     const { total, log, tables } = watch.takePeak();
     const figures = { peak: total, 'peak of the log': log, 'peak of tables': tables, afterwards: watch.sample().total };
     for (const [figure, bytes] of Object.entries(figures)) report(`${name}: ${figure}`, 'MiB', bytes / 2 ** 20);
   };
   await step('filling', () => filler.fill());
   // This node keeps its whole table, so it has two when the snapshot arrives.
-  const leader = await nodes.leader();
-  const away = nodes.alive.find((node) => node !== leader) ?? leader;
+  const leader = await deployment.leader();
+  const away = deployment.living.find((node) => node !== leader) ?? leader;
   await away.kill();
   await step('quick writes', async () => {
     await filler.writeRegisters(rewrites);
     await filler.fillLog(logBytes);
   });
   await step('snapshot', async () => {
-    const [node] = await Promise.all([nodes.start(away.name), filler.writeRegisters()]);
-    await until('a snapshot', async () => (await node.ask('status', {})).snapshots > 0, patienceMs);
+    const node = deployment.startNode(away.name, { options: { waitForLeader: false } });
+    await Promise.all([node.ready(), filler.writeRegisters()]);
+    await until('a snapshot', async () => ((await node.ask('status', {})).snapshots ?? 0) > 0, patienceMs);
   });
 }
 

@@ -29,6 +29,8 @@ export interface ClientStatus {
   readonly term?: number | undefined;
   readonly commitIndex?: number | undefined;
   readonly appliedIndex?: number | undefined;
+  /** How many it has installed, if it counts them. */
+  readonly snapshots?: number | undefined;
 }
 
 /** One lock service as a load sees it: the only thing that an adapter has to give. */
@@ -45,6 +47,8 @@ export interface LockClient {
   acquireLocally?(name: string): Promise<Held>;
   /** Only Holdfast has it. */
   readonly prepareRead?: (kind: ReadKind, name: string) => Promise<PreparedRead>;
+  /** Only a node of Holdfast has it. */
+  readonly backup?: () => AsyncIterable<unknown>;
   status(): Promise<ClientStatus>;
   /** Frees everything. */
   close(): Promise<unknown>;

@@ -15,6 +15,7 @@ import { pacedLoop } from './paced-loop.ts';
 import { pairsLoop } from './pairs-loop.ts';
 import { Profiler } from './profiler.ts';
 import { timeReads } from './reads.ts';
+import { TurnWatch } from './turn-watch.ts';
 import { Watch } from './watch.ts';
 
 // One process that load comes from: it opens one lock service, and executes the commands of the benchmark.
@@ -34,6 +35,7 @@ const kept: Held[] = [];
 const keptLocks = new KeptLocks(client);
 let watch: Watch | undefined;
 let neighbour: Neighbour | undefined;
+let turnWatch: TurnWatch | undefined;
 let loopDelay: LoopDelay | undefined;
 
 /** To ask a million handles would block the event loop for so long that it could lose them. */
@@ -95,6 +97,16 @@ const handlers: Handlers<Commands, Answers> = {
   since: async ({ atMs }) => ({ grantedAtMs: watch?.since(atMs) }),
   unwatch: async () => (await watch?.stop()) ?? { grants: 0, failures: 0 },
   status: () => client.status(),
+  longestTurn: async () => {
+    turnWatch ??= new TurnWatch();
+    return { cpuMs: await turnWatch.takeLongestMs() };
+  },
+  backUp: async () => {
+    if (client.backup === undefined) throw new Error('this service makes no backup');
+    let lines = 0;
+    for await (const _ of client.backup()) lines += 1;
+    return { lines };
+  },
   memory: measureMemory,
   profile: async () => {
     await profiler.start();
@@ -139,5 +151,5 @@ async function measureMemory(): Promise<Answers['memory']> {
     await turn();
   }
   const { heapUsed, external, rss } = process.memoryUsage();
-  return { usedBytes: heapUsed + external, residentBytes: rss };
+  return { heapBytes: heapUsed, usedBytes: heapUsed + external, residentBytes: rss };
 }

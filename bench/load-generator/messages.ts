@@ -85,6 +85,10 @@ export interface Commands {
   readonly since: { readonly atMs: number };
   readonly unwatch: Record<never, never>;
   readonly status: Record<never, never>;
+  /** The longest turn of the event loop since the last such command. The first one begins to watch. */
+  readonly longestTurn: Record<never, never>;
+  /** Reads a whole backup. */
+  readonly backUp: Record<never, never>;
   /** Bytes in use, after a full collection. */
   readonly memory: Record<never, never>;
   /** Begins to sample stacks. */
@@ -122,7 +126,9 @@ export interface Answers {
   readonly since: { readonly grantedAtMs: number | undefined };
   readonly unwatch: { readonly grants: number; readonly failures: number };
   readonly status: ClientStatus;
-  readonly memory: { readonly usedBytes: number; readonly residentBytes: number };
+  readonly longestTurn: { readonly cpuMs: number };
+  readonly backUp: { readonly lines: number };
+  readonly memory: { readonly heapBytes: number; readonly usedBytes: number; readonly residentBytes: number };
   readonly profile: Record<never, never>;
   readonly profiled: { readonly hotSpots: readonly HotSpot[] };
   readonly stop: Record<never, never>;

@@ -17,6 +17,7 @@ export const catchUpTimeoutMs = 180_000;
 /** What differs from the defaults. */
 export interface HoldfastChoice {
   readonly limits?: HoldfastNodeSettings['limits'];
+  readonly countsSnapshots?: boolean;
   /** Sessions of the remote client; one may hold 10,000 locks. */
   readonly remoteSessions?: number;
   readonly features?: readonly Feature[];
@@ -73,6 +74,11 @@ export class HoldfastDeployment implements Deployment {
     return [...this.#nodes.values()];
   }
 
+  /** The nodes that have not been killed. */
+  get living(): readonly LoadProcess[] {
+    return this.three.filter(({ isAlive }) => isAlive);
+  }
+
   get generators(): readonly LoadProcess[] {
     return [...this.three, ...(this.#remote === undefined ? [] : [this.#remote])];
   }
@@ -83,6 +89,10 @@ export class HoldfastDeployment implements Deployment {
 
   get serverPids(): readonly number[] {
     return this.three.map(({ pid }) => pid);
+  }
+
+  get endpoints(): readonly string[] {
+    return Object.values(this.#members);
   }
 
   async at(place: Place): Promise<LoadProcess> {
@@ -96,7 +106,7 @@ export class HoldfastDeployment implements Deployment {
   /** The node that leads, once another one follows it. */
   async leader(): Promise<LoadProcess> {
     return await until('a leader', async () => {
-      const living = this.three.filter(({ isAlive }) => isAlive);
+      const { living } = this;
       const views = await Promise.all(living.map((generator) => generator.ask('status', {})));
       const leads = living.find((_, at) => views[at]?.isLeader === true);
       const followers = views.filter(({ isLeader, leader }) => !isLeader && leader === leads?.name);
@@ -147,6 +157,7 @@ export class HoldfastDeployment implements Deployment {
       members: this.#members,
       dataDir: this.dataDirOf(id),
       limits: this.#choice.limits,
+      countsSnapshots: this.#choice.countsSnapshots,
       options: { ...this.#feature.nodes[id], ...this.#choice.options, ...options },
     };
     const generator = new LoadProcess(id, settings, isProfiled);
@@ -170,6 +181,19 @@ export class HoldfastDeployment implements Deployment {
     await until(`${id} to catch up`, hasCaughtUp, catchUpTimeoutMs);
   }
 
+  /** Waits until each living node has applied all that any of them has by now. */
+  async allCaughtUp(): Promise<void> {
+    const views = await Promise.all(this.living.map((generator) => generator.ask('status', {})));
+    const index = Math.max(...views.map(({ appliedIndex = 0 }) => appliedIndex));
+    await Promise.all(this.living.map(({ name }) => this.caughtUp(name, index)));
+  }
+
+  /** Like `close`, but without the time that a node with a large table takes for that. */
+  async kill(): Promise<void> {
+    await Promise.all(this.generators.map((generator) => generator.kill()));
+    await this.close();
+  }
+
   async close(): Promise<void> {
     this.#feature.stop();
     await Promise.all(this.#holders.map((holder) => holder.kill()));
@@ -178,7 +202,7 @@ export class HoldfastDeployment implements Deployment {
   }
 
   #client(name: string, { ttlMs, sessions }: { readonly ttlMs: number; readonly sessions: number }): LoadProcess {
-    const endpoints = Object.values(this.#members);
+    const { endpoints } = this;
     const settings = { kind: 'holdfast-client', root: this.#root, endpoints, sessionTtlMs: ttlMs, sessions } as const;
     return new LoadProcess(name, { ...settings, options: this.#feature.client });
   }

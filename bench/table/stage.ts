@@ -1,17 +1,19 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { HoldfastClient } from 'holdfast';
-import { freePorts } from '../../test/support/ports.ts';
 import { libraryAt } from '../adapters/holdfast.ts';
+import type { HoldfastNodeSettings } from '../adapters/settings.ts';
 import { nowMs } from '../clock.ts';
 import { CommandProcess } from '../processes/command-process.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
 import { lineLogger } from '../sick/line-logger.ts';
+import { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import type { Report } from '../suite.ts';
-import type { NodeSettings } from './node/messages.ts';
-import { Nodes } from './nodes.ts';
 import type { ReplicaAnswers, ReplicaCommands } from './replicas/messages.ts';
+import type { ThrottleSettings } from './throttle/messages.ts';
 
-interface StageSettings extends Pick<NodeSettings, 'root' | 'thread' | 'limits'> {
+interface StageSettings extends Pick<HoldfastNodeSettings, 'root' | 'limits'> {
+  readonly thread: boolean;
   readonly folder: string;
   readonly rate: number;
   readonly report: Report;
@@ -19,71 +21,114 @@ interface StageSettings extends Pick<NodeSettings, 'root' | 'thread' | 'limits'>
 
 /** A new cluster with the process of its replicas. It measures what happens during a step. */
 export class Stage {
-  readonly nodes: Nodes;
+  readonly deployment: HoldfastDeployment;
   readonly replicas: CommandProcess<ReplicaCommands, ReplicaAnswers>;
   readonly report: Report;
   /** The locks of `connect`'s clients that must stay held. */
   readonly kept: { readonly isHeld: boolean }[] = [];
   readonly #settings: StageSettings;
-  readonly #endpoints: readonly string[];
   readonly #clients: HoldfastClient[] = [];
+  #throttle: CommandProcess<object, object> | undefined;
   #lost = 0;
 
-  private constructor(settings: StageSettings, nodes: Nodes, endpoints: readonly string[]) {
+  private constructor(settings: StageSettings, deployment: HoldfastDeployment) {
     const { root, rate, report } = settings;
     this.#settings = settings;
-    this.#endpoints = endpoints;
-    this.nodes = nodes;
+    this.deployment = deployment;
     this.report = report;
     this.replicas = new CommandProcess('replicas', new URL('replicas/main.js', import.meta.url), {
       root,
-      endpoints,
+      endpoints: deployment.endpoints,
       rate,
     });
   }
 
   static async with(settings: StageSettings, work: (stage: Stage) => Promise<void>): Promise<void> {
-    const { root, thread, limits, folder } = settings;
-    const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-    const members = Object.fromEntries(endpoints.map((endpoint, at) => [`n${at}`, endpoint]));
-    const nodes = new Nodes({ root, thread, limits, members, dataDir: await mkdtemp(join(folder, 'cluster-')) });
-    const stage = new Stage(settings, nodes, endpoints);
+    const { root, thread, limits } = settings;
+    const folder = await mkdtemp(join(settings.folder, 'cluster-'));
+    const choice = { limits, options: { thread }, countsSnapshots: true };
+    const deployment = await HoldfastDeployment.start(root, folder, choice);
+    const stage = new Stage(settings, deployment);
     try {
-      await Promise.all([stage.replicas.ready(), ...Object.keys(members).map((nodeId) => nodes.start(nodeId))]);
+      await Promise.all([stage.replicas.ready(), (await deployment.at('remote')).stop(), stage.grant()]);
       await work(stage);
       stage.report('locks lost', '', stage.#lost + stage.kept.filter(({ isHeld }) => !isHeld).length);
     } finally {
       await Promise.allSettled(stage.#clients.map((client) => client.close()));
-      await Promise.all([stage.replicas.kill(), nodes.kill()]);
+      await stage.#throttle?.kill();
+      await Promise.all([stage.replicas.kill(), deployment.kill()]);
     }
+  }
+
+  /** Starts a killed node again. Its turns are watched before it knows a leader, which could send it a snapshot. */
+  async restart(nodeId: string): Promise<LoadProcess> {
+    const node = this.deployment.startNode(nodeId, { options: { waitForLeader: false } });
+    await node.ready();
+    await this.#longestTurnMs();
+    await grantAt(node);
+    return node;
+  }
+
+  /** Each node takes a lock. Returns the time of the first grant. */
+  async grant(): Promise<number> {
+    return Math.min(...(await Promise.all(this.deployment.living.map(grantAt))));
+  }
+
+  /** From now on each node runs for `runMs` in each 100 ms, at another time than the others. */
+  async throttle(runMs: number): Promise<void> {
+    const settings: ThrottleSettings = { pids: this.deployment.living.map(({ pid }) => pid), runMs };
+    this.#throttle = new CommandProcess('throttle', new URL('throttle/main.js', import.meta.url), settings);
+    await this.#throttle.ready();
   }
 
   async connect(): Promise<HoldfastClient> {
     const { Holdfast } = await libraryAt(this.#settings.root);
-    const client = await Holdfast.connect({ endpoints: this.#endpoints, logger: lineLogger('info', () => undefined) });
+    const { endpoints } = this.deployment;
+    const client = await Holdfast.connect({ endpoints, logger: lineLogger('info', () => undefined) });
     this.#clients.push(client);
     return client;
   }
 
   /** Runs `work` while the replicas make their calls. Returns its time in milliseconds. */
   async step(name: string, work: () => Promise<unknown>): Promise<number> {
-    const { nodes, replicas, report } = this;
-    const [term] = await Promise.all([nodes.term(), nodes.ask('turn'), replicas.ask('begin', {})]);
+    const { replicas, report } = this;
+    const [term] = await Promise.all([this.#term(), this.#longestTurnMs(), replicas.ask('begin', {})]);
     const fromMs = nowMs();
     await work();
-    await nodes.caughtUp();
+    await this.deployment.allCaughtUp();
     const ms = nowMs() - fromMs;
     const { offered, failed, lost } = await replicas.ask('end', {});
     this.#lost = lost;
     report(`${name}: time`, 'ms', ms);
-    if (!this.#settings.thread) report(`${name}: longest turn`, 'ms', Math.max(...(await nodes.ask('turn'))));
+    if (!this.#settings.thread) report(`${name}: longest turn`, 'ms', await this.#longestTurnMs());
     report(`${name}: failed calls`, '%', (100 * failed) / Math.max(1, offered));
-    report(`${name}: elections`, '', (await nodes.term()) - term);
+    report(`${name}: elections`, '', (await this.#term()) - term);
     return ms;
   }
 
   /** The heap of the largest node in bytes. Not a number with a thread, whose garbage cannot be collected from here. */
   async heap(): Promise<number> {
-    return this.#settings.thread ? Number.NaN : Math.max(...(await this.nodes.ask('heap')));
+    if (this.#settings.thread) return Number.NaN;
+    const all = await Promise.all(this.deployment.living.map((node) => node.ask('memory', {})));
+    return Math.max(...all.map(({ heapBytes }) => heapBytes));
   }
+
+  /** Since the last call. Not a number with a thread, whose turns cannot be watched from here. */
+  async #longestTurnMs(): Promise<number> {
+    if (this.#settings.thread) return Number.NaN;
+    const all = await Promise.all(this.deployment.living.map((node) => node.ask('longestTurn', {})));
+    return Math.max(...all.map(({ cpuMs }) => cpuMs));
+  }
+
+  async #term(): Promise<number> {
+    const all = await Promise.all(this.deployment.living.map((node) => node.ask('status', {})));
+    return Math.max(...all.map(({ term = 0 }) => term));
+  }
+}
+
+async function grantAt(node: LoadProcess): Promise<number> {
+  const name = `first/${node.name}`;
+  const { grantedAtMs } = await node.ask('take', { name });
+  await node.ask('drop', { name });
+  return grantedAtMs;
 }

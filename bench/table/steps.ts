@@ -60,8 +60,8 @@ export class TableSteps {
   }
 
   async backUp(): Promise<void> {
-    const leader = await this.#stage.nodes.leader();
-    await this.#stage.step('backup by the leader', () => leader.ask('backup', {}));
+    const leader = await this.#stage.deployment.leader();
+    await this.#stage.step('backup by the leader', () => leader.ask('backUp', {}));
     await this.#stage.step('backup by a client', async () => {
       let lines = 0;
       for await (const _ of this.#job.backup()) lines += 1;
@@ -74,9 +74,9 @@ export class TableSteps {
   }
 
   async transfer(): Promise<void> {
-    const leader = await this.#stage.nodes.leader();
+    const leader = await this.#stage.deployment.leader();
     // Without a name, the leader stays if the others are throttled.
-    const successor = this.#stage.nodes.alive.find((node) => node !== leader)?.name;
+    const successor = this.#stage.deployment.living.find((node) => node !== leader)?.name;
     // A throttled successor declines while it counts as sick.
     const isAccepted = (): Promise<boolean> =>
       this.#job.transferLeader(successor).then(
@@ -108,21 +108,21 @@ export class TableSteps {
 
   /** Each killed leader is started again. The first has missed so much that it needs a snapshot, if `hasSnapshot`. */
   async killLeaders(kills: number, hasSnapshot: boolean): Promise<void> {
-    const { nodes, report } = this.#stage;
+    const stage = this.#stage;
     const timesMs: number[] = [];
     for (let kill = 0; kill < kills; kill += 1) {
-      await nodes.ask('grant');
-      const leader = await nodes.leader();
-      await this.#stage.step('new leader', async () => {
+      await stage.grant();
+      const leader = await stage.deployment.leader();
+      await stage.step('new leader', async () => {
         const killedAt = nowMs();
         await leader.kill();
-        timesMs.push(Math.min(...(await nodes.ask('grant'))) - killedAt);
+        timesMs.push((await stage.grant()) - killedAt);
         await pause(afterMs);
       });
       if (kill === 0 && hasSnapshot) await this.#returnBySnapshot(leader.name);
-      else if (kill < kills - 1) await nodes.start(leader.name).then(() => nodes.caughtUp());
+      else if (kill < kills - 1) await stage.restart(leader.name).then(() => stage.deployment.allCaughtUp());
     }
-    report('first grant after a kill', 'ms', summaryOf(timesMs).median);
+    stage.report('first grant after a kill', 'ms', summaryOf(timesMs).median);
   }
 
   async #returnBySnapshot(nodeId: string): Promise<void> {
@@ -132,8 +132,8 @@ export class TableSteps {
     await many(300, 1, pair);
     await stage.step('checkpoint', () => this.#hold(2 * holdsPerSession).then(() => pause(afterMs)));
     await stage.step('snapshot', async () => {
-      const node = await stage.nodes.start(nodeId);
-      await until('a snapshot', async () => (await node.ask('status', {})).snapshots > 0, 120_000);
+      const node = await stage.restart(nodeId);
+      await until('a snapshot', async () => ((await node.ask('status', {})).snapshots ?? 0) > 0, 120_000);
     });
   }
 

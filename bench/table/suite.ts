@@ -51,7 +51,7 @@ async function measure(stage: Stage, size: Size, { throttled, kills }: Settings)
   const steps = new TableSteps(stage, await stage.connect(), percents[size]);
   await steps.fill();
   if (throttled) {
-    await stage.nodes.throttle(25);
+    await stage.throttle(25);
     await steps.backUp();
     await steps.lease('more leases', 40_000);
     return await steps.transfer();

@@ -1,7 +1,7 @@
 import { type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
-import { threadCpuUs } from '../../processes/cost.ts';
-import { sum } from '../../statistics.ts';
+import { threadCpuUs } from '../processes/cost.ts';
+import { sum } from '../statistics.ts';
 
 const tickMs = 4;
 
