@@ -221,13 +221,24 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
  * Whether a reader of events may have missed a request of its own client:
  *
  *   1. The reader asks a node where the log ends, and another call of its client sends a request.
- *   2. The client reconnects before it has the answer, so the next node can only name a later start.
+ *   2. The client loses its node before it has the answer, so the next node can only name a later start.
  */
 function hasLostItsStart(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
   if (code !== 'EVENTS_LOST' || !message.includes('before it named the start')) return false;
-  const maySend = (other: Call): boolean =>
-    other.process === call.process && !['query', 'read events'].includes(other.kind) && other.mayActAfter(call.began);
-  return call.kind === 'read events' && world.reconnected.has(call) && world.calls.some(maySend);
+  const reconnected = world.reconnected.get(call);
+  if (call.kind !== 'read events' || reconnected === undefined) return false;
+  // Whatever frees a lock concerns every reader. An acquire that only waits concerns those of its names.
+  const concernsReader = ({ kind, names, isPending, signal }: Call): boolean =>
+    kind === 'acquire' && isPending && !signal.aborted
+      ? names.some((name) => `events of ${name}`.startsWith(call.names[0] ?? ''))
+      : kind !== 'query' && kind !== 'read events';
+  return world.calls.some(
+    (other) =>
+      other.process === call.process &&
+      other.began < reconnected &&
+      other.mayActAfter(call.began) &&
+      concernsReader(other),
+  );
 }
 
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */

@@ -55,7 +55,7 @@ function checkCode(world: SweepWorld, made: Made, failure: Failure, interruption
   const isStopped = made.metRival === true && (stoppedWith === 'any code' || stoppedWith.includes(code));
   const isDisconnected = interruption !== undefined && code === 'CONNECTION' && allows(made, 'failsWhenDisconnected');
   if (interruption !== undefined && code === 'EVENTS_LOST' && allows(made, 'losesStart')) return;
-  if (allows(made, 'refusesTransfer') && missesSuccessor(made, failure, interruption)) return;
+  if (allows(made, 'refusesTransfer') && missesSuccessor(world, made, failure, interruption)) return;
   // Work passes on the error of a call that it makes, and that call is judged by itself.
   const isPassedOn = world.made.some((inner) => inner.call.began > call.began && inner.call.failure?.code === code);
   const isExplained = interruption !== undefined && codesOf[interruption].includes(code);
@@ -64,13 +64,19 @@ function checkCode(world: SweepWorld, made: Made, failure: Failure, interruption
 }
 
 /** Whether a transfer has failed only because the interruption has kept the leader and its successor apart. */
-function missesSuccessor({ attempt }: Made, failure: Failure, interruption: Interruption | undefined): boolean {
+function missesSuccessor(
+  world: SweepWorld,
+  { attempt }: Made,
+  failure: Failure,
+  interruption: Interruption | undefined,
+): boolean {
   const { code, message, outcome } = failure;
   if (code !== 'NOT_READY' || (interruption !== 'lost answer' && interruption !== 'late request')) return false;
   // No successor answers the poll.
-  if (message.includes('the leader stays, because')) return attempt.effects?.() === 0;
-  // The late request is the order to take over, and it arrives only after the call has settled.
-  return interruption === 'late request' && message.includes('has not taken over in time') && outcome === 'unknown';
+  if (/the leader stays, because \S+ does not answer(, and \S+ does not answer)*$/.test(message))
+    return attempt.effects?.() === 0;
+  // The order to take over, or the successor's request for votes, arrives only after the call has settled.
+  return world.isElectionLate && message.includes('has not taken over in time') && outcome === 'unknown';
 }
 
 function checkOutcome(world: SweepWorld, { attempt, call }: Made, { code, outcome }: Failure): void {

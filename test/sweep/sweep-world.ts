@@ -70,6 +70,8 @@ export class SweepWorld extends ScenarioWorld {
   hasRivalBegun = false;
   /** While it is set, what the caller's node sends to other nodes goes here instead. */
   latePackets: (() => void)[] | undefined;
+  /** Whether those had an order to take over, or a request for votes. */
+  isElectionLate = false;
   /** How many instants there were at which the caller sent or got a message, or the cluster executed an entry. */
   moments = 0;
   #lastMomentAt = 0;
@@ -104,8 +106,10 @@ export class SweepWorld extends ScenarioWorld {
     cluster.arriving = (from, to, packet, deliver) => {
       const host = this.#callerProcess?.host;
       if (from === host || to === host) this.#markMoment();
-      if (from === host && packet !== undefined && this.latePackets !== undefined) this.latePackets.push(deliver);
-      else arriving(from, to, packet, deliver);
+      if (from !== host || packet === undefined || this.latePackets === undefined)
+        return arriving(from, to, packet, deliver);
+      this.latePackets.push(deliver);
+      this.isElectionLate ||= packet.kind === 'raft' && ['timeout-now', 'vote'].includes(packet.message.kind);
     };
     cluster.failed = (nodeId, failure) => failure.code === 'REMOVED' || failed(nodeId, failure);
     this.history.onEntry(() => this.#markMoment());
