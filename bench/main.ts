@@ -67,7 +67,7 @@ function helpOf(suite: Suite<object>): string {
     helpLine(name, isOnlyByName === true ? `${about} (only if named)` : about),
   );
   return [
-    'npm run bench -- [SUITE] [options]\nnpm run bench -- chart FILE... [SVG]\nnpm run bench -- summary FILE...',
+    'npm run bench -- [SUITE] [options]\nnpm run bench -- chart FILE... [TARGET.svg]\nnpm run bench -- summary FILE...',
     `Suites, of which the first is the default. Each has its own --help; see also bench/README.md.
 ${suites.map(({ name, about }) => helpLine(name, about)).join('\n')}`,
     ...(parts.length > 0 ? [`Parts of ${suite.name}:\n${parts.join('\n')}`] : []),

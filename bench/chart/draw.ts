@@ -9,13 +9,14 @@ import { chart } from './svg.ts';
 
 /** Draws the files of results that `args` name, by default beside the first. Returns the path of the SVG. */
 export function drawChart(args: readonly string[]): string {
-  const [source] = args;
+  const named = args.at(-1)?.endsWith('.svg') ? args.at(-1) : undefined;
+  const sources = named === undefined ? args : args.slice(0, -1);
+  const [source] = sources;
   if (source === undefined || source.startsWith('-')) {
-    throw new UsageError('usage: npm run bench -- chart FILE... [SVG]');
+    throw new UsageError('usage: npm run bench -- chart FILE... [TARGET.svg]');
   }
-  const named = args.length > 1 && !args.at(-1)?.endsWith('.jsonl') ? args.at(-1) : undefined;
   const target = named ?? `${source.replace(/\.jsonl$/, '')}.svg`;
-  const runs = args.filter((path) => path !== named).map(readJournal);
+  const runs = sources.map(readJournal);
   const figures = figuresOver(runs).all();
   const panels = panelsOf(figures);
   const curves = curvesOf(figures);
