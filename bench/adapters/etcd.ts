@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Held, LockClient } from '../load-generator/lock-client.ts';
+import type { LockClient } from '../load-generator/lock-client.ts';
 import type { Etcd3, Etcd3Package } from './etcd3-package.ts';
 import { packageAt } from './package-at.ts';
 import type { EtcdSettings } from './settings.ts';
@@ -85,17 +85,25 @@ function serviceLock(client: Etcd3, ttlS: number, port: number): Acquire {
 /**
  * The recipe of etcd's own concurrency package: each client has a key below the name, the oldest key holds, and
  * the others each wait for the one before them to go. Uncontended, acquire and release are one request each.
+ * That package uses the same key for each pair of a lock. So does this, because etcd still walks over deleted keys.
  */
 async function recipeLock(client: Etcd3, ttlS: number): Promise<Acquire> {
   const lease = client.lease(ttlS);
   const leaseId = await lease.grant();
-  let turns = 0;
+  // A key whose acquire or release has failed may still exist, so it stays in here.
+  const busyKeys = new Set<string>();
   return async (name) => {
-    turns += 1;
-    const key = `${name}/${leaseId}-${turns}`;
-    const held: Held = { release: async () => await client.delete().key(key) };
+    let slot = 0;
+    while (busyKeys.has(`${name}/${leaseId}-${slot}`)) slot += 1;
+    const key = `${name}/${leaseId}-${slot}`;
+    busyKeys.add(key);
     await queue(client, { name, key, leaseId });
-    return held;
+    return {
+      release: async () => {
+        await client.delete().key(key);
+        busyKeys.delete(key);
+      },
+    };
   };
 }
 
