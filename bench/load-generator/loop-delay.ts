@@ -1,10 +1,10 @@
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Answers } from './messages.ts';
 
 /** Measures how much later than due the event loop turns, from now on. */
 export class LoopDelay {
   readonly #gapMs: number;
-  readonly #monitor: IntervalHistogram;
+  readonly #monitor: ReturnType<typeof monitorEventLoopDelay>;
 
   /** It looks at the loop every `gapMs`, and can miss a shorter delay. */
   constructor(gapMs: number) {
