@@ -80,7 +80,7 @@ export class Figures {
 
   /**
    * By round: `over` divided by `under`, for the rounds that both have. If they took turns within a round, it is the
-   * median of the ratios of those turns. 5 / 0 is infinite, and 0 / 0 is left out.
+   * median of the ratios of those turns, except for a p99. 5 / 0 is infinite, and 0 / 0 is left out.
    */
   ratios(over: string, under: string, metric: Metric): readonly number[] {
     const unmatched = [...this.#counterpartsOf(under, metric)];
@@ -102,16 +102,27 @@ export class Figures {
     return this.#samples.get(keyOf(metric))?.get(subject) ?? [];
   }
 
-  /** Other services have no place `remote`. Their client of the leader is what corresponds to a client of Holdfast. */
+  /**
+   * Other services have no place `remote`. Their client of the leader is what corresponds to a client of Holdfast.
+   * They have no local hand-off either, so their part `contended` corresponds to that.
+   */
   #counterpartsOf(subject: string, metric: Metric): readonly Sample[] {
     const same = this.#samplesOf(subject, metric);
     if (same.length > 0) return same;
-    return this.#samplesOf(subject, { ...metric, point: metric.point.replace(/^remote x /, 'leader x ') });
+    const part = metric.part === 'hand-off' ? 'contended' : metric.part;
+    const point = metric.point.replace(/^remote x /, 'leader x ').replace(/, local hand-off$/, '');
+    return this.#samplesOf(subject, { ...metric, part, point });
   }
 }
 
+/** The length of a turn limits these, so their ratio would say more about the turns than about the subjects. */
+const cappedByTurns: readonly string[] = ['Jain index', 'longest wait'];
+
 function ratioOf(top: Sample, bottom: Sample): number {
   if (top.turns === undefined || bottom.turns === undefined) return top.value / bottom.value;
+  if (cappedByTurns.includes(top.figure)) return Number.NaN;
+  // A median over the turns would leave out the rare pauses that a p99 is meant to show.
+  if (top.figure.endsWith('p99')) return top.value / bottom.value;
   const ratios = top.turns.map((value, turn) => (value ?? Number.NaN) / (bottom.turns?.[turn] ?? Number.NaN));
   return median(ratios.filter((ratio) => !Number.isNaN(ratio)));
 }
