@@ -12,8 +12,8 @@ export type JournalLine =
   | ({ readonly line: 'warmth' } & Warmth)
   /** What a suite with tables of its own has measured. */
   | { readonly line: 'record'; readonly record: object }
-  /** The results lack what this would have measured. */
-  | { readonly line: 'failed'; readonly what: string; readonly reason: string }
+  /** The results lack what this would have measured. `subject` is absent if the failure is not that of one. */
+  | { readonly line: 'failed'; readonly what: string; readonly reason: string; readonly subject?: string | undefined }
   | { readonly line: 'skipped'; readonly subject: string; readonly reason: string };
 
 /** What a warm-up came to. */
@@ -22,6 +22,7 @@ export interface Warmth {
   readonly isSteady: boolean;
   /** The time of its own load. */
   readonly seconds: number;
+  readonly pairs: number;
   /** Pairs a second in each window. */
   readonly rates: readonly number[];
 }

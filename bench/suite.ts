@@ -66,22 +66,31 @@ export function chosenParts<P extends Part>({ only }: Run, parts: readonly P[]):
   return only.flatMap((name) => parts.filter((part) => part.name === name));
 }
 
-/** If `work` fails, the program goes on, so that other results are not lost, and exits with 1 in the end. */
-export async function attempt(run: Run, what: string, work: () => Promise<unknown>): Promise<void> {
+/**
+ * If `work` fails, the program goes on, so that other results are not lost, and exits with 1 in the end. The result is
+ * then undefined.
+ */
+export async function attempt<T>(
+  run: Run,
+  what: string,
+  work: () => Promise<T>,
+  subject?: string,
+): Promise<T | undefined> {
   try {
-    await work();
+    return await work();
   } catch (error) {
-    recordFailure(run, what, error);
+    recordFailure(run, what, error, subject);
     console.error(error);
     process.exitCode = 1;
+    return undefined;
   }
 }
 
 /** Also marks the printed results and the journal, which would otherwise look complete. */
-export function recordFailure({ say, print, journal }: Run, what: string, error: unknown): void {
+export function recordFailure({ say, print, journal }: Run, what: string, error: unknown, subject?: string): void {
   say(`FAILED: ${what}`);
   print(`FAILED: ${what}`);
-  journal.write({ line: 'failed', what, reason: error instanceof Error ? error.message : String(error) });
+  journal.write({ line: 'failed', what, subject, reason: error instanceof Error ? error.message : String(error) });
 }
 
 /** Adds one sample for each of `values`. */

@@ -28,10 +28,10 @@ export function summarize(paths: readonly string[]): string {
  */
 export function summaryText(runs: readonly RunLines[]): string {
   const all = figuresOver(runs);
-  const each = runs.map(figuresIn);
+  const each = runs.map((lines) => ({ figures: figuresIn(lines), dropouts: dropoutsIn(lines) }));
   const divided = ours.filter((subject) => all.subjects.includes(subject));
   const rows = all.metrics.map((metric) => {
-    const leads = divided.map((subject) => each.flatMap((figures) => leadOf(figures, subject, metric) ?? []));
+    const leads = divided.map((subject) => each.flatMap((run) => leadOf(run, subject, metric) ?? []));
     const best = comparable.filter((name) => leads.flat().some((lead) => lead.best === name));
     return [
       `${metric.part}, ${rowName(metric)}`,
@@ -62,25 +62,37 @@ function figuresIn(lines: RunLines): Figures {
   return figures;
 }
 
+/** The comparable services that a run was meant to have, but that were missing or failed at some time. */
+const dropoutsIn = (lines: RunLines): readonly string[] =>
+  comparable.filter((name) =>
+    lines.some((line) => (line.line === 'failed' || line.line === 'skipped') && line.subject === name),
+  );
+
+interface RunResults {
+  readonly figures: Figures;
+  readonly dropouts: readonly string[];
+}
+
 interface Lead {
   readonly best: string;
   readonly ratio: number;
 }
 
-/** The ratio to the comparable service against which `subject` does worst in this run. */
-function leadOf(figures: Figures, subject: string, metric: Metric): Lead | undefined {
+/** The ratio to the comparable service against which `subject` does worst in this run, unless one is lacking. */
+function leadOf({ figures, dropouts }: RunResults, subject: string, metric: Metric): Lead | undefined {
   const better = betterOf(metric);
   if (better === undefined) return undefined;
   const rising = comparable
     .map((best) => ({ best, ratio: median(figures.ratios(subject, best, metric)) }))
     .filter(({ ratio }) => !Number.isNaN(ratio))
     .toSorted((a, b) => a.ratio - b.ratio);
+  if (dropouts.some((name) => !rising.some(({ best }) => best === name))) return undefined;
   return better === 'higher' ? rising[0] : rising.at(-1);
 }
 
 /** Undefined for figures that only describe a run, such as shares of the processors. */
 function betterOf({ figure, unit }: Metric): 'higher' | 'lower' | undefined {
-  if (figure.endsWith('/s') || unit === '/s' || figure === 'Jain index') return 'higher';
+  if (figure.endsWith('/s') || unit === '/s') return 'higher';
   return ['ms', 'us', 'ms/s', 'MiB'].includes(unit) ? 'lower' : undefined;
 }
 
@@ -93,7 +105,7 @@ function cellOf(summary: Summary | undefined): string {
 function notesOf(lines: RunLines, at: number): readonly string[] {
   const notes = lines.flatMap((line) => {
     if (line.line === 'run') return `Node.js ${line.node}, ${line.cores} processors, load ${line.load1m} at the start`;
-    if (line.line === 'warmth' && !line.isSteady) return warmthText(line);
+    if (line.line === 'warmth' && (!line.isSteady || comparable.includes(line.subject))) return warmthText(line);
     if (line.line === 'failed') return `FAILED: ${line.what}`;
     return line.line === 'skipped' ? `${line.subject} skipped: ${line.reason}` : [];
   });

@@ -29,7 +29,7 @@ export const everydaySuite: Suite<Settings> = {
         for (const subject of rotated(subjects.filter(part.appliesTo), round)) {
           const what = `${part.name}, ${subject.name}`;
           run.say(`round ${round + 1} of ${settings.rounds}: ${what}`);
-          await attempt(run, what, () => measureTurn(run, { part, subject, round, settings }));
+          await attempt(run, what, () => measureTurn(run, { part, subject, round, settings }), subject.name);
         }
       }
     }

@@ -110,7 +110,7 @@ export interface Answers {
   readonly read: { readonly atOnceMs: number; readonly single: Latency };
   readonly alternate: AlternationReport;
   readonly arrive: ArrivalReport;
-  readonly saturate: { readonly perSecond: number };
+  readonly saturate: { readonly perSecond: number; readonly pairs: number };
   readonly drain: { readonly isDrained: boolean };
   readonly keep: Record<never, never>;
   /** `unknown`: the service did not tell in time. */

@@ -52,7 +52,7 @@ export async function saturate(client: LockClient, command: Commands['saturate']
     } while (nowMs() < untilMs);
   };
   await Promise.all(Array.from({ length: workers }, work));
-  return { perSecond: (1_000 * pairs) / (nowMs() - fromMs) };
+  return { perSecond: (1_000 * pairs) / (nowMs() - fromMs), pairs };
 }
 
 export async function drain(client: LockClient, { name, untilMs }: Commands['drain']): Promise<Answers['drain']> {

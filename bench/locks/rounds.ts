@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { load1m } from '../journal.ts';
 import { sum } from '../statistics.ts';
 import { type Warming, warmUntilSteady } from '../steadiness.ts';
+import { isInstalled } from '../subjects/choice.ts';
 import type { Deployment } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
-import type { Run } from '../suite.ts';
+import { attempt, type Run } from '../suite.ts';
 import { orderIn, rotated, turnsOf } from '../turns.ts';
 import { warmUp } from '../warm-up.ts';
 import type { Contest, Entry, TurnWorkload } from '../workloads/contest.ts';
@@ -25,6 +26,9 @@ interface Contender {
   readonly deployment: Deployment;
 }
 
+/** The subjects that run and have not failed. */
+type Field = Map<Deployment, Contender>;
+
 /** Pairs at once in each process, until a subject is steady. */
 const warmWorkers = 64;
 
@@ -33,96 +37,122 @@ const warmWorkers = 64;
  * drifts meanwhile hits all alike.
  */
 export async function runRounds(run: Run, plan: Plan): Promise<void> {
-  const contenders: Contender[] = [];
+  const { subjects, workloads, settings } = plan;
+  const field: Field = new Map();
+  const warmsInTurns = settings.steadyMs > 0 && workloads.some((workload) => 'contests' in workload);
   try {
-    for (const subject of plan.subjects) await enter(run, plan, subject, contenders);
-    const { steadyMs } = plan.settings;
-    if (steadyMs > 0 && plan.workloads.some((workload) => 'contests' in workload)) {
-      run.say('warming up until steady');
-      const warmings = contenders.map((contender) => warmingOf(run, contender));
-      await warmUntilSteady(run, warmings, steadyMs);
+    for (const subject of subjects.filter((each) => isInstalled(run, each))) {
+      const contender = await start(run, subject);
+      if (contender === undefined) continue;
+      field.set(contender.deployment, contender);
+      if (warmsInTurns) continue;
+      run.say(`warming up ${subject.name}`);
+      await unlessFailed(run, field, contender.deployment, `warm-up, ${subject.name}`, () =>
+        warmUp(contender.deployment, settings.warmPairs),
+      );
     }
-    for (let round = 0; round < plan.settings.rounds; round += 1) await runRound(run, plan, round, contenders);
+    if (warmsInTurns) {
+      run.say('warming up until steady');
+      const warmings = [...field.values()].map((contender) => warmingOf(run, field, contender));
+      await warmUntilSteady(run, warmings, settings);
+    }
+    for (let round = 0; round < settings.rounds; round += 1) await runRound(run, plan, round, field);
   } finally {
-    for (const { deployment } of contenders) await deployment.close();
+    for (const deployment of field.keys()) await deployment.close();
   }
 }
 
-async function enter(run: Run, { settings }: Plan, subject: Subject, contenders: Contender[]): Promise<void> {
+async function start(run: Run, subject: Subject): Promise<Contender | undefined> {
   const place = join(run.folder, subject.name);
   await mkdir(place, { recursive: true });
-  await unlessOther(run, subject, async () => {
-    const reason = subject.missing?.();
-    if (reason !== undefined) throw new Error(reason);
-    run.say(`starting ${subject.name}`);
-    const deployment = await subject.start(place);
-    contenders.push({ subject, deployment });
-    run.say(`warming up ${subject.name}`);
-    await warmUp(deployment, settings.warmPairs);
-  });
+  run.say(`starting ${subject.name}`);
+  return await attemptAs(run, subject, `start, ${subject.name}`, async () => ({
+    subject,
+    deployment: await subject.start(place),
+  }));
 }
 
-/** What another service cannot do is said and left out; what ours cannot do ends the run. */
-async function unlessOther<T>({ journal, say }: Run, subject: Subject, work: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await work();
-  } catch (error) {
-    if (subject.missing === undefined) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
-    journal.write({ line: 'skipped', subject: subject.name, reason });
-    say(`${subject.name} skipped: ${reason}`);
-    return undefined;
-  }
+/** The failure of another service is recorded, and that of ours ends the run. */
+const attemptAs = <T>(run: Run, subject: Subject, what: string, work: () => Promise<T>): Promise<T | undefined> =>
+  subject.missing === undefined ? work() : attempt(run, what, work, subject.name);
+
+/**
+ * Does `work` unless the deployment has failed before. If it fails now, it is stopped for the rest of the run: its open
+ * calls would otherwise disturb the turns of the others.
+ */
+async function unlessFailed<T>(
+  run: Run,
+  field: Field,
+  deployment: Deployment,
+  what: string,
+  work: () => Promise<T>,
+): Promise<T | undefined> {
+  const contender = field.get(deployment);
+  if (contender === undefined) return undefined;
+  const done = await attemptAs(run, contender.subject, what, async () => ({ result: await work() }));
+  if (done !== undefined) return done.result;
+  field.delete(deployment);
+  await deployment.close();
+  return undefined;
 }
 
 /** All processes of a subject make pairs at once, so that each place gets warm. */
-function warmingOf(run: Run, { subject, deployment }: Contender): Warming {
+function warmingOf(run: Run, field: Field, { subject, deployment }: Contender): Warming {
   const { generators } = deployment;
-  const rateIn: Warming['rateIn'] = (windowMs) =>
-    unlessOther(run, subject, async () => {
+  const loadFor: Warming['loadFor'] = (windowMs) =>
+    unlessFailed(run, field, deployment, `warm-up, ${subject.name}`, async () => {
       const reports = await Promise.all(
         generators.map((generator, at) =>
           generator.ask('pairs', { warmMs: 0, windowMs, workers: warmWorkers, name: `warm/${at}` }),
         ),
       );
       checkFailures(reports);
-      return sum(reports.map(({ perSecond }) => perSecond));
+      return {
+        perSecond: sum(reports.map(({ perSecond }) => perSecond)),
+        pairs: sum(reports.map(({ allPairs }) => allPairs)),
+      };
     });
-  return { name: subject.name, rateIn };
+  return { name: subject.name, loadFor };
 }
 
-async function runRound(run: Run, plan: Plan, round: number, contenders: readonly Contender[]): Promise<void> {
+async function runRound(run: Run, { workloads, settings }: Plan, round: number, field: Field): Promise<void> {
   const { figures, folder, say } = run;
-  const { workloads, settings } = plan;
-  const rounds = contenders.map((contender): Round => ({ ...contender, settings, figures, round, folder, say }));
+  const parts = workloads.map(({ name }) => name);
   const announce = (what: string): void => say(`round ${round + 1} of ${settings.rounds}: ${what} (load ${load1m()})`);
   for (const workload of workloads) {
+    const rounds = [...field.values()].map((each): Round => ({ ...each, settings, figures, round, folder, say }));
     if ('contests' in workload) {
-      for (const contest of workload.contests(rounds, settings)) {
-        announce(`${workload.name}, ${contest.name}`);
-        await runContest(run, contest, settings, round);
+      for (const contest of workload.contests(rounds, settings, parts)) {
+        const name = `${workload.name}, ${contest.name}`;
+        announce(name);
+        await runContest(run, field, { ...contest, name }, settings, round);
       }
       continue;
     }
     for (const each of rotated(rounds, round)) {
-      announce(`${workload.name}, ${each.subject.name}`);
-      await unlessOther(run, each.subject, () => workload.run(each));
+      const what = `${workload.name}, ${each.subject.name}`;
+      announce(what);
+      await unlessFailed(run, field, each.deployment, what, () => workload.run(each));
     }
   }
 }
 
-/** An entry that fails takes no further turn, and has no sample in this round. */
-async function runContest(run: Run, contest: Contest, settings: LoadSettings, round: number): Promise<void> {
-  const { turns, ...length } = turnsOf(settings, contest.stretch * settings.turnMs);
-  const sound = new Set(contest.entries);
+/** A deployment that fails has no sample of this contest. */
+async function runContest(
+  run: Run,
+  field: Field,
+  { name, stretch, rehearsalMs, entries }: Contest,
+  settings: LoadSettings,
+  round: number,
+): Promise<void> {
+  const { turns, ...length } = turnsOf(settings, stretch * settings.turnMs);
   const takeTurn = async (turn: number, work: (entry: Entry) => Promise<unknown>): Promise<void> => {
-    for (const entry of orderIn(contest.entries, turn).filter((each) => sound.has(each))) {
-      const isDone = await unlessOther(run, entry.subject, () => work(entry).then(() => true));
-      if (isDone === undefined) sound.delete(entry);
+    for (const entry of orderIn(entries, turn)) {
+      await unlessFailed(run, field, entry.deployment, `${name}, ${entry.subject.name}`, () => work(entry));
     }
   };
-  const rehearsal = { warmMs: 0, windowMs: length.windowMs / contest.stretch };
+  const rehearsal = { warmMs: 0, windowMs: rehearsalMs ?? length.windowMs };
   if (round === 0) await takeTurn(0, (entry) => entry.rehearse(rehearsal));
   for (let turn = 0; turn < turns; turn += 1) await takeTurn(round * turns + turn, (entry) => entry.take(length));
-  for (const entry of sound) entry.note();
+  for (const entry of entries) if (field.has(entry.deployment)) entry.note();
 }

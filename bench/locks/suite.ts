@@ -45,7 +45,7 @@ export const locksSuite: Suite<Settings> = {
     warmMs: count('load that does not count, for each sample; 5000 with --peers'),
     turnMs: count('the window of a turn in pairs; three times that in contended and hand-off'),
     steadyMs: count('the most load that a subject gets to become steady; 0 skips that', 0),
-    warmPairs: count('pairs after the start of each subject'),
+    warmPairs: count('pairs after the start of each subject; with turns, the fewest with which it is steady'),
     widths: counts('pairs at once; 1 with --alternate'),
     crowds: counts('waiters for one lock; 64 with --alternate'),
     places: someOf(defaultSettings.places, 'where pairs, bursts, batches and reads come from'),

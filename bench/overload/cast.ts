@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nowMs } from '../clock.ts';
+import type { Answers } from '../load-generator/messages.ts';
 import type { LoadProcess } from '../processes/load-process.ts';
 import { pinApart } from '../processes/pinning.ts';
 import { sum } from '../statistics.ts';
@@ -58,7 +59,7 @@ export const processesOf = ({ deployment, callers }: Cast): readonly LoadProcess
 ];
 
 /** The pairs a second of callers that wait for each call. Each call takes a new lock below `name`. */
-export async function saturate({ subject, callers }: Cast, name: string, forMs: number): Promise<number> {
+export async function saturate({ subject, callers }: Cast, name: string, forMs: number): Promise<Answers['saturate']> {
   const width = Math.min(capacityCallers, subject.widthMax ?? capacityCallers);
   const untilMs = nowMs() + forMs;
   const all = await Promise.all(
@@ -66,7 +67,7 @@ export async function saturate({ subject, callers }: Cast, name: string, forMs: 
       caller.ask('saturate', { untilMs, workers: share(width, callers.length, at), name: `${name}/${at}` }),
     ),
   );
-  return sum(all.map(({ perSecond }) => perSecond));
+  return { perSecond: sum(all.map(({ perSecond }) => perSecond)), pairs: sum(all.map(({ pairs }) => pairs)) };
 }
 
 async function start(subject: Subject, folder: string, callers: Callers): Promise<Omit<Cast, 'subject'>> {

@@ -18,6 +18,7 @@ export interface Settings {
   readonly warmMs: number;
   readonly windowMs: number;
   readonly steadyMs: number;
+  readonly warmPairs: number;
   readonly timeoutMs: number;
   readonly clients: number;
   readonly manyClients: number;
@@ -39,6 +40,7 @@ export const defaults: Settings = {
   warmMs: 4_000,
   windowMs: 3_000,
   steadyMs: 45_000,
+  warmPairs: 5_000,
   timeoutMs: 1_000,
   clients: 8,
   manyClients: 400,

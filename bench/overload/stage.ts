@@ -88,5 +88,5 @@ export class Stage {
 
 async function capacityOf({ settings }: OverloadRun, cast: Cast): Promise<number> {
   await saturate(cast, 'warm', settings.warmMs + warmMsPerClient * cast.clients);
-  return await saturate(cast, 'row/0', settings.windowMs);
+  return (await saturate(cast, 'row/0', settings.windowMs)).perSecond;
 }

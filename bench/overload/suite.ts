@@ -27,6 +27,7 @@ export const overloadSuite: Suite<Settings> = {
     warmMs: count('load before the capacity is measured; 8000 with --peers'),
     windowMs: count('the time in which the capacity is measured'),
     steadyMs: count('the most load that a subject gets to become steady in the part capacity'),
+    warmPairs: count('the fewest pairs with which it is steady before that'),
     timeoutMs: count('the timeout of each call'),
     clients: count('clients of Holdfast'),
     manyClients: count('the same in stall-many'),

@@ -13,7 +13,7 @@ export async function takeTurns(
   for (let round = 0; round < rounds; round += 1) {
     for (const subject of rotated(run.subjects, round)) {
       run.say(`round ${round + 1} of ${rounds}: ${what}, ${subject.name}`);
-      await attempt(run, `${what}, ${subject.name}`, () => work(subject, round));
+      await attempt(run, `${what}, ${subject.name}`, () => work(subject, round), subject.name);
     }
   }
 }

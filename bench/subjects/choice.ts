@@ -31,7 +31,8 @@ export function installedSubjects(
   return names.flatMap((name) => all.filter((subject) => subject.name === name && isInstalled(run, subject)));
 }
 
-function isInstalled({ journal, say }: Run, subject: Subject): boolean {
+/** Reports a subject that is not. */
+export function isInstalled({ journal, say }: Run, subject: Subject): boolean {
   const reason = subject.missing?.();
   if (reason === undefined) return true;
   journal.write({ line: 'skipped', subject: subject.name, reason });

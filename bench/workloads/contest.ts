@@ -3,6 +3,7 @@ import type { Metric } from '../figures.ts';
 import { type Cost, costBetween, costOf } from '../processes/cost.ts';
 import { untilQuiet } from '../processes/quiet.ts';
 import { sum } from '../statistics.ts';
+import type { Deployment } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
 import type { Part } from '../suite.ts';
 import type { TurnLength } from '../turns.ts';
@@ -11,8 +12,8 @@ import type { LoadSettings } from './settings.ts';
 
 /** A kind of load in which the subjects take many short turns within each round. */
 export interface TurnWorkload extends Part {
-  /** `rounds` has the same round of each subject. */
-  contests(rounds: readonly Round[], settings: LoadSettings): readonly Contest[];
+  /** `rounds` has the same round of each subject, and `parts` the names of all parts of the run. */
+  contests(rounds: readonly Round[], settings: LoadSettings, parts: readonly string[]): readonly Contest[];
 }
 
 /** Loads that are compared with each other, and therefore take turns. */
@@ -20,12 +21,15 @@ export interface Contest {
   readonly name: string;
   /** Its windows last this many times `turnMs`. */
   readonly stretch: number;
+  /** The load of each entry before its first turn. Default: one window. */
+  readonly rehearsalMs?: number;
   readonly entries: readonly Entry[];
 }
 
 /** One load of one subject. After a turn, none of its calls is open and its processes are quiet. */
 export interface Entry {
   readonly subject: Subject;
+  readonly deployment: Deployment;
   /** A turn that does not count. It opens connections, and compiles the code that only this load runs. */
   rehearse(length: TurnLength): Promise<unknown>;
   take(length: TurnLength): Promise<void>;
@@ -63,6 +67,7 @@ export function entryOf<Outcome>(
   };
   return {
     subject,
+    deployment,
     rehearse: runTurn,
     take: async (length) => {
       taken.push(await runTurn(length));

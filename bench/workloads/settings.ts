@@ -9,7 +9,7 @@ export interface LoadSettings {
   readonly turnMs: number;
   /** The most load that a subject gets to become steady. */
   readonly steadyMs: number;
-  /** Pairs with which each service is warmed up after its start. */
+  /** Pairs with which each service is warmed up after its start, or the fewest with which it is steady. */
   readonly warmPairs: number;
   /** What comes before each window and does not count. */
   readonly warmMs: number;

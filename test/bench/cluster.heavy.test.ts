@@ -71,7 +71,7 @@ describe('the benchmark', () => {
       .map((line) => JSON.parse(line));
     const figures = lines.filter((line) => line.line === 'figure').map(({ point, figure }) => `${point}: ${figure}`);
     expect(stdout).toContain('4 waiters: Jain index');
-    expect(stdout).toContain('NOT STEADY: holdfast');
+    expect(lines.find((line) => line.line === 'warmth')?.rates).toHaveLength(12);
     expect(figures).toContain('leader x 4: pairs/s');
     expect(figures).toContain('remote x 4: pair p50');
     expect(figures.filter((figure) => figure === 'remote x 4: all reads')).toHaveLength(2);

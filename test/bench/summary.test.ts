@@ -13,10 +13,10 @@ const sample = (subject: string, value: number, more: Partial<Sample> = {}): Sam
   ...more,
 });
 
-function ratiosOf(samples: readonly Sample[], point = metric.point): readonly number[] {
+function ratiosOf(samples: readonly Sample[], more: Partial<Sample> = {}): readonly number[] {
   const figures = new Figures();
   for (const each of samples) figures.add(each);
-  return figures.ratios('holdfast', 'etcd', { ...metric, point });
+  return figures.ratios('holdfast', 'etcd', { ...metric, ...more });
 }
 
 const runOf = (values: Readonly<Record<string, number>>, more: Partial<Sample> = {}): RunLines =>
@@ -46,7 +46,25 @@ describe('the ratio of two subjects', () => {
   it("holds a client of Holdfast against the client of another service's leader", () => {
     const point = 'remote x 256';
 
-    expect(ratiosOf([sample('holdfast', 80, { point }), sample('etcd', 20)], point)).toEqual([4]);
+    expect(ratiosOf([sample('holdfast', 80, { point }), sample('etcd', 20)], { point })).toEqual([4]);
+  });
+
+  it("holds a local hand-off against another service's waiters", () => {
+    const local = { part: 'hand-off', point: '64 waiters, local hand-off' };
+    const theirs = sample('etcd', 20, { part: 'contended', point: '64 waiters' });
+
+    expect(ratiosOf([sample('holdfast', 80, local), theirs], local)).toEqual([4]);
+  });
+
+  it.each([
+    ['pair p99', [5]],
+    ['longest wait', []],
+    ['Jain index', []],
+  ])('of the figure %s does not come from single turns', (figure, ratios) => {
+    const ours = sample('holdfast', 50, { figure, turns: [1, 50, 1] });
+    const theirs = sample('etcd', 10, { figure, turns: [10, 10, 10] });
+
+    expect(ratiosOf([ours, theirs], { figure })).toEqual(ratios);
   });
 });
 
@@ -70,10 +88,29 @@ describe('the summary of separate runs', () => {
     expect(rowsOf([run, run])[1]?.slice(-2)).toEqual(['2', 'zookeeper']);
   });
 
-  it('names a subject that did not become steady', () => {
-    const cold: RunLines = [{ line: 'warmth', subject: 'zookeeper', isSteady: false, seconds: 45, rates: [] }];
+  it.each(['failed', 'skipped'] as const)('has no ratio for a row that lacks a comparable service that %s', (line) => {
+    const run: RunLines = [
+      ...runOf({ holdfast: 800, etcd: 200, zookeeper: 100 }, { point: 'before' }),
+      { line, subject: 'etcd', what: 'pairs, 256 at once, etcd', reason: 'lease lost' },
+      ...runOf({ holdfast: 800, zookeeper: 100 }),
+    ];
 
-    expect(summaryText([...runs, cold])).toContain('- Run 4: NOT STEADY: zookeeper, after 45 s of load');
+    expect(rowsOf([run]).map((row) => row.at(-2))).toEqual(['holdfast / best', '4', '-']);
+  });
+
+  it('divides capacities of one round each', () => {
+    const capacity = { part: 'capacity', point: 'closed loop', figure: 'capacity', unit: '/s' };
+    const three = [400, 600, 500].map((holdfast) => runOf({ holdfast, etcd: 100, zookeeper: 50 }, capacity));
+
+    expect(rowsOf(three)[1]?.slice(-2)).toEqual(['5 (4–6)', 'etcd']);
+  });
+
+  it('names a subject that did not become steady', () => {
+    const cold: RunLines = [
+      { line: 'warmth', subject: 'zookeeper', isSteady: false, seconds: 45, pairs: 900, rates: [] },
+    ];
+
+    expect(summaryText([...runs, cold])).toContain('- Run 4: NOT STEADY: zookeeper, after 45 s of load and 900 pairs');
   });
 
   it('can be drawn, with the range over the runs', () => {

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { WholePairs } from '../../bench/load-generator/whole-pairs.ts';
 import { sum } from '../../bench/statistics.ts';
-import { isSteady } from '../../bench/steadiness.ts';
+import { isSteady, verdictOf } from '../../bench/steadiness.ts';
 import { orderIn, turnsOf } from '../../bench/turns.ts';
+import { fairnessOf } from '../../bench/workloads/contended.ts';
 
 const listOf = <T>(length: number, at: (index: number) => T): T[] => Array.from({ length }, (_, index) => at(index));
 
@@ -33,6 +34,42 @@ describe('a subject that is warmed up', () => {
 
   it('is not steady while it gains half a per cent in each window of a long warm-up', () => {
     expect(isSteady(listOf(30, (window) => 100 * 1.005 ** window))).toBe(false);
+  });
+});
+
+describe('the verdict of a warm-up', () => {
+  const limits = { warmPairs: 50_000, steadyMs: 45_000 };
+  const flat = (windows: number): number[] => listOf(windows, () => 100);
+
+  it('waits for three passed tests in a row', () => {
+    const verdicts = [12, 13, 14].map((n) => verdictOf({ rates: flat(n), pairs: 50_000, spentMs: 0 }, limits));
+
+    expect(verdicts).toEqual([undefined, undefined, true]);
+  });
+
+  it('waits for the pairs, however flat the rates are', () => {
+    expect(verdictOf({ rates: flat(30), pairs: 49_999, spentMs: 30_000 }, limits)).toBeUndefined();
+  });
+
+  it('comes from one test alone when the time is over, but not before twelve windows', () => {
+    const all = [flat(11), flat(12), listOf(12, (window) => 100 + 10 * window)];
+
+    expect(all.map((rates) => verdictOf({ rates, pairs: 1, spentMs: 45_000 }, limits))).toEqual([
+      undefined,
+      true,
+      false,
+    ]);
+  });
+});
+
+describe('the fairness of a queue', () => {
+  it('is perfect if each waiter has its share only over several turns', () => {
+    expect(
+      fairnessOf([
+        [1, 1, 0, 0],
+        [0, 0, 1, 1],
+      ]),
+    ).toBe(1);
   });
 });
 
