@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { document, documents, linksOf, resolved } from './markdown.ts';
 
 /** The index, the pages that it lists for contributors, and those with measurements, which may explain a figure by the design. */
-const mayLinkToInternals = /^docs\/(?:README|formats|dependencies|performance|benchmarks)\.md$/;
+const mayLinkToInternals = /^docs\/(?:README|formats|dependencies)\.md$/;
 
 const pagesForUsers = documents.filter(
   ({ path }) => /^(?:README|CHANGELOG|docs\/(?:recovery\/)?[\w-]+)\.md$/.test(path) && !mayLinkToInternals.test(path),
