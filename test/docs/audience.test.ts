@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { document, documents, linksOf, resolved } from './markdown.ts';
 
-/** The index, the pages that it lists for contributors, and those with measurements, which may explain a figure by the design. */
+/** The index, and the pages that it lists for contributors. */
 const mayLinkToInternals = /^docs\/(?:README|formats|dependencies)\.md$/;
 
 const pagesForUsers = documents.filter(
