@@ -249,7 +249,7 @@ describe('after the level was raised, a node of an earlier version', () => {
 
     expect(cluster.runtime(back).status()).toMatchObject({ leader: undefined, level: 1 });
     expect(texts).toContainEqual(
-      expect.stringMatching(`node ${back} knows only up to level 1: install a newer release`),
+      expect.stringMatching(`node ${back} supports only up to level 1: install a newer release`),
     );
   });
 });
