@@ -23,6 +23,8 @@ it('only the texts of other releases and of runtimes are searched for words', ()
 
   expect(paths.filter(searchesForWords).sort()).toEqual([
     'src/gateway/frozen-texts.ts',
+    // These two only choose the advice for an error of Node.js or of its loader of native modules.
+    'src/host/modes/modes.ts',
     'src/host/thread/start-worker.ts',
   ]);
 });
