@@ -1,7 +1,13 @@
-import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
+import { lstatSync, mkdirSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import modules from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
+
+/** Node.js has these from 22.8 on. */
+interface CompileCache {
+  readonly enableCompileCache?: (folder: string) => unknown;
+  readonly getCompileCacheDir?: () => string | undefined;
+}
 
 const writableByOthers = 0o022;
 const openToOthers = 0o077;
@@ -12,14 +18,27 @@ const sticky = 0o1000;
  * is no safe folder, or Node.js has no such cache, the command only starts more slowly.
  */
 export function useCompileCache(): void {
-  const { enableCompileCache } = modules as { enableCompileCache?: (folder: string) => unknown };
+  const { enableCompileCache, getCompileCacheDir } = modules as CompileCache;
   const { NODE_COMPILE_CACHE, NODE_DISABLE_COMPILE_CACHE, XDG_CACHE_HOME = '' } = process.env;
   if (enableCompileCache === undefined || NODE_COMPILE_CACHE || NODE_DISABLE_COMPILE_CACHE !== undefined) return;
   try {
     const folder = privateFolderIn(isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : join(homedir(), '.cache'));
-    if (folder !== undefined) enableCompileCache(folder);
+    if (folder === undefined) return;
+    enableCompileCache(folder);
+    const inUse = getCompileCacheDir?.();
+    if (inUse !== undefined) removeUnfinished(inUse);
   } catch {
     // The user may have no home, or one that is read-only.
+  }
+}
+
+/**
+ * Node.js writes each entry as `HASH.RANDOM` and then renames it. On a full disk it leaves these files behind, at every
+ * exit. If another command is writing one just now, it only loses that entry.
+ */
+function removeUnfinished(folder: string): void {
+  for (const name of readdirSync(folder)) {
+    if (/^[0-9a-f]+\.\w{6}$/.test(name)) rmSync(join(folder, name), { force: true });
   }
 }
 

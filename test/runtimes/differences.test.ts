@@ -114,6 +114,13 @@ it('the command keeps its compiled code among the caches of its user, and its pr
   expect(stdout).not.toContain('COMPILE_CACHE');
   expect(readdirSync(join(directory.path, 'holdfast'), { recursive: true }).length).toBeGreaterThan(50);
 
+  // What Node.js leaves behind on a full disk.
+  const [version = ''] = readdirSync(join(directory.path, 'holdfast'));
+  const unfinished = join(directory.path, 'holdfast', version, '095e685b.BKsMQU');
+  writeFileSync(unfinished, '');
+  await run(directory.path);
+  expect(existsSync(unfinished)).toBe(false);
+
   expect((await run(join(directory.path, 'missing'))).stderr).toBe('');
   expect(existsSync(join(directory.path, 'missing'))).toBe(false);
 });
