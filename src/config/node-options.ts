@@ -37,7 +37,7 @@ export function clusterOptions(settings: ClusterSettings, spell: Spelling): Clus
     if (members !== undefined) {
       throw wrongType(`${spell('members')}: with ${auto}, name these nodes in ${spell('founders')}`);
     }
-    if (founders === undefined) throw wrongType(`${spell('founders')}: expected the nodes that found the cluster`);
+    if (founders === undefined) throw wrongType(`${spell('founders')}: expected the nodes that start the cluster`);
     return { join, founders, discover, founded, onlyFoundersVote };
   }
   if (founded === true) {

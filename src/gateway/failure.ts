@@ -80,8 +80,9 @@ export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'sessi
   'limit-exceeded': {
     code: 'LIMIT_EXCEEDED',
     text:
-      'the cluster has as many sessions as its limit allows: each client that has used a lock has one, so stop or close ' +
-      'those that pile up in "holdfast sessions". Below feature level 5, run "holdfast level --raise". See docs/limits.md',
+      'the cluster has as many sessions as its limit allows: each client that has used a lock has one. Find the ' +
+      'program whose label fills "holdfast sessions", and stop it or make it close its clients. Below feature level 5, ' +
+      'run "holdfast level --raise". See docs/limits.md',
   },
   superseded: { code: 'SHUTTING_DOWN', text: 'a newer process of this node has started' },
   ttl: {

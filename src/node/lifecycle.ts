@@ -356,7 +356,7 @@ export class NodeLifecycle {
 
   #quarantine(reason: string, members: PeerRegistry): void {
     const { nodeId, logger } = this.#options;
-    const text = `node ${nodeId} is quarantined and takes no part: ${reason}. ${recoveryOf(this.#options)}`;
+    const text = `node ${nodeId} is quarantined and does not take part in the cluster: ${reason}. ${recoveryOf(this.#options)}`;
     const failure: Failure = { code: 'QUARANTINED', text };
     this.#state = { ...this.#ended('quarantined', failure), members };
     logger.error({ reason }, text);

@@ -28,7 +28,7 @@ const tooLarge = (bytes: number): Failure => ({
   code: 'LIMIT_EXCEEDED',
   text:
     `the answer is too large: it has ${bytes} bytes, and a client can get at most ${resultBytesMax} at once. Ask for fewer ` +
-    'rows, as with a lower limit in list, or make the call in a process that embeds a node',
+    'rows, for example by passing a lower limit to list, or make the call in a process that embeds a node',
 });
 
 /** Short, because it takes the place of a small answer. The client asks again. */

@@ -22,7 +22,7 @@ const features = [
 
 const pathsOf = (names: readonly string[]): readonly string[] => [...new Set(names)].map((name) => `docs/${name}.md`);
 
-it.each(['README.md', ...pathsOf(features)])('%s has an example that runs before its first section', (path) => {
+it.each(['README.md', ...pathsOf([...features, 'fleets'])])('%s has an example that runs before its first section', (path) => {
   const page = document(path);
   const [opening = ''] = page.text.split('\n## ');
 

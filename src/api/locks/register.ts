@@ -136,6 +136,6 @@ const checkValue = (value: string): string => {
     throw wrongType('the value of a register must be well-formed Unicode: it has a lone surrogate');
   if (bytes <= valueBytesMax) return value;
   throw new LimitExceededError(
-    `the value of a register can have at most ${valueBytesMax} bytes of UTF-8, not ${bytes}: store it elsewhere, and write where it is`,
+    `the value of a register can have at most ${valueBytesMax} bytes of UTF-8, not ${bytes}: store it elsewhere, and write a reference to it`,
   );
 };

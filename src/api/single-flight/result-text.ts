@@ -16,7 +16,7 @@ export function textOf(value: unknown, shown: string): string {
   const bytes = Buffer.byteLength(text);
   if (bytes <= valueBytesMax) return text;
   const found = `the result of ${shown} has ${bytes} bytes of JSON, and at most ${valueBytesMax} are allowed`;
-  throw new LimitExceededError(`${found}: store it elsewhere, and return where it is`);
+  throw new LimitExceededError(`${found}: store it elsewhere, and return a reference to it`);
 }
 
 export const valueIn = (text: string): unknown => (text === '' ? undefined : JSON.parse(text));

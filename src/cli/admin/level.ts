@@ -26,8 +26,8 @@ export async function showLevel(flags: LevelFlags): Promise<void> {
   const { level = firstLevel, levels: own, nodeId, members } = await client.status();
   if (flags.json === true)
     return printJson({ level, isHeld, members: members.map(({ id, levels }) => ({ id, levels })) });
-  print(`the cluster is at feature level ${level}${isHeld ? ', and is held there' : ''}`);
-  if (own === undefined) print(`node ${nodeId}, which was asked, runs release 0.1 and knows only this level`);
+  print(`the cluster is at feature level ${level}${isHeld ? ', and the level is frozen' : ''}`);
+  if (own === undefined) print(`node ${nodeId}, which was asked, runs release 0.1 and supports only this level`);
   else print(columns(['NODE', 'KNOWS LEVELS'], members.map(rowOf)));
 }
 

@@ -69,7 +69,7 @@ async function play(cluster: DemoCluster, { runMs, signal }: DemoOptions, say: P
   const newLeader = cluster.leader;
   await come('a grant after the kill', () => sections.firstRequestedSince(killedAt) !== undefined);
   const gapMs = (sections.firstRequestedSince(killedAt) ?? Number.NaN) - killedAt;
-  say(`the first lock requested after the kill was granted ${Math.round(gapMs)} ms after it`);
+  say(`after the leader was killed, the next grant took ${Math.round(gapMs)} ms`);
   await pause(runMs * 0.25, undefined, { signal });
 
   say(`starting ${killed} again on its data; its earlier session ends at once, and what it still held is free`);

@@ -63,7 +63,7 @@ function adviseDashes(command: Command, argv: readonly string[]): void {
   command.hook('preAction', () => {
     const program = command.args.slice(1);
     if (program.every((word, at) => word === argv.at(at - program.length))) return;
-    printError('flags after the program were taken for those of holdfast: put -- before the program');
+    printError('flags after the program were read as flags of holdfast: put -- before the program');
   });
 }
 

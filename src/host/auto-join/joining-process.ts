@@ -468,7 +468,7 @@ export class JoiningProcess {
     if (failure.text === this.#failure?.text) return;
     this.#failure = failure;
     const context = { code: failure.code, reason: failure.text };
-    this.#deps.logger.error(context, 'this process hosts no node at the moment, and uses others');
+    this.#deps.logger.error(context, 'this process runs no node at the moment, and continues as a client');
   }
 
   #stop(hosting: Hosting, next: (done: () => void) => void = (done) => done()): void {

@@ -45,7 +45,7 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
   }
   if (given === undefined || given === null) {
     const example = "founders: 'holdfast-{0..2}.holdfast:7400'";
-    throw wrongType(`join: 'auto' needs the nodes that found the cluster, such as ${example}`);
+    throw wrongType(`join: 'auto' needs founders, the nodes that start the cluster, such as ${example}`);
   }
   if (rest.nodeId === undefined) {
     throw wrongType("join: 'auto' needs a nodeId of its own for each process, such as its host name");

@@ -149,7 +149,7 @@ export class LevelledChanges implements Duty {
     }
     const isHeld = isLevelHeld(this.#deps.table().views.inspect(levelHold.name));
     if (!isHeld || request.kind === 'level') return undefined;
-    const text = `this needs feature level ${level}, but an administrator holds the level`;
+    const text = `this needs feature level ${level}, but an administrator has frozen the level`;
     return {
       code: 'UPGRADE_PENDING',
       text: `${text}: run "holdfast level --raise" once no node needs to roll back (in a program, raiseLevel())`,

@@ -390,7 +390,7 @@ export class PeerRegistry {
           code: 'OTHER_INCARNATION',
           text: `${nodeId} is a member under another incarnation: this one was replaced or never let in`,
         }
-      : { code: 'UNKNOWN_MEMBER', text: `${nodeId} is not, or no longer, a member of this cluster` };
+      : { code: 'UNKNOWN_MEMBER', text: `${nodeId} is not a member of this cluster, or was removed` };
     // A leader accepted the peer, but that was lost or undone before the peer had caught up. It can still join.
     const isFirstMember = hello.genesis.some(([id, of]) => memberId(id, of) === member);
     const isNewcomer = !isFirstMember && (configIndex === 0 || !this.#runs.hasStarted(hello));

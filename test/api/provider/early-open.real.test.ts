@@ -116,7 +116,7 @@ describe('with waitForLeader: false', () => {
 
     await open('auto', 'a', { ...silentLogger, error: (_, text) => void errors.push(text) });
 
-    await expect.poll(() => errors).toContain('this process hosts no node at the moment, and uses others');
+    await expect.poll(() => errors).toContain('this process runs no node at the moment, and continues as a client');
     await expect.poll(() => listens.mock.calls.length).toBe(2);
   });
 });

@@ -80,7 +80,7 @@ describe('the options of a process that joins by itself', () => {
   it.each<[string, Readonly<Record<string, unknown>>, string]>([
     ['founded as text', { founded: 'yes' }, 'founded must be true or false'],
     ['onlyFoundersVote as text', { onlyFoundersVote: 'yes' }, 'onlyFoundersVote must be true or false'],
-    ['no founders', { founders: undefined }, "join: 'auto' needs the nodes that found the cluster"],
+    ['no founders', { founders: undefined }, "join: 'auto' needs founders, the nodes that start"],
     ['founders without a name', { founders: {} }, 'founders: expected 3 to 9 nodes, not 0'],
     [
       'a process that names only itself',
@@ -100,7 +100,7 @@ describe('the options of a process that joins by itself', () => {
     ['discovery that is no name', { discover: 'holdfast:7400' }, 'discover must be dns:name:port'],
     ['a longer session than in any such cluster', { sessionTtl: 10_001 }, 'sessionTtl: expected at most 10000'],
     ['a shared node', { shared: true }, "shared contradicts join: 'auto'"],
-    ['null instead of founders', { founders: null }, "join: 'auto' needs the nodes that found the cluster"],
+    ['null instead of founders', { founders: null }, "join: 'auto' needs founders, the nodes that start"],
     ['an option that does not exist', { founder: 'a' }, 'unknown option "founder"'],
   ])('are refused with advice: %s', (_name, changed, text) => {
     expect(check(changed)).toThrow(text);

@@ -189,7 +189,7 @@ describe('a level that is pinned', () => {
     const held = raised(cluster, cluster.leader() ?? '');
     const forced = raised(cluster, cluster.leader() ?? '', { kind: 'level' });
 
-    expect([held, forced]).toMatchObject([pending('holds the level'), { ok: true }]);
+    expect([held, forced]).toMatchObject([pending('has frozen the level'), { ok: true }]);
     expect(levels(cluster)).toEqual(ids.map(() => knownLevels.max));
   });
 });
