@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LockClient } from '../load-generator/lock-client.ts';
-import type { Etcd3, Etcd3Package } from './etcd3-package.ts';
+import { type Etcd3, type Etcd3Package, withoutCircuitBreaker } from './etcd3-package.ts';
 import { packageAt } from './package-at.ts';
 import type { EtcdSettings } from './settings.ts';
 import { withinLimit } from './time-limit.ts';
@@ -11,7 +11,7 @@ const retryMs = 5;
 /** A client of one server, with one of three ways to lock. */
 export async function openEtcd(settings: EtcdSettings): Promise<LockClient> {
   const { Etcd3, EtcdLockFailedError } = packageAt<Etcd3Package>(settings.packages, 'etcd3');
-  const client = new Etcd3({ hosts: `http://127.0.0.1:${settings.port}` });
+  const client = new Etcd3({ hosts: `http://127.0.0.1:${settings.port}`, faultHandling: withoutCircuitBreaker });
   const ttlS = settings.ttlMs / 1_000;
   const locks = {
     recipe: () => recipeLock(client, ttlS),

@@ -8,8 +8,15 @@ export interface Etcd3Package {
 interface EtcdOptions {
   readonly hosts: string;
   readonly grpcOptions?: Readonly<Record<string, string | number>>;
-  readonly faultHandling?: { readonly host: () => { execute(call: () => unknown): Promise<unknown> } };
+  readonly faultHandling?: FaultHandling;
 }
+
+interface FaultHandling {
+  readonly host: () => { execute(call: () => unknown): Promise<unknown> };
+}
+
+/** The default circuit breaker would stop all requests for five seconds after three failures. */
+export const withoutCircuitBreaker: FaultHandling = { host: () => ({ execute: async (call) => await call() }) };
 
 export interface Etcd3 {
   readonly maintenance: {

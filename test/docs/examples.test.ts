@@ -22,12 +22,15 @@ const features = [
 
 const pathsOf = (names: readonly string[]): readonly string[] => [...new Set(names)].map((name) => `docs/${name}.md`);
 
-it.each(['README.md', ...pathsOf([...features, 'fleets'])])('%s has an example that runs before its first section', (path) => {
-  const page = document(path);
-  const [opening = ''] = page.text.split('\n## ');
+it.each(['README.md', ...pathsOf([...features, 'fleets'])])(
+  '%s has an example that runs before its first section',
+  (path) => {
+    const page = document(path);
+    const [opening = ''] = page.text.split('\n## ');
 
-  expect(blocksOf({ ...page, text: opening })[0]?.lead).toMatch(/^<!-- runs/);
-});
+    expect(blocksOf({ ...page, text: opening })[0]?.lead).toMatch(/^<!-- runs/);
+  },
+);
 
 // A block that is marked as a file runs in a recorded terminal session.
 it.each(['README.md', ...pathsOf([...guide, ...features, 'hot-reloading', 'locks-in-detail'])])(

@@ -1,4 +1,4 @@
-import type { Etcd3, Etcd3Package, EtcdLease } from '../../adapters/etcd3-package.ts';
+import { type Etcd3, type Etcd3Package, type EtcdLease, withoutCircuitBreaker } from '../../adapters/etcd3-package.ts';
 import { packageAt } from '../../adapters/package-at.ts';
 import { nowMs } from '../../clock.ts';
 import type { OpenAndClose } from './churn.ts';
@@ -47,8 +47,7 @@ function connectTo(packages: string, endpoints: readonly string[]): Etcd3 {
       'grpc.keepalive_time_ms': 5_100,
       'grpc.keepalive_timeout_ms': 3_000,
     },
-    // The default circuit breaker would stop all requests for five seconds after three failures.
-    faultHandling: { host: () => ({ execute: async (call) => await call() }) },
+    faultHandling: withoutCircuitBreaker,
   });
 }
 
