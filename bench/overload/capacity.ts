@@ -62,6 +62,8 @@ async function measure(run: OverloadRun, casts: readonly Cast[]): Promise<void> 
     const entries = subjects.map((subject) => ({ ...subject, rates: [] as number[] }));
     for (let turn = 0; turn < turns; turn += 1) {
       for (const { loadFor, rates } of orderIn(entries, round * turns + turn)) {
+        // A subject is slower at first after it has been idle during the turns of the others.
+        await loadFor(windowMs);
         const window = await loadFor(windowMs);
         if (window !== undefined) rates.push(window.perSecond);
       }
