@@ -156,7 +156,7 @@ export interface JoiningOptions extends Omit<HoldfastOptions, 'join' | 'members'
   /** The address of the node that this process may host. Port 0 selects a free port, but not for founders. */
   readonly listen: string;
   /**
-   * The nodes that found the cluster, 3 to 9, and only together: node ids with addresses, or a template such as
+   * The 3 to 9 nodes that start a new cluster, all together: node ids with addresses, or a template such as
    * `holdfast-{0..2}.holdfast:7400`, where the node id is the part before the first dot. The same for all processes.
    */
   readonly founders: Readonly<Record<string, string>> | string;
