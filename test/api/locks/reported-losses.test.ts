@@ -171,7 +171,7 @@ it.each([
 });
 
 describe('release of a mutex', () => {
-  it('releases a lock that is in doubt because the clocks have jumped', async () => {
+  it('releases a lock that is in doubt because the clocks have jumped, and warns of no loss', async () => {
     const { clock, holders, provider } = providerOnManualClock();
     const mutex = new Mutex(provider, 'x');
     const acquired = mutex.acquire();
@@ -179,10 +179,13 @@ describe('release of a mutex', () => {
     const { handle } = await acquired;
     clock.jump({ wallMs: 5_000 });
     expect([handle.isHeld, handle.signal.aborted]).toEqual([false, false]);
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const released = mutex.release();
     clock.pass(100);
     await released;
-    expect(holders('x')).toEqual([]);
+    const warnings = warn.mock.calls.map(([text]) => text);
+    warn.mockRestore();
+    expect({ holders: holders('x'), warnings }).toEqual({ holders: [], warnings: [] });
   });
 
   it('warns once of a loss, and resolves', async () => {
