@@ -112,11 +112,13 @@ const members: readonly Scenario[] = [
   }),
 ];
 
-/** Counts the terms in which a leader has told such a node to take over. */
+/** Counts the terms in which such a node was told to take over. A message that is lost on its way has no effect. */
 function transfersTo({ cluster }: SweepWorld, isMeant: (to: string) => boolean): () => number {
   const terms = new Set<number>();
-  cluster.leaving = (_from, to, packet) => {
-    if (packet.kind === 'raft' && packet.message.kind === 'timeout-now' && isMeant(to)) terms.add(packet.message.term);
+  cluster.inTransit = (packet) => {
+    const message = packet.kind === 'raft' ? packet.message : undefined;
+    if (message?.kind === 'timeout-now' && isMeant(nodeIdOf(message.to))) terms.add(message.term);
+    return packet;
   };
   return () => terms.size;
 }
