@@ -112,15 +112,31 @@ const members: readonly Scenario[] = [
   }),
 ];
 
-/** Counts the terms in which such a node was told to take over. A message that is lost on its way has no effect. */
-function transfersTo({ cluster }: SweepWorld, isMeant: (to: string) => boolean): () => number {
-  const terms = new Set<number>();
-  cluster.inTransit = (packet) => {
-    const message = packet.kind === 'raft' ? packet.message : undefined;
-    if (message?.kind === 'timeout-now' && isMeant(nodeIdOf(message.to))) terms.add(message.term);
-    return packet;
+/**
+ * Counts how often a leader told such a node on request to take over, and that node then led the next term. If the
+ * message is lost or the election fails, the leadership has not moved, and the call may try again.
+ */
+function transfersTo({ cluster, callerProcess }: SweepWorld, isMeant: (to: string) => boolean): () => number {
+  const [offered, taken] = [new Set<string>(), new Set<number>()];
+  const unasked = new Set<string>();
+  const { logged } = cluster;
+  cluster.logged = (host, text, details) => {
+    logged(host, text, details);
+    if (!text.startsWith('this node hands leadership to')) return;
+    if (text.endsWith('because it was asked to')) unasked.delete(host);
+    else unasked.add(host);
   };
-  return () => terms.size;
+  // The call can make its own node the leader, which then stops and hands on as if it had been asked.
+  const resigns = (nodeId: string, term: number): boolean =>
+    taken.has(term) && nodeId === callerProcess.host && callerProcess.closingSince !== undefined;
+  cluster.leaving = (from, to, packet) => {
+    if (packet.kind !== 'raft') return;
+    const { kind, term } = packet.message;
+    const isOffer = kind === 'timeout-now' && isMeant(to) && !unasked.has(from) && !resigns(from, term);
+    if (isOffer) offered.add(`${to} in ${term + 1}`);
+    if (kind === 'append' && offered.has(`${from} in ${term}`)) taken.add(term);
+  };
+  return () => taken.size;
 }
 
 /** The rival gives the leadership back. */
