@@ -116,7 +116,7 @@ const members: readonly Scenario[] = [
  * Counts how often a leader told such a node on request to take over, and that node then led the next term. If the
  * message is lost or the election fails, the leadership has not moved, and the call may try again.
  */
-function transfersTo({ cluster, callerProcess }: SweepWorld, isMeant: (to: string) => boolean): () => number {
+function transfersTo({ cluster }: SweepWorld, isMeant: (to: string) => boolean): () => number {
   const [offered, taken] = [new Set<string>(), new Set<number>()];
   const unasked = new Set<string>();
   const { logged } = cluster;
@@ -126,14 +126,10 @@ function transfersTo({ cluster, callerProcess }: SweepWorld, isMeant: (to: strin
     if (text.endsWith('because it was asked to')) unasked.delete(host);
     else unasked.add(host);
   };
-  // The call can make its own node the leader, which then stops and hands on as if it had been asked.
-  const resigns = (nodeId: string, term: number): boolean =>
-    taken.has(term) && nodeId === callerProcess.host && callerProcess.closingSince !== undefined;
   cluster.leaving = (from, to, packet) => {
     if (packet.kind !== 'raft') return;
     const { kind, term } = packet.message;
-    const isOffer = kind === 'timeout-now' && isMeant(to) && !unasked.has(from) && !resigns(from, term);
-    if (isOffer) offered.add(`${to} in ${term + 1}`);
+    if (kind === 'timeout-now' && isMeant(to) && !unasked.has(from)) offered.add(`${to} in ${term + 1}`);
     if (kind === 'append' && offered.has(`${from} in ${term}`)) taken.add(term);
   };
   return () => taken.size;
