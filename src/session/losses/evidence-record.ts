@@ -99,14 +99,17 @@ export class EvidenceRecord {
     if (this.#isStall(span)) append(stalls, span);
   }
 
-  /** A sample that follows another one closely would add nothing, and yet count as its confirmation. */
+  /**
+   * A sample that follows another one closely must not count as its confirmation. But it may know more, as when a
+   * thread's tick arrives just after the timer has read the finding of the previous tick. So it updates that sample.
+   */
   #sampleOutage(at: number): void {
     const { confirmedAt, deadline, intervalMs } = this.#liveness;
     const isOverdue = at - confirmedAt >= overdueIntervals * intervalMs;
+    if (!isOverdue || at >= deadline - intervalMs / 4) return;
     const isSoon = at - (this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < intervalMs / 4;
-    if (isOverdue && !isSoon && at < deadline - intervalMs / 4) {
-      append(this.#samples, { at, outage: this.#deps.outage?.() });
-    }
+    const updated = isSoon ? this.#samples.pop() : undefined;
+    append(this.#samples, { at: updated?.at ?? at, outage: this.#deps.outage?.() ?? updated?.outage });
   }
 }
 

@@ -55,6 +55,13 @@ it.each([
   expect(message).toContain(reason);
 });
 
+it('a holder names the last finding of its thread, although it arrived just after an older one', async () => {
+  const { failure, loss: message } = await simulateLoss(811576516);
+
+  expect(failure?.report).toBeUndefined();
+  expect(message).toContain('it hears from no other node');
+});
+
 it.each(harmlessEvents)('no lock is lost by this event: %s', (event) => {
   expect([1, 2, 3, 4, 5, 6].flatMap((seed) => simulateHarmless(seed, event) ?? [])).toEqual([]);
 });
