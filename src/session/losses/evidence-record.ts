@@ -101,15 +101,19 @@ export class EvidenceRecord {
 
   /**
    * A sample that follows another one closely must not count as its confirmation. But it may know more, as when a
-   * thread's tick arrives just after the timer has read the finding of the previous tick. So it updates that sample.
+   * thread's tick arrives just after the timer has read the finding of the previous tick. So it updates that finding. It
+   * never fills a sample without one, because the very next tick could then confirm it.
    */
   #sampleOutage(at: number): void {
     const { confirmedAt, deadline, intervalMs } = this.#liveness;
     const isOverdue = at - confirmedAt >= overdueIntervals * intervalMs;
     if (!isOverdue || at >= deadline - intervalMs / 4) return;
-    const isSoon = at - (this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < intervalMs / 4;
-    const updated = isSoon ? this.#samples.pop() : undefined;
-    append(this.#samples, { at: updated?.at ?? at, outage: this.#deps.outage?.() ?? updated?.outage });
+    const last = this.#samples.at(-1);
+    if (last === undefined || at - last.at >= intervalMs / 4) {
+      append(this.#samples, { at, outage: this.#deps.outage?.() });
+    } else if (last.outage !== undefined) {
+      this.#samples.splice(-1, 1, { at: last.at, outage: this.#deps.outage?.() ?? last.outage });
+    }
   }
 }
 
