@@ -88,7 +88,11 @@ export class Disasters {
   #lose(): void {
     const simulation = this.#simulation;
     const { cluster, nodeIds, conditions } = simulation;
-    const lost = nodeIds.map((id) => cluster.runtime(id).status().clusterId).find((id) => id !== undefined);
+    // A node that is just starting does not tell its cluster yet.
+    const lost = [
+      ...nodeIds.map((id) => cluster.runtime(id).status().clusterId),
+      ...nodeIds.map((id) => cluster.disks.get(id)?.image.identity?.clusterId),
+    ].find((id) => id !== undefined);
     // A cluster that was founded by a clock that was ahead needs a backup of its own, with its first token.
     const isClockRight = !conditions.faults.some((fault) => fault === 'clocks' || fault === 'wall-clock');
     const known = this.#backups.filter(
