@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runDoctor } from '../../src/cli/inspect/doctor.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
+import { knownLevels } from '../../src/commands/index.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
 import { DirectoriesCopy } from '../formats/golden.ts';
@@ -31,6 +32,8 @@ async function single(options: Partial<HoldfastOptions> = {}): Promise<{ node: H
     await node.close();
     directory.remove();
   });
+  // A new cluster raises its level just after it has opened, and doctor reports the low one. A sealed one waits longer.
+  if (options.sealed !== true) await vi.waitFor(() => expect(node.status().level).toBe(knownLevels.max), pollMsMax);
   return { node, endpoint: `127.0.0.1:${node.status().members[0]?.address.split(':')[1]}` };
 }
 
