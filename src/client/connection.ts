@@ -5,7 +5,7 @@ import type { ClientMessage, ServerMessage } from '../protocol/index.ts';
 import { choose, type Occasion } from './choice/choose.ts';
 import type { Decision, MoveReason } from './choice/decision.ts';
 import { mayAllHaveStalled } from './choice/failover.ts';
-import { isElecting, type NodeView } from './choice/node-view.ts';
+import { isElecting, isUnreadyDespiteLeader, type NodeView } from './choice/node-view.ts';
 import { failover } from './choice/thresholds.ts';
 import { ClusterReplacement } from './cluster-replacement.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
@@ -76,7 +76,7 @@ export class Connection {
     this.#results = new ResultWatch({
       clock,
       lateMs: () => this.#meter.thresholdsAt(this.#comparableLink).lateMs,
-      late: (result) => this.#spare.late(result),
+      late: ({ waitedMs }) => this.#spare.late(waitedMs),
     });
     const shared = { clock, pingIntervalMs, placement: this.#placement, sick: this.#sick };
     this.#meter = new Meter({
@@ -454,16 +454,27 @@ export class Connection {
     }
   }
 
+  /**
+   * Only an election is worth a long wait. A node that knows a leader, but is not ready, is treated like one that owes a
+   * result. `ResultWatch` cannot notice that, because calls are not sent to such a node.
+   */
   #awaitLeader(link: Link): void {
-    const { clock, pingIntervalMs } = this.#options;
+    const { clock } = this.#options;
     const since = clock.now();
+    const lateMs = Math.min(this.#meter.thresholdsAt(link).lateMs, failover.leaderWaitMs);
     this.#enter({ kind: 'leaderless', link });
     this.#search.finish();
-    this.#timer = clock.after(failover.leaderWaitMs, () => {
-      this.#spare.probe();
-      const waitMs = Math.max(this.#search.crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
-      this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
+    this.#timer = clock.after(lateMs, () => {
+      if (link.view !== undefined && isUnreadyDespiteLeader(link.view)) this.#spare.late(lateMs);
+      this.#timer = clock.after(failover.leaderWaitMs - lateMs, () => this.#onLongWait(link, since));
     });
+  }
+
+  #onLongWait(link: Link, since: number): void {
+    const { clock, pingIntervalMs } = this.#options;
+    this.#spare.probe();
+    const waitMs = Math.max(this.#search.crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
+    this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
   }
 
   #onLeaderOverdue(link: Link, since: number): void {

@@ -3,7 +3,7 @@ import { uncrowdedSpreadMsMax } from '../protocol/index.ts';
 import { choose, type Occasion } from './choice/choose.ts';
 import { isSpareAhead } from './choice/comparison.ts';
 import type { Decision, DialTarget, MoveReason } from './choice/decision.ts';
-import { isServed, isServingSlow, isUsableAsSpare, type LateResult, type Measurements } from './choice/measurements.ts';
+import { isServed, isServingSlow, isUsableAsSpare, type Measurements } from './choice/measurements.ts';
 import type { NodeView } from './choice/node-view.ts';
 import { isReviewUrgent, isSettled } from './choice/review.ts';
 import { postponement, spareLink } from './choice/thresholds.ts';
@@ -46,7 +46,7 @@ export class SpareLink {
   #lead: { readonly since: number; readonly timer: Timer } | undefined;
   /** Runs until the next review, from the first time that a node serves. */
   #timer: Timer | undefined;
-  /** The last review has found nothing to wait for, so there is no next one until `changed`. */
+  /** The last review has found nothing to do, or a node that is not ready. There is no next one until `changed`. */
   #isResting = false;
   /** The spread time that the node in use had at the last review. */
   #spreadMs = 0;
@@ -120,8 +120,8 @@ export class SpareLink {
     return undefined;
   }
 
-  /** The link in use owes a result. */
-  late({ waitedMs }: LateResult): void {
+  /** The link in use has owed a result, or has kept calls waiting, for this time. */
+  late(waitedMs: number): void {
     const measured = this.#measure();
     const decision = choose({ kind: 'late-result', waitedMs }, measured);
     if (decision.action === 'stay') return;
@@ -278,9 +278,10 @@ export class SpareLink {
     const { serving, placement, sick, pingIntervalMs } = this.#deps;
     const link = serving();
     const view = link?.view;
-    if (link === undefined || view?.isReady !== true) return;
+    if (link === undefined || view === undefined) return;
     this.#spreadMs = view.spreadMs;
-    this.#isResting = placement.isAtBest(view) && isSettled(this.#measure());
+    // A review that is due is not put off by a whole interval: a node with a slow disk is never ready for longer than that.
+    this.#isResting = !view.isReady || (placement.isAtBest(view) && isSettled(this.#measure()));
     if (this.#link !== undefined) this.#slowReviews = 0;
     if (this.#isResting) return;
     this.#reviewAfter(pingIntervalMs, view.spreadMs);

@@ -16,6 +16,9 @@ export function decodeView(view: ClusterView): NodeView {
   return { ...view, spreadMs: spreadMs ?? 0, isCrowded: hasCrowd, isLegacy: spreadMs === undefined };
 }
 
+/** Whether the node is not ready although it knows a leader, as when a write to its disk has stalled. */
+export const isUnreadyDespiteLeader = ({ isReady, leader }: NodeView): boolean => !isReady && leader !== undefined;
+
 /** Whether the node works, and only lacks a leader. */
 export const isElecting = ({ role, leader }: NodeView): boolean =>
   leader === undefined && role !== 'failed' && role !== 'quarantined' && role !== 'stopped';
