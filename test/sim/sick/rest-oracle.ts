@@ -20,6 +20,9 @@ const dialsPerStallMove = 4;
 /** For how long it then avoids the node, less the time that a move can take. */
 const avoidedMs = 29_000;
 
+/** Within this many intervals of pings after a move, a client opens its next spare link. It waits while its node is not ready. */
+const nextSpareIntervals = 4;
+
 /** A client takes a node for dead that has been silent for this many intervals of pings. */
 const silentIntervals = 2;
 
@@ -89,9 +92,13 @@ function checkClients(
     endpoint.startsWith(`${cluster.leader()}:`) &&
     longestPairMs() + watchMs >= lastResortIntervals * pingIntervalMs;
   const returns = new Returns();
+  /** By client: until when its next dial still belongs to a move that it made before it had to rest. */
+  const nextSpareUntil = new Map<string, number>();
   simulation.onDial = (client, endpoint) => {
     journal.note(client, `dials ${endpoint}`);
-    if (!mustRest() || returns.allowsDial(client, endpoint) || stalls.allowsDial(client)) return;
+    const endsEarlierMove = cluster.time.now < (nextSpareUntil.get(client) ?? 0);
+    nextSpareUntil.delete(client);
+    if (!mustRest() || endsEarlierMove || returns.allowsDial(client, endpoint) || stalls.allowsDial(client)) return;
     // It needs a new spare link after each move, and another one to try its former node.
     if (client === unlucky && ++unluckyDials <= 2 * unluckyMovesMax) return;
     if (isLastResort(client, endpoint)) triedLeader.add(client);
@@ -103,6 +110,7 @@ function checkClients(
       const nodeId = gateway.view?.nodeId;
       const client = `c${at + 1}`;
       if (nodeId === home) return;
+      if (!mustRest()) nextSpareUntil.set(client, cluster.time.now + nextSpareIntervals * pingIntervalMs);
       const mayLeave = !mustRest() || (sickness.kind === 'slow-disk' && stalls.allowsMove(client, home, nodeId));
       const isReturn = returns.moved(client, home, nodeId, mayLeave) && !stalls.isAvoided(client, nodeId);
       if (!isReturn && !mayLeave) {
