@@ -123,7 +123,8 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
 
   const expected = ['warning second-cluster b', 'warning second-cluster c'];
   await vi.waitFor(async () => expect(await findingsAt(Object.values(founders))).toEqual(expected), polling);
-  expect(await findingsAt([listen])).toEqual(['warning second-cluster node', 'warning spare']);
+  const ofShared = ['warning second-cluster node', 'warning spare'];
+  await vi.waitFor(async () => expect(await findingsAt([listen])).toEqual(ofShared), polling);
 });
 
 it('calls unknown what nodes of release 0.3.0 do not report, and warns of mixed releases', async (context) => {
