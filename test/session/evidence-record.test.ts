@@ -23,7 +23,7 @@ function causeAfterElection(fromMs: number, lengthMs: number) {
 
 const starts = [5_000, 5_500, 6_000, 6_500];
 
-it.each(starts)('does not blame a short election at %i ms that two ticks in a row have seen', (fromMs) => {
+it.each(starts)('does not blame an election at %i ms that lasts less than a quarter of an interval', (fromMs) => {
   expect(causeAfterElection(fromMs, 600)).toBe('unclear');
 });
 

@@ -102,7 +102,7 @@ export class EvidenceRecord {
   /**
    * A sample that follows another one closely must not count as its confirmation. But it may know more, as when a
    * thread's tick arrives just after the timer has read the finding of the previous tick. So it updates that finding. It
-   * never fills a sample without one, because the very next tick could then confirm it.
+   * never fills a sample without one, because the finding would then seem to have lasted longer than it has.
    */
   #sampleOutage(at: number): void {
     const { confirmedAt, deadline, intervalMs } = this.#liveness;
