@@ -20,8 +20,8 @@ const dialsPerStallMove = 4;
 /** For how long it then avoids the node, less the time that a move can take. */
 const avoidedMs = 29_000;
 
-/** Within this many intervals of pings after a move, a client opens its next spare link. It waits while its node is not ready. */
-const nextSpareIntervals = 4;
+/** Within this many intervals of pings after a move, a client opens its next spare link. It waits while a write stalls. */
+const nextSpareIntervals = { usual: 2, slowDisk: 4 } as const;
 
 /** A client takes a node for dead that has been silent for this many intervals of pings. */
 const silentIntervals = 2;
@@ -92,6 +92,7 @@ function checkClients(
     endpoint.startsWith(`${cluster.leader()}:`) &&
     longestPairMs() + watchMs >= lastResortIntervals * pingIntervalMs;
   const returns = new Returns();
+  const nextSpareMs = nextSpareIntervals[sickness.kind === 'slow-disk' ? 'slowDisk' : 'usual'] * pingIntervalMs;
   /** By client: until when its next dial still belongs to a move that it made before it had to rest. */
   const nextSpareUntil = new Map<string, number>();
   simulation.onDial = (client, endpoint) => {
@@ -110,7 +111,7 @@ function checkClients(
       const nodeId = gateway.view?.nodeId;
       const client = `c${at + 1}`;
       if (nodeId === home) return;
-      if (!mustRest()) nextSpareUntil.set(client, cluster.time.now + nextSpareIntervals * pingIntervalMs);
+      if (!mustRest()) nextSpareUntil.set(client, cluster.time.now + nextSpareMs);
       const mayLeave = !mustRest() || (sickness.kind === 'slow-disk' && stalls.allowsMove(client, home, nodeId));
       const isReturn = returns.moved(client, home, nodeId, mayLeave) && !stalls.isAvoided(client, nodeId);
       if (!isReturn && !mayLeave) {
