@@ -76,7 +76,7 @@ export class Connection {
     this.#results = new ResultWatch({
       clock,
       lateMs: () => this.#meter.thresholdsAt(this.#comparableLink).lateMs,
-      late: ({ waitedMs }) => this.#spare.late(waitedMs),
+      late: (result) => this.#spare.late(result),
     });
     const shared = { clock, pingIntervalMs, placement: this.#placement, sick: this.#sick };
     this.#meter = new Meter({
@@ -147,6 +147,11 @@ export class Connection {
   /** Counts a request of a session, because a busy client moves to the leader. */
   requested(): void {
     if (this.#placement.requested() && this.view?.leader !== this.view?.nodeId) this.#spare.consider();
+  }
+
+  /** See `Gateway.heldBack`. During an election, no other node could take the request either. */
+  heldBack(): void {
+    if (this.view !== undefined && isUnreadyDespiteLeader(this.view)) this.#results.heldBack();
   }
 
   /** The latest status of the cluster, as told by the node that serves this client. */
@@ -304,6 +309,7 @@ export class Connection {
 
   #onServingView(link: Link, view: NodeView): void {
     this.#learnFrom(link, view);
+    if (!isUnreadyDespiteLeader(view)) this.#results.endHoldingBack();
     if (!this.#isIn('redirected', 'moving')) this.#stayAt(link);
     else if (this.#isIn('redirected') && !this.#canServe(link)) this.#search.resume();
     this.#events.viewed();
@@ -454,27 +460,16 @@ export class Connection {
     }
   }
 
-  /**
-   * Only an election is worth a long wait. A node that knows a leader, but is not ready, is treated like one that owes a
-   * result. `ResultWatch` cannot notice that, because calls are not sent to such a node.
-   */
   #awaitLeader(link: Link): void {
-    const { clock } = this.#options;
+    const { clock, pingIntervalMs } = this.#options;
     const since = clock.now();
-    const lateMs = Math.min(this.#meter.thresholdsAt(link).lateMs, failover.leaderWaitMs);
     this.#enter({ kind: 'leaderless', link });
     this.#search.finish();
-    this.#timer = clock.after(lateMs, () => {
-      if (link.view !== undefined && isUnreadyDespiteLeader(link.view)) this.#spare.late(lateMs);
-      this.#timer = clock.after(failover.leaderWaitMs - lateMs, () => this.#onLongWait(link, since));
+    this.#timer = clock.after(failover.leaderWaitMs, () => {
+      this.#spare.probe();
+      const waitMs = Math.max(this.#search.crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
+      this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
     });
-  }
-
-  #onLongWait(link: Link, since: number): void {
-    const { clock, pingIntervalMs } = this.#options;
-    this.#spare.probe();
-    const waitMs = Math.max(this.#search.crowdWaitMs, this.#spare.link === undefined ? 0 : pingIntervalMs);
-    this.#timer = clock.after(waitMs, () => this.#onLeaderOverdue(link, since));
   }
 
   #onLeaderOverdue(link: Link, since: number): void {

@@ -187,6 +187,10 @@ export class RemoteGateway implements Gateway {
     this.#routeWatchers.push(changed);
   }
 
+  heldBack(): void {
+    this.#connection.heldBack();
+  }
+
   get isCrowded(): boolean {
     return this.#connection.view?.isCrowded === true;
   }

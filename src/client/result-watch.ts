@@ -17,7 +17,8 @@ export class ResultWatch {
   readonly #requests = new Wait('request');
   readonly #sessions = new Wait('session');
   readonly #queries = new Wait('query');
-  readonly #waits = [this.#beats, this.#requests, this.#sessions, this.#queries];
+  readonly #heldBack = new Wait('request');
+  readonly #waits = [this.#beats, this.#requests, this.#sessions, this.#queries, this.#heldBack];
   /** Answers do not cancel it, so a busy client starts a few timers a second, and not one for each request. */
   #timer: Timer | undefined;
 
@@ -53,6 +54,16 @@ export class ResultWatch {
     else if (message.kind === 'attached') this.#sessions.settle(message.session, 0);
     else if (message.kind === 'ended') for (const wait of this.#waits) wait.settleSession(message.session);
     else if ('id' in message) for (const wait of [this.#sessions, this.#queries]) wait.settle(noSession, message.id);
+  }
+
+  /** A request is not sent because the node is not ready. Its caller waits just as for one that was sent. */
+  heldBack(): void {
+    if (!this.#heldBack.isOpen) this.#expect(this.#heldBack, noSession, 0);
+  }
+
+  /** The node is no longer the reason why requests are held back. */
+  endHoldingBack(): void {
+    this.#heldBack.clear();
   }
 
   /** Forgets what is awaited, because the link has changed. */

@@ -3,7 +3,7 @@ import { uncrowdedSpreadMsMax } from '../protocol/index.ts';
 import { choose, type Occasion } from './choice/choose.ts';
 import { isSpareAhead } from './choice/comparison.ts';
 import type { Decision, DialTarget, MoveReason } from './choice/decision.ts';
-import { isServed, isServingSlow, isUsableAsSpare, type Measurements } from './choice/measurements.ts';
+import { isServed, isServingSlow, isUsableAsSpare, type LateResult, type Measurements } from './choice/measurements.ts';
 import type { NodeView } from './choice/node-view.ts';
 import { isReviewUrgent, isSettled } from './choice/review.ts';
 import { postponement, spareLink } from './choice/thresholds.ts';
@@ -120,8 +120,8 @@ export class SpareLink {
     return undefined;
   }
 
-  /** The link in use has owed a result, or has kept calls waiting, for this time. */
-  late(waitedMs: number): void {
+  /** The link in use owes a result. */
+  late({ waitedMs }: LateResult): void {
     const measured = this.#measure();
     const decision = choose({ kind: 'late-result', waitedMs }, measured);
     if (decision.action === 'stay') return;

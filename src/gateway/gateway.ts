@@ -50,6 +50,8 @@ export interface Gateway {
   readonly route?: Route | undefined;
   /** Calls `changed` when `route` has changed, and when requests take another way: to another node, or another leader. */
   watchRoute?(changed: () => void): void;
+  /** Says that a request waits because `route` is `down`, so a client may look for another node. Once for each change of the route. */
+  heldBack?(): void;
   /**
    * Opens a session. Repeats the request with the same nonce until it is answered or the gateway is closed. `listener`
    * receives all messages for the session.

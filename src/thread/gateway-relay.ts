@@ -24,7 +24,7 @@ export interface RelayedGateway {
   readonly stoppedBy: Failure | undefined;
 }
 
-type GatewayCall = Exclude<Call, { readonly kind: 'pulse' }>;
+type GatewayCall = Exclude<Call, { readonly kind: 'pulse' | 'heldBack' }>;
 
 interface RelayedSession {
   readonly id: SessionId;
@@ -91,6 +91,7 @@ export class GatewayRelay {
     this.application.received(sentAt);
     for (const call of calls) {
       if (call.kind === 'pulse') this.#pulsed(sentAt, call.lateMs);
+      else if (call.kind === 'heldBack') this.#relayed?.gateway.heldBack?.();
       else if (this.#mustWait(call, sentAt)) this.#withheld.push(call);
       else this.#make(call);
     }

@@ -36,6 +36,7 @@ export type Call =
   | { readonly kind: 'query'; readonly slot: Slot; readonly query: Query; readonly hasSignal: boolean }
   | { readonly kind: 'withdrawQuery'; readonly slot: Slot }
   | { readonly kind: 'administer'; readonly slot: Slot; readonly request: AdminRequest }
+  | { readonly kind: 'heldBack' }
   | { readonly kind: 'pulse'; readonly lateMs: number };
 
 /**

@@ -139,6 +139,10 @@ export class ThreadGateway implements Gateway {
     this.#routeWatchers.push(changed);
   }
 
+  heldBack(): void {
+    this.#send({ kind: 'heldBack' });
+  }
+
   /** See `SessionDeps`. */
   get outage(): Failure | undefined {
     return this.#facts.outage;

@@ -100,13 +100,7 @@ const table: Record<string, [situation: string, occasion: Occasion, changes: Cha
   'a new spare link': [
     ['all is well', opened, {}, 'stay'],
     ['it leads home', opened, belongsAt('b'), 'probe'],
-    [
-      'it leads home during an election',
-      opened,
-      { ...belongsAt('b'), serving: { ...unready, leader: undefined } },
-      'stay',
-    ],
-    ['the node in use knows a leader, but is not ready', opened, { serving: unready }, 'probe'],
+    ['it leads home during an election', opened, { ...belongsAt('b'), serving: unready }, 'stay'],
     ['a result is late', opened, owes(200), 'probe'],
   ],
   'a late result': [

@@ -69,7 +69,7 @@ it('a slow, crowded node keeps a client from dialling for two reviews, which are
 it('late results cause four dials, and four more at the next node', () => {
   const { spare, seen } = client({});
   for (const dials of [4, 8]) {
-    for (let at = 0; at < 10; at += 1) spare.late(200);
+    for (let at = 0; at < 10; at += 1) spare.late({ awaited: 'request', waitedMs: 200 });
     expect(seen.dialSeconds).toHaveLength(dials);
     spare.restart();
   }

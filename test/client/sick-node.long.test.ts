@@ -154,6 +154,22 @@ describe('if each write of a follower takes more than a second', () => {
     expectQuickPairElsewhere(cluster, client, sick);
   });
 
+  it('idle clients stay through a single such write', () => {
+    const { cluster, followers } = readyCluster();
+    const [sick] = followers;
+    const clients = fleetAt(cluster, 12);
+    const placement = () => [countsAt(clients), dialsOf(clients).length];
+    const before = placement();
+    sicken(cluster, sick, 1_800);
+    cluster.time.until(() => !cluster.runtime(sick).isReady, 5_000, 'a write has stalled');
+
+    cluster.writeMs = () => 1;
+    cluster.time.advance(4_000);
+
+    expect(countsAt(clients, [sick])).not.toEqual([0]);
+    expect(placement()).toEqual(before);
+  });
+
   it('a client opens a spare link although its node is never ready for a whole interval between reviews', () => {
     const { cluster, client } = newcomer(1_200);
 

@@ -25,6 +25,7 @@ export class ScriptedGateway implements Gateway {
   readonly ended: SessionId[] = [];
   /** The virtual times of all heartbeats. */
   readonly beats: number[] = [];
+  timesHeldBack = 0;
   readonly #time: VirtualTime;
   #withheld: (() => void)[] | undefined;
   #rerouted: (() => void) | undefined;
@@ -57,6 +58,10 @@ export class ScriptedGateway implements Gateway {
 
   watchRoute(changed: () => void): void {
     this.#rerouted = changed;
+  }
+
+  heldBack(): void {
+    this.timesHeldBack += 1;
   }
 
   /** Grants the newest request. */

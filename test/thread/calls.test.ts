@@ -180,3 +180,25 @@ it('the signal of a query aborts in the thread too', () => {
 
   expect(signals.map((signal) => signal?.aborted)).toEqual([false, true]);
 });
+
+it('the thread learns once in each outage that requests wait for it, and nothing of one without requests', () => {
+  const boundary = new Boundary();
+  const { inner, time } = boundary;
+  const timesAfter = (step: () => void): number => {
+    step();
+    time.advance(1);
+    return inner.timesHeldBack;
+  };
+  boundary.hold();
+
+  const counts = [
+    () => inner.reroute('down'),
+    () => boundary.acquire({ name: 'y' }),
+    () => boundary.acquire({ name: 'z' }),
+    () => inner.reroute('open'),
+    () => inner.reroute('down'),
+    () => boundary.acquire({ name: 'w' }),
+  ].map(timesAfter);
+
+  expect(counts).toEqual([0, 1, 1, 1, 1, 2]);
+});

@@ -10,7 +10,6 @@ import {
   prefersSpare,
   type Served,
 } from './measurements.ts';
-import { isUnreadyDespiteLeader } from './node-view.ts';
 import { spareLink } from './thresholds.ts';
 
 /** Whether the next review is brought forward. Not for a leader that was sick, whose trials must be spread over time. */
@@ -53,7 +52,6 @@ export function onReview(measured: Served, slowReviews: number): Decision {
 
 export function onSpareOpened(measured: Served): Decision {
   if (prefersSpare(measured)) return probe('the spare node is preferred');
-  if (isUnreadyDespiteLeader(measured.serving.view)) return probe('calls wait for the node');
   return measured.late === undefined ? stay('the client is where it belongs') : probe('a result is late');
 }
 

@@ -79,7 +79,7 @@ export interface SendQueueDeps<Session> {
   readonly clock: Clock;
   readonly ttlMs: number;
   readonly changes: StateChanges;
-  readonly gateway: Pick<Gateway, 'route' | 'watchRoute' | 'thread' | 'inbox'>;
+  readonly gateway: Pick<Gateway, 'route' | 'watchRoute' | 'heldBack' | 'thread' | 'inbox'>;
   /** The open session for a request that has none of its own. If there is none, one is opened, and then `wake` is called. */
   readonly sessionFor: (request: Outgoing<Session>) => Session | undefined;
   readonly hasSession: () => boolean;
@@ -115,6 +115,8 @@ export class SendQueue<Session> {
   /** In the order of their calls. */
   readonly #all = new ChurnMap<Sendable, Waiting<Session>>();
   #isDue = false;
+  /** Whether the gateway knows that requests wait for its present route. */
+  #hasToldGateway = false;
   /** See `#leftAtOnce`. */
   #isTurnOpen = false;
 
@@ -133,6 +135,7 @@ export class SendQueue<Session> {
     this.#classes = [this.#urgent, this.#dependent, this.#writes, this.#work];
     deps.gateway.watchRoute?.(() => {
       this.times.rerouted(deps.clock.now());
+      this.#hasToldGateway = false;
       this.wake();
     });
   }
@@ -318,6 +321,10 @@ export class SendQueue<Session> {
   sendDue(): void {
     do this.#sendFreed();
     while (this.#classes.some((priorityClass) => this.#advance(priorityClass)));
+    const { gateway } = this.#deps;
+    if (this.#all.size === 0 || this.#hasToldGateway || gateway.route !== 'down') return;
+    this.#hasToldGateway = true;
+    gateway.heldBack?.();
   }
 
   #sendFreed(): void {
