@@ -154,6 +154,19 @@ describe('if each write of a follower takes more than a second', () => {
     expectQuickPairElsewhere(cluster, client, sick);
   });
 
+  it('a client whose session the other nodes refuse keeps its lock through one of 3 s', () => {
+    const { cluster } = readyCluster();
+    const { client, home } = atFollower(cluster, { through: refusingSessions });
+    sicken(cluster, home, 3_000);
+    cluster.time.until(() => client.gateway.route === 'down', 5_000, 'the client knows that its node is not ready');
+    cluster.writeMs = () => 1;
+
+    const holds = ask(client.pool, [plain('late')]);
+    cluster.time.advance(4_000);
+
+    expect([client.node(), holders([client]), holds.length]).toEqual([home, 1, 1]);
+  });
+
   it('idle clients stay through a single such write', () => {
     const { cluster, followers } = readyCluster();
     const [sick] = followers;

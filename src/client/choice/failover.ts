@@ -2,7 +2,8 @@
 
 import { type Decision, type MoveReason, move, probe, stay } from './decision.ts';
 import { isStalled, type Measurements, type Served } from './measurements.ts';
-import type { NodeView } from './node-view.ts';
+import { isUnreadyDespiteLeader, type NodeView } from './node-view.ts';
+import { failover } from './thresholds.ts';
 
 /** A search has found a node, after the one in use was silent or not ready for `waitedMs`. */
 export interface NodeFound {
@@ -53,6 +54,9 @@ export function onNodeFound({ serving, spare }: Served, found: NodeFound): Decis
 }
 
 export function onAttachment(measured: Served, { reason, outcome, isOverdue }: Attachment): Decision {
+  if (outcome === 'refused' && reason.kind === 'sick' && isBrieflyUnready(measured)) {
+    return stay('the node in use may recover');
+  }
   if (mustLeave(measured, reason)) {
     // Leaving ends a refused session. If all nodes were stalled, the one in use is about to recover.
     if (outcome === 'refused' && !isOverdue) return { action: 'wait', why: 'the node in use may recover' };
@@ -68,6 +72,12 @@ function mustLeave(measured: Served, { kind }: MoveReason): boolean {
   if (kind === 'placement' || kind === 'low-disk') return false;
   const { isSilent, canServe } = measured.serving;
   return isStalled(measured) || (kind !== 'redirected' && (isSilent || !canServe));
+}
+
+/** Whether the only fault of the node is that it has just ceased to be ready, as when one write stalls. */
+function isBrieflyUnready(measured: Served): boolean {
+  const { view, viewAgeMs, isSilent } = measured.serving;
+  return isUnreadyDespiteLeader(view) && viewAgeMs < failover.leaderWaitMs && !isSilent && !isStalled(measured);
 }
 
 /** Whether both nodes say that they are not ready, and every majority includes one of them. */
