@@ -381,8 +381,7 @@ export class Connection {
     const reason = this.#spare.confirmed(link, confirmation);
     if (link !== this.#spare.link || !confirmation.isCurrent || !this.#canServe(link)) return;
     if (reason === undefined && !this.#needsNode) return;
-    this.#spare.take();
-    this.#logTakeOver(link, reason === undefined || reason.kind === 'sick' ? 'does not serve' : 'is worse');
+    this.#spare.takeOver(reason === undefined || reason.kind === 'sick' ? 'does not serve' : 'is worse');
     if (reason === undefined) this.#finishSearchAt(link);
     else this.#startMove(link, reason);
   }
@@ -525,10 +524,9 @@ export class Connection {
   }
 
   #fallBackOnSpare(): void {
-    const link = this.#choose({ kind: 'serving-ended' }).action === 'move' ? this.#spare.take() : undefined;
-    if (link === undefined) return;
-    this.#logTakeOver(link, 'has ended');
-    this.#adopt(link, { kind: 'ended' });
+    const link =
+      this.#choose({ kind: 'serving-ended' }).action === 'move' ? this.#spare.takeOver('has ended') : undefined;
+    if (link !== undefined) this.#adopt(link, { kind: 'ended' });
   }
 
   /** During a search, the spare link takes over when its node confirms that it can serve. */
@@ -595,9 +593,5 @@ export class Connection {
       reason.kind === 'sick' ? { reason: describeSickness(reason), ...reason.measured } : { reason: lowDisk.text };
     this.#sick.add(from);
     this.#options.logger.info({ from, to, ...why }, 'this client leaves a sick node');
-  }
-
-  #logTakeOver({ endpoint }: Link, former: string): void {
-    this.#options.logger.debug({ endpoint }, `the spare link takes over: the other one ${former}`);
   }
 }

@@ -149,6 +149,14 @@ export class SpareLink {
     return link;
   }
 
+  /** Like `take`, and logs what is wrong with the link in use. */
+  takeOver(fault: string): Link | undefined {
+    const link = this.take();
+    const text = `the spare link takes over: the other one ${fault}`;
+    if (link !== undefined) this.#deps.logger.debug({ endpoint: link.endpoint }, text);
+    return link;
+  }
+
   /** The client has moved to the spare link by choice. Such moves are spread already, so the next link need not wait. */
   moved(): void {
     if (!this.#isHurried) this.#reviewAfter(this.#deps.pingIntervalMs, 0);

@@ -1,8 +1,9 @@
 import type { Dial } from '../../src/client/index.ts';
+import { messagesOf, parseServerMessage, serverTuple } from '../../src/protocol/index.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { ClientRoute, SimulatedCluster } from '../../src/testing/index.ts';
 import { three } from '../node/client.ts';
-import { ask, ttlMs as defaultTtlMs, plain } from '../node/pools.ts';
+import { ask, ttlMs as defaultTtlMs, holdsOf, plain } from '../node/pools.ts';
 
 interface DialRecord {
   readonly endpoint: string;
@@ -70,3 +71,41 @@ export const countsAt = (clients: readonly Client[], nodeIds = three): readonly 
 export const holders = (clients: readonly Client[]): number => clients.filter(({ holds }) => holds[0]?.isHeld).length;
 
 export const dialsOf = (clients: readonly Client[]) => clients.flatMap(({ dials }) => dials);
+
+/** Acquires and releases a lock, and returns how many milliseconds that took. */
+export function pairMs(cluster: SimulatedCluster, { pool }: Client): number {
+  const startedAt = cluster.time.now;
+  let isReleased = false;
+  holdsOf(cluster, pool, [plain('pair')])[0]?.release(() => {
+    isReleased = true;
+  });
+  cluster.time.until(() => isReleased, 20_000, 'the release');
+  return cluster.time.now - startedAt;
+}
+
+/** A client whose home is a follower. */
+export function atFollower(cluster: SimulatedCluster, route?: ClientRoute) {
+  const visited: (string | undefined)[] = [];
+  const clients = fleetAt(cluster, 6, { ...route, served: (server) => visited.push(server?.nodeId) });
+  const client = clients.find(({ node }) => node() !== cluster.leader());
+  if (client === undefined) throw new Error('all clients are at the leader');
+  for (const other of clients) if (other !== client) other.gateway.close();
+  visited.length = 0;
+  return { client, home: client.node(), visited };
+}
+
+/** No node attaches a session, as if it had too many unconfirmed revocations. */
+export const refusingSessions =
+  (dial: Dial): Dial =>
+  (options) => {
+    const receive: typeof options.handlers.receive = (frame) =>
+      options.handlers.receive(
+        (messagesOf(frame) ?? []).map((body) => {
+          const message = parseServerMessage(body);
+          return message.kind === 'attached'
+            ? serverTuple({ kind: 'ended', session: message.session, end: 'unknown' })
+            : body;
+        }),
+      );
+    return dial({ ...options, handlers: { ...options.handlers, receive } });
+  };
