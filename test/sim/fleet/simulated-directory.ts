@@ -25,6 +25,8 @@ export class SimulatedDirectory {
   /** Those of the last node that was a member, and has stopped. */
   #files: OwnFiles | undefined;
   #lastRead = { isBlank: true, lacksOwnFiles: false };
+  /** The files that the last read has not found. A later node of this process has other ones. */
+  #missed: OwnFiles | undefined;
   /** Until then, no blank node may start. Undefined while the own files are in place. */
   #awaitedUntil: number | undefined;
 
@@ -47,13 +49,14 @@ export class SimulatedDirectory {
   read(done: Parameters<JoiningProcessDeps['readData']>[0]): void {
     const [data, lacksOwnFiles] = [this.#data, this.#lacksOwnFiles];
     this.#lastRead = { isBlank: data === 'none', lacksOwnFiles };
+    this.#missed = lacksOwnFiles ? this.#ownFiles : undefined;
     this.#awaitedUntil = lacksOwnFiles ? (this.#awaitedUntil ?? this.#cluster.time.now + filesWaitMs) : undefined;
     done(data, lacksOwnFiles);
   }
 
   /** Leaves own files alone that have returned since the last read. */
   setAside(): void {
-    if (this.#lastRead.lacksOwnFiles && !this.#lacksOwnFiles) return;
+    if (areSame(this.#missed, this.#ownFiles) && !this.#lacksOwnFiles) return;
     this.#journal.count('data set aside', this.#name);
     if (this.#disk instanceof EarlierCopy) this.#journal.count('copies set aside');
     this.#awaitedUntil = Number.NEGATIVE_INFINITY;
@@ -105,8 +108,8 @@ export class SimulatedDirectory {
   }
 
   get #lacksOwnFiles(): boolean {
-    const [own, found] = [this.#ownFiles, filesOn(this.#disk)];
-    return own !== undefined && (own.disk !== found?.disk || own.incarnation !== found.incarnation);
+    const own = this.#ownFiles;
+    return own !== undefined && !areSame(own, filesOn(this.#disk));
   }
 
   #empty(): void {
@@ -133,6 +136,9 @@ interface OwnFiles {
   readonly disk: MemoryDisk;
   readonly incarnation: string;
 }
+
+const areSame = (one: OwnFiles | undefined, other: OwnFiles | undefined): boolean =>
+  one !== undefined && one.disk === other?.disk && one.incarnation === other.incarnation;
 
 /** Undefined unless they are those of a member. */
 function filesOn(disk: MemoryDisk | undefined): OwnFiles | undefined {
