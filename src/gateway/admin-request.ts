@@ -67,6 +67,8 @@ export interface TransferRequest extends Identified {
 export interface CutOffMember {
   readonly nodeId: string;
   readonly ms: number;
+  /** Its term when it asked. The voter that passes the request on adds it, from release 0.8.0 on. */
+  readonly term?: number;
 }
 
 /** Asks the leader whether the other working voters are a majority without this node. A refusal names the missing ones. */
@@ -226,7 +228,7 @@ function callIn(cell: unknown): CallIdentity | undefined {
 }
 
 function ownRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
-  const [kind, first, second, third, fourth] = cells;
+  const [kind, first, second, third, fourth, fifth] = cells;
   switch (kind) {
     case 'level':
       return { kind };
@@ -262,7 +264,7 @@ function ownRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefine
       return isNodeId(first) ? { kind, nodeId: first } : undefined;
     case 'transfer':
       if (!isWhole(first, Number.MAX_SAFE_INTEGER) || (second !== null && !isNodeId(second))) return undefined;
-      return { kind, term: first, to: second ?? undefined, ...cutOffIn(third, fourth) };
+      return { kind, term: first, to: second ?? undefined, ...cutOffIn(third, fourth, fifth) };
     case 'can-lead':
       return typeof first === 'boolean' ? { kind, mayAvoid: first, ...criteriaIn(second, third) } : undefined;
     default:
@@ -271,10 +273,12 @@ function ownRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefine
 }
 
 const cutOffCells = ({ cutOff }: TransferRequest): readonly Cell[] =>
-  cutOff === undefined ? [] : [cutOff.nodeId, cutOff.ms];
+  cutOff === undefined ? [] : [cutOff.nodeId, cutOff.ms, ...(cutOff.term === undefined ? [] : [cutOff.term])];
 
-const cutOffIn = (nodeId: unknown, ms: unknown): Pick<TransferRequest, 'cutOff'> =>
-  isNodeId(nodeId) && isWhole(ms, Number.MAX_SAFE_INTEGER) ? { cutOff: { nodeId, ms } } : {};
+function cutOffIn(nodeId: unknown, ms: unknown, term: unknown): Pick<TransferRequest, 'cutOff'> {
+  if (!isNodeId(nodeId) || !isWhole(ms, Number.MAX_SAFE_INTEGER)) return {};
+  return { cutOff: isWhole(term, Number.MAX_SAFE_INTEGER) ? { nodeId, ms, term } : { nodeId, ms } };
+}
 
 function criteriaCells({ delayMax, without }: LeadQuestion): readonly Cell[] {
   if (without !== undefined) return ['without', without];

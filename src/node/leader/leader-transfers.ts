@@ -1,5 +1,5 @@
 import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
-import type { AdminOutcome, Failure, TransferRequest } from '../../gateway/index.ts';
+import type { AdminOutcome, CutOffMember, Failure, TransferRequest } from '../../gateway/index.ts';
 import type { Timer } from '../../platform/index.ts';
 import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
 import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
@@ -64,6 +64,7 @@ export class LeaderTransfers implements Duty {
     const status = this.#deps.status();
     if (status.term > term || to === nodeIdOf(status.self)) return done({ ok: true });
     if (status.term < term) return done(tryAgain('this node is no longer the leader: try again'));
+    if (cutOff !== undefined && isOutdated(cutOff, status)) return done({ ok: true });
     const among = otherVotersIn(status).filter((id) => to === undefined || nodeIdOf(id) === to);
     if (among.length === 0) return done({ ok: false, failure: noSuchVoter(to, status) });
     // A leader that is stopping leaves even if no voter agrees, so it must not answer that it stays.
@@ -204,6 +205,18 @@ export class LeaderTransfers implements Duty {
     this.#open = undefined;
     attempt?.done(end);
   }
+}
+
+/**
+ * Whether the member has got this leader since it asked for one:
+ *
+ *   1. A leader that loses packets steps down. A healthy member has no leader, and asks it to take over.
+ *   2. This node is elected, and the member follows it.
+ *   3. The request arrives seconds late, and is passed on. A transfer would give leadership back to the sick node.
+ */
+function isOutdated({ nodeId, term }: CutOffMember, status: CoreStatus): boolean {
+  if (term === undefined || term >= status.term) return false;
+  return status.progress.some(({ id, contactAt }) => nodeIdOf(id) === nodeId && Number.isFinite(contactAt));
 }
 
 const otherVotersIn = ({ configuration, self }: CoreStatus): readonly MemberId[] =>

@@ -117,7 +117,7 @@ export class LeadershipServices {
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     if (request.kind === 'can-lead') return done(this.fitness.answer(decodeQuestion(request)));
     if (request.kind === 'transfer' && request.cutOff !== undefined && this.#deps.core.role !== 'leader') {
-      return this.#transferRequests.relay(request.cutOff, done);
+      return this.#transferRequests.relay({ ...request.cutOff, term: request.term }, done);
     }
     const answer = this.#bootstrap.answerTo(request);
     if (answer !== undefined) return done(answer);

@@ -79,7 +79,7 @@ export class TransferRequests {
     // If it was this very member, its request shows that the link has healed.
     const lost = fitness.brokenLinkTo(clock.now()) ?? cutOff.nodeId;
     if (lost !== cutOff.nodeId) return done(refusal('NOT_READY', `it has recently had a broken link to ${lost}`));
-    // The member may never have heard of the present term.
+    // The member may never have heard of the present term. Only the leader can tell that from an outdated request.
     askMember(leader, { kind: 'transfer', term, to: nodeIdOf(self), cutOff }, done);
   }
 

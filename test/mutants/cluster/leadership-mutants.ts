@@ -15,6 +15,22 @@ export const leadershipMutants: readonly Mutant[] = [
     killer: leadership,
   },
   {
+    id: 'outdated-transfer-request',
+    guard: 'a leader stays if the member that asked for another one has followed it since',
+    in: 'isOutdated',
+    find: 'term === undefined || term >= status.term',
+    plant: 'term === undefined || term >= 0',
+    killer: { tests: ['test/node/fitness/fitness.long.test.ts'] },
+  },
+  {
+    id: 'unheard-member-is-ignored',
+    guard: 'a member that has never heard of the leader gets another one',
+    in: 'isOutdated',
+    find: 'Number.isFinite(contactAt)',
+    plant: '!Number.isNaN(contactAt)',
+    killer: { tests: ['test/node/fitness/fitness.long.test.ts'] },
+  },
+  {
     id: 'leadership-circles',
     guard: 'a voter that avoids leadership declines it',
     in: 'Fitness',

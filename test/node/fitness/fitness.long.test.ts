@@ -361,6 +361,26 @@ describe('a broken link between the leader and one follower', () => {
     expect(transfers).toEqual([expect.stringMatching(/to c, because it has a broken link to b \(.* \d+ ms\)/)]);
   });
 
+  it('moves nothing if the request arrives after that follower has got another leader', () => {
+    const { cluster, transfers, termNow } = busyCluster({ nodeIds: ['a', 'b', 'c', 'd', 'e'] });
+    const delayed: (() => void)[] = [];
+    cluster.arriving = (from, _, packet, deliver) => {
+      if (from === 'b' && JSON.stringify(packet ?? '').includes('["transfer"')) delayed.push(deliver);
+      else deliver();
+    };
+    cluster.cut('a', 'b');
+    cluster.time.until(() => delayed.length > 0, 10_000, 'the request');
+    ask(cluster, { kind: 'transfer', term: termNow(), to: 'c' });
+    cluster.time.advance(3_000);
+    const term = termNow();
+
+    for (const deliver of delayed) deliver();
+    cluster.time.advance(10_000);
+
+    expect([cluster.leader(), termNow()]).toEqual(['c', term]);
+    expect(transfers).toEqual([expect.stringContaining('to c, because it was asked to')]);
+  });
+
   it('leaves leadership with a third node that avoids it, once both ends have led', () => {
     const { cluster, elections } = busyCluster({ avoiding: ['c'] });
     const holds = ['a', 'b'].flatMap((id) => holdsOf(cluster, poolAt(cluster, id), [plain(id)]));
