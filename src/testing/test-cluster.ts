@@ -1,7 +1,7 @@
 // biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
 
 import { type LeaseTerm, LockHandle } from '../api/locks/index.ts';
-import type { HoldfastClient, LockProvider } from '../api/provider/index.ts';
+import { type HoldfastClient, type LockProvider, loadBackupFormat } from '../api/provider/index.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { systemClock, warnOfSurplus } from '../platform/index.ts';
@@ -87,6 +87,8 @@ export class TestCluster implements AsyncDisposable {
 
   /** Internal: use `createTestCluster`. */
   static async start(settings: TestClusterSettings): Promise<TestCluster> {
+    // Loading takes real time, in which minutes of virtual time can pass.
+    await loadBackupFormat();
     const cluster = new TestCluster(settings);
     try {
       await Promise.all(settings.nodeIds.map((id) => cluster.#start(id)));

@@ -21,7 +21,6 @@ async function setUp(nodeIds: readonly string[] = ['a']) {
     const read = async (): Promise<void> => {
       for await (const line of node().backup()) lines.push(line);
     };
-    await import('../../src/backup/index.ts');
     await world.settle(read());
     const { appliedIndex } = await world.settle(node().list());
     world.kill('a');

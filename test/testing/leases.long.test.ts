@@ -164,8 +164,6 @@ it('a backup keeps leases and extensions, and its restore raises the level', asy
   const { cluster, taker, term } = await leased();
   const sticky = await cluster.settle(taker.acquireLock('s', { sticky: true, maxHold: 5_000 }));
   await cluster.settle(sticky.extend(ttl));
-  // Virtual time must not run on while the module is loaded.
-  await import('../../src/backup/index.ts');
   const lines: string[] = [];
   const read = async (): Promise<void> => {
     for await (const line of taker.backup()) lines.push(line);

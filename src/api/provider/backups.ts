@@ -48,8 +48,15 @@ const writtenLinesPerTurn = 2_000;
 /** How often a backup is begun anew because the node that was asked is gone. */
 const attemptsMax = 5;
 
-/** Only these calls need the lock table. */
-const loadFormat = (): Promise<typeof import('../../backup/index.ts')> => import('../../backup/index.ts');
+type BackupFormat = typeof import('../../backup/index.ts');
+
+let format: Promise<BackupFormat> | undefined;
+
+/** Only backups and restores need the lock table, so it is loaded for the first of them. Later calls take no real time. */
+export function loadBackupFormat(): Promise<BackupFormat> {
+  format ??= import('../../backup/index.ts');
+  return format;
+}
 
 type Ask = (query: Query) => Promise<{ readonly value: unknown } & Pick<ReadPosition, 'clusterId'>>;
 
@@ -74,7 +81,7 @@ export class Restorer {
     const { wait = true, onWait } = options;
     if (typeof wait !== 'boolean') throw wrongType('restore({ wait }) must be true or false');
     if (typeof lines === 'string') throw wrongType('restore(lines): expected the lines one by one, not one string');
-    const { readBackup, restoreParts } = await loadFormat();
+    const { readBackup, restoreParts } = await loadBackupFormat();
     const backup = await readBackup(this.#withPauses(lines));
     const until = this.#clock.now() + backup.head.sessionTtlMax;
     const moment = { restore: systemRandom.hex(16), nowMs: this.#clock.wall() };
@@ -129,7 +136,7 @@ export class BackupReader {
   async *lines(consistency: Consistency): AsyncGenerator<string, undefined> {
     const { clusterId, pages } = await this.read(consistency);
     const [first] = pages;
-    const { backupLines, headOf } = await loadFormat();
+    const { backupLines, headOf } = await loadBackupFormat();
     const head = headOf(first, { clusterId, writtenMs: this.#clock.wall() });
     let count = 0;
     for (const line of backupLines(head, factsIn(pages))) {

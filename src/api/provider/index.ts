@@ -13,7 +13,7 @@ export {
   type RaiseTokensOptions,
   type RemoveMemberOptions,
 } from './administration.ts';
-export type { BackupOptions, RestoreOptions } from './backups.ts';
+export { type BackupOptions, loadBackupFormat, type RestoreOptions } from './backups.ts';
 export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
 export { HoldfastClient } from './holdfast-client.ts';
 export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';

@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import '../../../src/backup/index.ts';
 import { ProviderWorld } from '../../sim/world/provider-world.ts';
 
 async function worldOf(nodeIds: readonly string[]): Promise<ProviderWorld> {

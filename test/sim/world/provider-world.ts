@@ -1,3 +1,4 @@
+import { loadBackupFormat } from '../../../src/api/provider/index.ts';
 import { knownLevels } from '../../../src/commands/index.ts';
 import { assertRule } from '../violation.ts';
 import { World, type WorldOptions } from './world.ts';
@@ -12,6 +13,8 @@ export class ProviderWorld extends World {
   /** Starts all nodes, and raises the feature level as far as they know it, or to `level`. */
   async found(level: number = knownLevels.max): Promise<void> {
     const { cluster, nodeIds } = this;
+    // Virtual time must not run on while a module is loaded.
+    await loadBackupFormat();
     for (const nodeId of nodeIds) this.start(nodeId);
     await this.until(() => this.areReady(), 30_000);
     const known = Math.min(level, ...[...cluster.levelsOf.values()].map(({ max }) => max));
