@@ -86,7 +86,14 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   const { time, journal } = world;
   const { ttlMs, mode, blockMsMax } = holder.options;
   const injected: Injected[] = [];
-  for (const fault of chosen) time.at(ttlMs * stream.between(0, 0.8), () => injected.push(faults[fault](scene)));
+  let meetsRequest = false;
+  for (const fault of chosen) {
+    time.at(ttlMs * stream.between(0, 0.8), () => {
+      // A holder with `maxHold` tells the leader that its work has begun.
+      meetsRequest ||= fault !== 'max-hold' && chosen.includes('max-hold') && holder.pool.openRequests > 0;
+      injected.push(faults[fault](scene));
+    });
+  }
   time.until(() => holder.loss !== undefined || time.now > 100 * ttlMs, Number.POSITIVE_INFINITY, 'a loss');
 
   const message = holder.loss?.message ?? 'no loss';
@@ -105,7 +112,8 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
   if (/could be reached \(.*: it knows no leader/.test(message)) journal.count(leaderlessOther);
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
-  if (!isWarned(holder)) journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
+  if (!isWarned(holder, meetsRequest))
+    journal.violate('D2', `${message}, with the warnings ${JSON.stringify(holder.warnings)}`);
 }
 
 function prepare(seed: number, stream: RandomStream, chosen: readonly (Fault | 'harmless')[]): Scene {
@@ -183,8 +191,9 @@ function isLastPeerTooLate(message: string, electionTimeoutMs: number, injected:
   );
 }
 
-/** D2: a loss gives one warning, with the cause that its error has. */
-function isWarned({ loss, warnings }: HoldingProcess): boolean {
+/** D2: a loss gives one warning, with the cause that its error has. A request that the fault has met may cause one before. */
+function isWarned({ loss, warnings }: HoldingProcess, meetsRequest: boolean): boolean {
+  const isAboutRequest = meetsRequest && warnings[0]?.startsWith('requests wait for a cluster that cannot be reached');
   const expected = loss === undefined ? [] : [loss.message.replace(/^.*? is lost: /, 'lost lock "x": ')];
-  return JSON.stringify(warnings) === JSON.stringify(expected);
+  return JSON.stringify(warnings.slice(isAboutRequest ? 1 : 0)) === JSON.stringify(expected);
 }
