@@ -157,9 +157,12 @@ export class SpareLink {
     return link;
   }
 
-  /** The client has moved to the spare link by choice. Such moves are spread already, so the next link need not wait. */
+  /**
+   * The client has moved to the spare link by choice. Such moves are spread already, so the next link need not wait. Nor may it:
+   * a sick node can pass one read by luck, and a client that finds a crowded node slow puts off its dials.
+   */
   moved(): void {
-    if (!this.#isHurried) this.#reviewAfter(this.#deps.pingIntervalMs, 0);
+    if (!this.#isHurried) this.#reviewAfter(0, 0);
   }
 
   /**

@@ -44,7 +44,7 @@ describe('with a spread of 20 s, the next review', () => {
   it.each<[string, number, Partial<NodeView>, (spare: SpareLink) => void]>([
     ['is not put off by a new view', 11, {}, (spare) => spare.consider()],
     ['is not put off by a new view if it is urgent', 10, { isDiskLow: true }, (spare) => spare.consider()],
-    ['is not spread again after a move', 3, {}, (spare) => spare.moved()],
+    ['comes at once after a move', 2, {}, (spare) => spare.moved()],
     ['stays spread if that move was to a full node', 10, { isDiskLow: true }, (spare) => spare.moved()],
     ['comes within the time that a stopping node names', 6, {}, stopOf(4_000)],
     ['is not put off by a stopping node', 11, {}, stopOf(30_000)],

@@ -488,6 +488,21 @@ describe('at a crowded node', () => {
     expect(pairMs(cluster, client)).toBeLessThan(1_000);
   });
 
+  it('a client that has just come home leaves again during its first pair if the node is sick', () => {
+    const cluster = new SimulatedCluster(three);
+    cluster.loadLimits = { spreadMsPerClient: 2_500 };
+    cluster.startAll();
+    const leader = cluster.untilReady();
+    const client = clientAt(cluster, 'client', { endpoints: [`${leader}:7400`] });
+    cluster.time.until(() => cluster.followers().includes(client.node()), 30_000, 'the client has gone home');
+    const home = client.node();
+
+    cluster.linkMs = (from, to) => (from === home && to === 'client' ? 1_400 : 1);
+
+    expect(pairMs(cluster, client)).toBeLessThan(2 * 1_400);
+    expect([client.node() === home, holders([client])]).toEqual([false, 1]);
+  });
+
   it('only 16 clients of a burst are exempt from the longer waits of the crowd, and not for long', () => {
     const { cluster, route } = crowdedFollower();
     const burst = Array.from({ length: 40 }, (_, at) => clientAt(cluster, `new-${at}`, route));

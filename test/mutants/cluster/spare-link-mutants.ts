@@ -19,6 +19,22 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: spare,
   },
   {
+    id: 'late-spare-after-a-move',
+    guard: 'a client that has moved by choice opens its next spare link at once',
+    in: 'SpareLink',
+    find: 'this.#reviewAfter(0, 0)',
+    plant: 'this.#reviewAfter(this.#deps.pingIntervalMs, 0)',
+    killer: sick,
+  },
+  {
+    id: 'held-back-call-is-never-late',
+    guard: 'a call that waits in its process for a node that is not ready counts as late',
+    in: 'Connection',
+    find: 'isUnreadyDespiteLeader(this.view)) this.#results.heldBack();',
+    plant: 'isUnreadyDespiteLeader(this.view)) this.#results.endHoldingBack();',
+    killer: { tests: ['test/client/stalled-writes.long.test.ts'] },
+  },
+  {
     id: 'spare-without-revocations',
     guard: 'a session gets its revocations on the spare link before a heartbeat counts there',
     in: 'ClientStream',
