@@ -344,6 +344,7 @@ export class NodeSimulation extends World {
     this.#remoteClients.set(name, { gateway, clock, rate });
     this.gateways.push(gateway);
     checkClientHeartbeats(this, name, gateway);
+    this.#countHeldBackCalls(gateway);
     if (route.endpoints === undefined) this.directGateways.push(gateway);
     const isAlive = (): boolean => this.gateways.includes(gateway);
     const worker = new Worker(this, mayUseThread(this, { name, gateway, clock, isHome: false, isAlive }));
@@ -351,6 +352,19 @@ export class NodeSimulation extends World {
     this.applications.set(name, worker);
     worker.start();
     return gateway;
+  }
+
+  gatewayOf(client: string): RemoteGateway | undefined {
+    return this.#remoteClients.get(client)?.gateway;
+  }
+
+  #countHeldBackCalls(gateway: RemoteGateway): void {
+    const heldBack = gateway.heldBack.bind(gateway);
+    gateway.heldBack = () => {
+      const { view } = gateway;
+      if (view?.isReady === false && view.leader !== undefined) this.count('calls held back for an unready node');
+      heldBack();
+    };
   }
 
   /**

@@ -13,6 +13,7 @@ export interface ProbeDeps {
   /** A new client at a throttled node: its first pair also opens its session, and each answer may wait for a pause. */
   readonly isFirstPairSlower: boolean;
   readonly isHealthy: () => boolean;
+  readonly toleratedMs: () => number | undefined;
 }
 
 const retryMs = 1_000;
@@ -35,6 +36,10 @@ export class Probe implements Customer {
 
   get isHealthy(): boolean {
     return !this.#isOver && this.#worker.isAlive && this.#deps.isHealthy();
+  }
+
+  get toleratedMs(): number | undefined {
+    return this.#deps.toleratedMs();
   }
 
   start(): void {

@@ -48,10 +48,15 @@ export function checkRest(
 
 function checkLeadership(simulation: NodeSimulation, journal: Journal, sickness: Sickness): void {
   const { cluster } = simulation;
-  const { leaving } = cluster;
+  const { leaving, logged } = cluster;
   const { timings } = simulation.conditions;
-  const forcesElections =
+  let forcesElections =
     sickness.kind === 'slow-disk' && sickness.writeMs >= timings.diskStallTimeoutMs + timings.electionTimeoutMs;
+  cluster.logged = (who, text, context) => {
+    logged(who, text, context);
+    // Somewhat shorter writes do so now and then.
+    forcesElections ||= text.includes('has stopped leading: it waits for its disk');
+  };
   const transfers = new Set<number | 'from an avoiding node'>();
   const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
   cluster.leaving = (from, to, packet) => {
@@ -99,7 +104,8 @@ function checkClients(
     journal.note(client, `dials ${endpoint}`);
     const endsEarlierMove = cluster.time.now < (nextSpareUntil.get(client) ?? 0);
     nextSpareUntil.delete(client);
-    if (!mustRest() || endsEarlierMove || returns.allowsDial(client, endpoint) || stalls.allowsDial(client)) return;
+    if (!mustRest() || endsEarlierMove) return;
+    if (returns.allowsDial(client, endpoint, stalls.isStalled(endpoint)) || stalls.allowsDial(client)) return;
     // It needs a new spare link after each move, and another one to try its former node.
     if (client === unlucky && ++unluckyDials <= 2 * unluckyMovesMax) return;
     if (isLastResort(client, endpoint)) triedLeader.add(client);
@@ -183,6 +189,11 @@ class Stalls {
     return left > 0;
   }
 
+  isStalled(endpoint: string): boolean {
+    const runtime = this.#simulation.cluster.runtime(nodeAt(endpoint));
+    return !runtime.isReady && runtime.isConnected;
+  }
+
   isAvoided(client: string, nodeId: string | undefined): boolean {
     const leftAt = this.#leftAt.get(`${client} ${nodeId}`);
     return leftAt !== undefined && this.#simulation.cluster.time.now < leftAt + avoidedMs;
@@ -199,8 +210,11 @@ class Returns {
   readonly #dials = new Set<string>();
   readonly #needsSpare = new Set<string>();
 
-  allowsDial(client: string, endpoint: string): boolean {
-    return this.#dials.delete(`${client} ${endpoint.split(':')[0]}`) || this.#needsSpare.delete(client);
+  /** A dial that finds the node with a stalled write is of no use, and is repeated. */
+  allowsDial(client: string, endpoint: string, isStalled: boolean): boolean {
+    const dial = `${client} ${nodeAt(endpoint)}`;
+    if (isStalled && this.#dials.has(dial)) return true;
+    return this.#dials.delete(dial) || this.#needsSpare.delete(client);
   }
 
   /** Returns whether the client has gone back. */
@@ -212,6 +226,8 @@ class Returns {
     return isReturn;
   }
 }
+
+const nodeAt = (endpoint: string): string => endpoint.split(':')[0] ?? '';
 
 /** For how long a node serves nobody at a time. One with a slow disk is not ready from `diskStallTimeoutMs` on. */
 function pauseMsOf(sickness: Sickness, diskStallTimeoutMs: number): number {

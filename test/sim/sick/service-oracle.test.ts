@@ -53,6 +53,38 @@ describe('the oracle of the service beside a sick node', () => {
   });
 
   it.each([
+    [1_000, 15_000, []],
+    [1_000, 15_001, ['H3']],
+    [20_000, 4_000, []],
+    [20_000, 4_001, ['H3']],
+  ])('gives a transfer that may be late three seconds (at %i, %i ms)', (beganAt, ms, rules) => {
+    const { time, oracle, violated } = afterOnset();
+    time.advance(beganAt);
+    oracle.beganPair(healthy);
+    oracle.mayHandOnLate();
+
+    time.advance(ms);
+    oracle.checkPairs();
+
+    expect(violated()).toEqual(rules);
+  });
+
+  it.each([
+    [400, 1_001, ['H3']],
+    [900, 1_900, []],
+    [900, 1_901, ['H3']],
+  ])('gives a client of a crowded node two answers that it tolerates (%i ms each, %i ms)', (toleratedMs, ms, rules) => {
+    const { time, oracle, violated } = afterOnset();
+    time.advance(20_000);
+    oracle.beganPair({ ...healthy, toleratedMs });
+
+    time.advance(ms);
+    oracle.checkPairs();
+
+    expect(violated()).toEqual(rules);
+  });
+
+  it.each([
     [20_000, 1_500, []],
     [20_000, 1_501, ['H3']],
     [2_000, 14_001, ['H3']],

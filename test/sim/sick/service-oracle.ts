@@ -12,10 +12,18 @@ const firstPairMsMax = 1.5 * pairMsMax;
 /** A new client may try the sick node first, and wait there for a leader. */
 const connectMsMax = 5_000;
 
+/** The time in which a client that leaves its node gets the answer from the next one. */
+const moveMsMax = 100;
+
+/** A transfer that fails takes one election timeout, and the election after it up to two. */
+const replacementMsMax = 3_000;
+
 /** A process whose service is judged while it runs on a healthy machine. */
 export interface Customer {
   readonly name: string;
   readonly isHealthy: boolean;
+  /** How long an answer may take before it leaves its node, if that is crowded and throttled. */
+  readonly toleratedMs?: number | undefined;
 }
 
 export interface ServiceOracleDeps {
@@ -48,6 +56,11 @@ export class ServiceOracle {
     this.#settledAt = this.#deps.time.now + settleMs;
   }
 
+  /** A leader begins to hand on, which may do so late because it loses only few packets. Calls wait until it is replaced. */
+  mayHandOnLate(): void {
+    this.#settledAt = Math.max(this.#settledAt, this.#deps.time.now + replacementMsMax);
+  }
+
   /** There is no healthy majority at this moment. That can cost locks until one TTL later. */
   lacksMajority(): void {
     this.disturbed();
@@ -72,7 +85,9 @@ export class ServiceOracle {
   }
 
   beganPair(customer: Customer, opensSession = false): void {
-    this.#pairs.set(customer, { beganAt: this.#deps.time.now, limitMs: opensSession ? firstPairMsMax : pairMsMax });
+    const usualMs = opensSession ? firstPairMsMax : pairMsMax;
+    const limitMs = Math.max(usualMs, 2 * (customer.toleratedMs ?? 0) + moveMsMax);
+    this.#pairs.set(customer, { beganAt: this.#deps.time.now, limitMs });
   }
 
   endedPair(customer: Customer): void {

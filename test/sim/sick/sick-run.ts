@@ -1,3 +1,4 @@
+import { thresholdsFor } from '../../../src/client/choice/thresholds.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { NodeNemesis } from '../nodes/nemesis.ts';
 import { NodeSimulation } from '../nodes/node-simulation.ts';
@@ -85,6 +86,7 @@ export class SickRun {
       if (view?.nodeId === sick) this.simulation.count('clients at a node that gets sick');
     this.#infect(sick);
     this.#oracle.disturbed();
+    this.#excuseLateTransfer(sick);
     for (const { kind, afterMs } of disturbances) {
       cluster.time.at(afterMs, () => {
         this.#oracle.disturbed();
@@ -94,6 +96,18 @@ export class SickRun {
     for (const afterMs of newcomersAfterMs) {
       cluster.time.at(afterMs, () => this.#addNewcomer(`new${gateways.length + 1}`));
     }
+  }
+
+  /** A leader that loses a tenth of its packets is often quick for seconds, so chance decides when it counts as slow. */
+  #excuseLateTransfer(sick: string): void {
+    const { cluster } = this.simulation;
+    const { sickness } = this.#conditions;
+    if (sickness.kind !== 'loss' || sickness.share > 0.1) return;
+    const { logged } = cluster;
+    cluster.logged = (who, text, context) => {
+      logged(who, text, context);
+      if (who === sick && /hands leadership to .*, because it has slow links/.test(text)) this.#oracle.mayHandOnLate();
+    };
   }
 
   #addNewcomer(name: string): void {
@@ -151,10 +165,20 @@ export class SickRun {
       pauseMs,
       isFirstPairSlower,
       isHealthy,
+      toleratedMs: () => this.#toleratedMsOf(worker.name),
     });
     this.journal.note(worker.name, 'begins to work', { pauseMs, hasThread: worker.thread !== undefined });
     this.#probes.set(worker, probe);
     probe.start();
+  }
+
+  /** Clients of a crowded node compare it late with another. Pauses that end before that comparison does make none leave. */
+  #toleratedMsOf(client: string): number | undefined {
+    const { sickness, cluster } = this.#conditions;
+    const view = this.simulation.gatewayOf(client)?.view;
+    if (sickness.kind !== 'throttled' || view?.isCrowded !== true || !this.#infected.has(view.nodeId)) return undefined;
+    const { lateMs, leadMs } = thresholdsFor(cluster.pingIntervalMs, view.spreadMs, 0);
+    return lateMs + leadMs;
   }
 
   /** An application cannot call its node before that has opened its data. */

@@ -16,6 +16,7 @@ const expectedSickEvents: readonly string[] = [
   'transfers for sickness',
   'transfers for a member that is cut off',
   'moves for sickness',
+  'calls held back for an unready node',
   'stops',
   'crashes',
   'stops that were approved',
