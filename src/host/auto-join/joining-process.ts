@@ -325,8 +325,9 @@ export class JoiningProcess {
     if (this.#data === undefined || clock.now() < this.#hostAt) return;
     if (this.#data !== 'none') return this.#considerReturning(this.#data);
     if (this.#files.areAwaited) return;
-    // A blank directory is quarantined, too, if it is an old copy.
-    if (this.#isDamaged) return this.#follower.isServed ? this.#replaceData() : undefined;
+    // A blank directory is quarantined, too, if it is an old copy. It has nothing that a recovery could need, and if the
+    // cluster is lost, no other can be founded without this founder. So it does not wait until it is served.
+    if (this.#isDamaged) return this.#replaceData();
     if (cluster === undefined) {
       // A foreign cluster may be the cluster of this fleet, with other options. Two clusters would be worse than none.
       const isAlone = lastSearch !== undefined && lastSearch.foreign === undefined;

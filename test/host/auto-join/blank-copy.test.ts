@@ -1,13 +1,19 @@
 import { expect, it } from 'vitest';
 import { FleetSimulation } from '../../sim/fleet/fleet-simulation.ts';
 
-it('a voter that starts on a copy from its blank time moves it aside, and votes again with a new disk', () => {
+/** A fleet that grants locks, and a copy of the disk of p2 from the time before its founding. */
+function foundedFleet() {
   const fleet = new FleetSimulation({ seed: 1, processes: 3, founders: 3, ttlMs: 1_000, locks: 1, thinkMs: 2_000 });
   for (const name of fleet.names) fleet.start(name);
   fleet.run(5_000, () => fleet.disks.memberOf('p2') !== undefined);
   const [copy, original] = [fleet.disks.imageOf('p2'), fleet.disks.memberOf('p2')];
   if (copy === undefined || copy.identity?.clusterId !== undefined) throw new Error('p2 is not blank');
   expect(fleet.run(20_000, () => fleet.oracle.grants > 0)).toBe(true);
+  return { fleet, copy, original };
+}
+
+it('a voter that starts on a copy from its blank time moves it aside, and votes again with a new disk', () => {
+  const { fleet, copy, original } = foundedFleet();
 
   fleet.kill('p2');
   fleet.disks.restoreCopy('p2', copy);
@@ -16,4 +22,21 @@ it('a voter that starts on a copy from its blank time moves it aside, and votes 
 
   expect(fleet.processes.get('p2')?.connection.role).toBe('voter');
   expect(fleet.disks.memberOf('p2')).not.toBe(original);
+});
+
+it('such a founder takes part in a new founding if its cluster is lost before it has been served', () => {
+  const { fleet, copy } = foundedFleet();
+  const isQuarantined = () => fleet.journal.lines.some((line) => line.includes('node p2 is quarantined and'));
+  for (const name of ['p1', 'p2']) fleet.kill(name);
+  fleet.disks.restoreCopy('p2', copy);
+  fleet.start('p2');
+  expect(fleet.run(30_000, isQuarantined)).toBe(true);
+
+  fleet.kill('p0');
+  for (const name of ['p0', 'p1']) {
+    fleet.wipe(name);
+    fleet.start(name);
+  }
+
+  expect(fleet.run(60_000, () => fleet.names.every((name) => fleet.processes.get(name)?.isReady))).toBe(true);
 });

@@ -167,8 +167,16 @@ export const founderMutants: readonly Mutant[] = [
     id: 'blank-quarantine-stays',
     guard: 'a process moves a blank directory aside that is quarantined',
     in: 'JoiningProcess',
-    find: 'if (this.#isDamaged) return this.#follower.isServed ? this.#replaceData() : undefined;',
+    find: 'if (this.#isDamaged) return this.#replaceData();',
     plant: '',
+    killer: { tests: ['test/host/auto-join/blank-copy.test.ts'] },
+  },
+  {
+    id: 'blank-quarantine-waits-for-the-cluster',
+    guard: 'a process moves such a directory aside even if no cluster serves it',
+    in: 'JoiningProcess',
+    find: 'if (this.#isDamaged) return this.#replaceData();',
+    plant: 'if (this.#isDamaged) return this.#follower.isServed ? this.#replaceData() : undefined;',
     killer: { tests: ['test/host/auto-join/blank-copy.test.ts'] },
   },
   {
