@@ -158,8 +158,8 @@ export class SpareLink {
   }
 
   /**
-   * The client has moved to the spare link by choice. Such moves are spread already, so the next link need not wait. Nor may it:
-   * a sick node can pass one read by luck, and a client that finds a crowded node slow puts off its dials.
+   * The client has moved to the spare link by choice. Such moves are spread already, so the next link is opened at once.
+   * The new node may be sick, and have passed its one read by luck. Once the client finds a crowded node slow, it puts off its dials.
    */
   moved(): void {
     if (!this.#isHurried) this.#reviewAfter(0, 0);

@@ -54,7 +54,10 @@ let format: Promise<BackupFormat> | undefined;
 
 /** Only backups and restores need the lock table, so it is loaded for the first of them. Later calls take no real time. */
 export function loadBackupFormat(): Promise<BackupFormat> {
-  format ??= import('../../backup/index.ts');
+  format ??= import('../../backup/index.ts').catch((error: unknown) => {
+    format = undefined;
+    throw error;
+  });
   return format;
 }
 

@@ -17,6 +17,9 @@ const stallMovesMax = 2;
 /** After such a move, it needs a new spare link, whose node may have stalled too. */
 const dialsPerStallMove = 4;
 
+/** How often it may find a stalled write when it dials that node to go back. The pauses double, from two seconds. */
+const stalledReturnsMax = 5;
+
 /** For how long it then avoids the node, less the time that a move can take. */
 const avoidedMs = 29_000;
 
@@ -55,7 +58,7 @@ function checkLeadership(simulation: NodeSimulation, journal: Journal, sickness:
   cluster.logged = (who, text, context) => {
     logged(who, text, context);
     // Somewhat shorter writes do so now and then.
-    forcesElections ||= text.includes('has stopped leading: it waits for its disk');
+    forcesElections ||= sickness.kind === 'slow-disk' && text.includes('has stopped leading: it waits for its disk');
   };
   const transfers = new Set<number | 'from an avoiding node'>();
   const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
@@ -96,20 +99,28 @@ function checkClients(
     !triedLeader.has(client) &&
     endpoint.startsWith(`${cluster.leader()}:`) &&
     longestPairMs() + watchMs >= lastResortIntervals * pingIntervalMs;
+  /** By `client endpoint`: until when a pause of the leader can keep that dial waiting, so that it is repeated once. */
+  const unansweredUntil = new Map<string, number>();
   const returns = new Returns();
   const nextSpareMs = nextSpareIntervals[sickness.kind === 'slow-disk' ? 'slowDisk' : 'usual'] * pingIntervalMs;
   /** By client: until when its next dial still belongs to a move that it made before it had to rest. */
   const nextSpareUntil = new Map<string, number>();
   simulation.onDial = (client, endpoint) => {
     journal.note(client, `dials ${endpoint}`);
-    const endsEarlierMove = cluster.time.now < (nextSpareUntil.get(client) ?? 0);
+    const { now } = cluster.time;
+    const endsEarlierMove = now < (nextSpareUntil.get(client) ?? 0);
     nextSpareUntil.delete(client);
+    const isUnanswered = now < (unansweredUntil.get(`${client} ${endpoint}`) ?? 0);
+    unansweredUntil.delete(`${client} ${endpoint}`);
     if (!mustRest() || endsEarlierMove) return;
-    if (returns.allowsDial(client, endpoint, stalls.isStalled(endpoint)) || stalls.allowsDial(client)) return;
+    const isStalled = sickness.kind === 'slow-disk' && stalls.isStalled(endpoint);
+    if (returns.allowsDial(client, endpoint, isStalled) || stalls.allowsDial(client)) return;
     // It needs a new spare link after each move, and another one to try its former node.
     if (client === unlucky && ++unluckyDials <= 2 * unluckyMovesMax) return;
-    if (isLastResort(client, endpoint)) triedLeader.add(client);
-    else journal.violate('H5', `${client} dials ${endpoint}`);
+    if (isLastResort(client, endpoint)) {
+      triedLeader.add(client);
+      if (sickness.kind === 'throttled') unansweredUntil.set(`${client} ${endpoint}`, now + sickness.waitMs);
+    } else if (!isUnanswered) journal.violate('H5', `${client} dials ${endpoint}`);
   };
   for (const [at, gateway] of gateways.entries()) {
     let home = gateway.view?.nodeId;
@@ -209,11 +220,16 @@ class Returns {
   readonly #moves = new Set<string>();
   readonly #dials = new Set<string>();
   readonly #needsSpare = new Set<string>();
+  readonly #stalledDials: string[] = [];
 
   /** A dial that finds the node with a stalled write is of no use, and is repeated. */
   allowsDial(client: string, endpoint: string, isStalled: boolean): boolean {
     const dial = `${client} ${nodeAt(endpoint)}`;
-    if (isStalled && this.#dials.has(dial)) return true;
+    const mayRepeat = this.#stalledDials.filter((each) => each === dial).length < stalledReturnsMax;
+    if (isStalled && mayRepeat && this.#dials.has(dial)) {
+      this.#stalledDials.push(dial);
+      return true;
+    }
     return this.#dials.delete(dial) || this.#needsSpare.delete(client);
   }
 

@@ -57,7 +57,7 @@ describe('the oracle of the service beside a sick node', () => {
     [1_000, 15_001, ['H3']],
     [20_000, 4_000, []],
     [20_000, 4_001, ['H3']],
-  ])('gives a transfer that may be late three seconds (at %i, %i ms)', (beganAt, ms, rules) => {
+  ])('gives a pair until four seconds after a transfer that may be late (at %i, %i ms)', (beganAt, ms, rules) => {
     const { time, oracle, violated } = afterOnset();
     time.advance(beganAt);
     oracle.beganPair(healthy);

@@ -104,9 +104,13 @@ export class SickRun {
     const { sickness } = this.#conditions;
     if (sickness.kind !== 'loss' || sickness.share > 0.1) return;
     const { logged } = cluster;
+    let excusedTerm = 0;
     cluster.logged = (who, text, context) => {
       logged(who, text, context);
-      if (who === sick && /hands leadership to .*, because it has slow links/.test(text)) this.#oracle.mayHandOnLate();
+      if (who !== sick || !/hands leadership to .*, because it has slow links/.test(text)) return;
+      const { term } = cluster.runtime(sick).status();
+      if (term > excusedTerm) this.#oracle.mayHandOnLate();
+      excusedTerm = term;
     };
   }
 
@@ -172,7 +176,7 @@ export class SickRun {
     probe.start();
   }
 
-  /** Clients of a crowded node compare it late with another. Pauses that end before that comparison does make none leave. */
+  /** A client needs this time to compare a crowded node with another. It stays if the node's pauses are shorter. */
   #toleratedMsOf(client: string): number | undefined {
     const { sickness, cluster } = this.#conditions;
     const view = this.simulation.gatewayOf(client)?.view;
