@@ -325,9 +325,8 @@ export class JoiningProcess {
     if (this.#data === undefined || clock.now() < this.#hostAt) return;
     if (this.#data !== 'none') return this.#considerReturning(this.#data);
     if (this.#files.areAwaited) return;
-    // A blank directory is quarantined, too, if it is an old copy. It has nothing that a recovery could need, and if the
-    // cluster is lost, no other can be founded without this founder. So it does not wait until it is served.
-    if (this.#isDamaged) return this.#replaceData();
+    // A blank directory is quarantined, too, if it is an old copy.
+    if (this.#isDamaged) return this.#replaceBlankCopy();
     if (cluster === undefined) {
       // A foreign cluster may be the cluster of this fleet, with other options. Two clusters would be worse than none.
       const isAlone = lastSearch !== undefined && lastSearch.foreign === undefined;
@@ -375,7 +374,20 @@ export class JoiningProcess {
     this.#replaceData();
   }
 
-  /** The cluster goes on, so it can send this process all data again. */
+  /**
+   * The copy has nothing that a recovery could need, and if the cluster is lost, a new one needs all founders. So the process
+   * does not wait until it is served. But it reads the directory again, because the real data may have been put back.
+   */
+  #replaceBlankCopy(): void {
+    this.#data = undefined;
+    this.#deps.readData((data, lacksOwnFiles) => {
+      if (data === 'none' && !this.#isClosed) return this.#replaceData();
+      this.#isDamaged = false;
+      this.#found(data, lacksOwnFiles);
+    });
+  }
+
+  /** Call it only if the data are blank, or the cluster goes on and can send this process all of them again. */
   #replaceData(): void {
     this.#data = undefined;
     this.#setAside(() => {

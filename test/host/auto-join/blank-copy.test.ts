@@ -24,13 +24,21 @@ it('a voter that starts on a copy from its blank time moves it aside, and votes 
   expect(fleet.disks.memberOf('p2')).not.toBe(original);
 });
 
-it('such a founder takes part in a new founding if its cluster is lost before it has been served', () => {
-  const { fleet, copy } = foundedFleet();
-  const isQuarantined = () => fleet.journal.lines.some((line) => line.includes('node p2 is quarantined and'));
+/** Starts p2 on the copy while p1 is down, so that no cluster serves it. */
+function quarantinedFounder() {
+  const { fleet, copy, original } = foundedFleet();
   for (const name of ['p1', 'p2']) fleet.kill(name);
-  fleet.disks.restoreCopy('p2', copy);
+  const disk = fleet.disks.imageOf('p2');
+  if (disk === undefined) throw new Error('p2 has no disk');
+  fleet.disks.mount('p2', copy);
   fleet.start('p2');
+  const isQuarantined = () => fleet.journal.lines.some((line) => line.includes('node p2 is quarantined and'));
   expect(fleet.run(30_000, isQuarantined)).toBe(true);
+  return { fleet, disk, original };
+}
+
+it('such a founder takes part in a new founding if its cluster is lost before it has been served', () => {
+  const { fleet } = quarantinedFounder();
 
   fleet.kill('p0');
   for (const name of ['p0', 'p1']) {
@@ -39,4 +47,14 @@ it('such a founder takes part in a new founding if its cluster is lost before it
   }
 
   expect(fleet.run(60_000, () => fleet.names.every((name) => fleet.processes.get(name)?.isReady))).toBe(true);
+});
+
+it('such a founder keeps its real data if they are put back before it has moved the copy aside', () => {
+  const { fleet, disk, original } = quarantinedFounder();
+  fleet.run(900);
+
+  fleet.disks.mount('p2', disk);
+  fleet.run(10_000);
+
+  expect([fleet.disks.memberOf('p2'), fleet.leader() === undefined]).toEqual([original, false]);
 });
