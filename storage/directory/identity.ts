@@ -64,12 +64,22 @@ function fieldsOf({ clusterId, nodeId, incarnation, run, level, log }: Identity)
 
 /** Data without an identity must not be treated as an empty node, because the node may have voted. */
 async function refuseOrphans(layout: Layout): Promise<void> {
-  const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
-  for (const path of [layout.log, layout.segments, ...layout.watermarks, ...tables, layout.verdict]) {
+  for (const path of [...(await dataPathsOf(layout)), layout.verdict]) {
     if (!(await exists(path))) continue;
     const message = `${layout.identity} is missing although ${path} is there: put it back, or see "A disk is lost" in docs/backup.md`;
     throw new StorageError('IDENTITY_LOST', message);
   }
+}
+
+async function dataPathsOf(layout: Layout): Promise<readonly string[]> {
+  const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
+  return [layout.log, layout.segments, ...layout.watermarks, ...tables];
+}
+
+/** Whether a directory has any part of a log or a lock table, whatever its identity says. */
+export async function hasDataFiles(dataDir: string): Promise<boolean> {
+  const paths = await dataPathsOf(layoutOf(dataDir));
+  return (await Promise.all(paths.map(exists))).includes(true);
 }
 
 function parseIdentity(path: string, text: string): Identity {

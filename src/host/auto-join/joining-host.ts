@@ -63,6 +63,7 @@ export class JoiningHost extends SwitchingHost {
       connection: this.connection,
       search,
       readData: directory.read,
+      hasDataFiles: directory.hasDataFiles,
       start: directory.start,
       setAside: directory.setAside,
     });

@@ -30,6 +30,8 @@ export interface JoiningProcessDeps {
   readonly search: ClusterSearch;
   /** `lacksOwnFiles`: an earlier node of this process was a member, and the directory does not hold its files now. */
   readonly readData: (done: (data: OwnData, lacksOwnFiles?: boolean) => void) => void;
+  /** Whether the directory has any part of a log or a lock table. That is possible without the identity of a member. */
+  readonly hasDataFiles: (done: (hasFiles: boolean) => void) => void;
   /** `failed` is called if the node stops by itself later. */
   readonly start: (
     how: StartNode,
@@ -375,15 +377,22 @@ export class JoiningProcess {
   }
 
   /**
-   * The copy has nothing that a recovery could need, and if the cluster is lost, a new one needs all founders. So the process
-   * does not wait until it is served. But it reads the directory again, because the real data may have been put back.
+   * If the cluster is lost, a new one needs all founders, so a blank copy is moved aside even if no cluster serves this process.
+   * But the real data may have been put back since the last read, wholly or in part, and a recovery could need them.
    */
   #replaceBlankCopy(): void {
+    const { clock, hasDataFiles, readData } = this.#deps;
     this.#data = undefined;
-    this.#deps.readData((data, lacksOwnFiles) => {
-      if (data === 'none' && !this.#isClosed) return this.#replaceData();
-      this.#isDamaged = false;
-      this.#found(data, lacksOwnFiles);
+    readData((data, lacksOwnFiles) => {
+      if (data !== 'none') {
+        this.#isDamaged = false;
+        return this.#found(data, lacksOwnFiles);
+      }
+      hasDataFiles((hasFiles) => {
+        if (!this.#isClosed && (!hasFiles || this.#follower.isServed)) return this.#replaceData();
+        this.#hostAt = clock.now() + this.#failurePause.next();
+        this.#found(data, lacksOwnFiles);
+      });
     });
   }
 

@@ -1,6 +1,14 @@
 import type { Failure } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
-import { lockFor, memberDataIn, NodeHost, type OwnFiles, realPathOf, resetDataDir } from '../embedded/index.ts';
+import {
+  hasDataFiles,
+  lockFor,
+  memberDataIn,
+  NodeHost,
+  type OwnFiles,
+  realPathOf,
+  resetDataDir,
+} from '../embedded/index.ts';
 import type { JoiningProcessDeps } from './joining-process.ts';
 import type { JoiningSettings } from './joining-settings.ts';
 import type { StartNode } from './local-node.ts';
@@ -32,6 +40,11 @@ export class OwnDirectory {
       this.#missed = lacksOwnFiles ? this.#files : undefined;
       done(data, lacksOwnFiles);
     });
+  };
+
+  /** If the disk does not tell, there may be some. */
+  readonly hasDataFiles: JoiningProcessDeps['hasDataFiles'] = (done) => {
+    void this.#path.then(hasDataFiles).then(done, () => done(true));
   };
 
   readonly start: JoiningProcessDeps['start'] = (how, failed, done) => {

@@ -2,6 +2,7 @@
 
 export {
   DirectoryLoss,
+  hasDataFiles,
   type MemberData,
   memberDataIn,
   type OwnFiles,

@@ -34,7 +34,7 @@ function quarantinedFounder() {
   fleet.start('p2');
   const isQuarantined = () => fleet.journal.lines.some((line) => line.includes('node p2 is quarantined and'));
   expect(fleet.run(30_000, isQuarantined)).toBe(true);
-  return { fleet, disk, original };
+  return { fleet, copy, disk, original };
 }
 
 it('such a founder takes part in a new founding if its cluster is lost before it has been served', () => {
@@ -55,6 +55,19 @@ it('such a founder keeps its real data if they are put back before it has moved 
 
   fleet.disks.mount('p2', disk);
   fleet.run(10_000);
+
+  expect([fleet.disks.memberOf('p2'), fleet.leader() === undefined]).toEqual([original, false]);
+});
+
+it('such a founder also keeps them if their identity arrives long after the other files', () => {
+  const { fleet, copy, disk, original } = quarantinedFounder();
+  fleet.run(900);
+
+  fleet.disks.mount('p2', { ...disk, identity: copy.identity });
+  fleet.run(10_000);
+  expect(fleet.disks.imageOf('p2')?.log).toEqual(disk.log);
+  fleet.disks.mount('p2', disk);
+  fleet.run(60_000, () => fleet.leader() !== undefined);
 
   expect([fleet.disks.memberOf('p2'), fleet.leader() === undefined]).toEqual([original, false]);
 });

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { JoiningProcessDeps } from '../../../src/host/auto-join/joining-process.ts';
@@ -81,4 +81,15 @@ test('the files stay if they have returned in place of a copy that was to be mov
   await new Promise<void>((resolve) => directory.setAside(resolve));
 
   expect(await read(directory)).toEqual({ data: { clusterId: expect.any(String) }, lacksOwnFiles: false });
+});
+
+test('a directory without an identity has data files until it is moved aside', async () => {
+  const { directory, dataDir } = await formerMember();
+  const hasDataFiles = () => new Promise((resolve) => directory.hasDataFiles(resolve));
+  rmSync(join(dataDir, 'identity.json'));
+  expect([await read(directory), await hasDataFiles()]).toMatchObject([{ data: 'none' }, true]);
+
+  await new Promise<void>((resolve) => directory.setAside(resolve));
+
+  expect(await hasDataFiles()).toBe(false);
 });

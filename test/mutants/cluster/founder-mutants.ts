@@ -180,6 +180,14 @@ export const founderMutants: readonly Mutant[] = [
     killer: { tests: ['test/host/auto-join/blank-copy.test.ts'] },
   },
   {
+    id: 'blank-quarantine-takes-a-log',
+    guard: 'unless it is served, a process keeps a log that lies beside the identity of a blank node',
+    in: 'JoiningProcess',
+    find: '(!hasFiles || this.#follower.isServed)',
+    plant: '(!hasFiles || !this.#follower.isServed)',
+    killer: { tests: ['test/host/auto-join/blank-copy.test.ts'] },
+  },
+  {
     id: 'blank-quarantine-takes-real-data',
     guard: 'a process keeps its real data if they have returned in place of such a directory',
     in: 'JoiningProcess',

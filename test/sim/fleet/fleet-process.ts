@@ -97,6 +97,7 @@ export class FleetProcess implements LockUser {
       connection: this.connection,
       readData: (done) => clock.soon(() => directory.read(done)),
       start: (how, failed, done) => this.#start(how, founders, failed, done),
+      hasDataFiles: (done) => clock.soon(() => done(directory.hasDataFiles)),
       setAside: (done) => {
         directory.setAside();
         clock.soon(done);

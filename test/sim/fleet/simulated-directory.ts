@@ -46,6 +46,11 @@ export class SimulatedDirectory {
     return this.#lacksOwnFiles && this.#data !== 'none' && !(this.#disk instanceof EarlierCopy);
   }
 
+  get hasDataFiles(): boolean {
+    const image = this.#disk?.image;
+    return (image?.log ?? image?.table ?? image?.watermark) !== undefined;
+  }
+
   read(done: Parameters<JoiningProcessDeps['readData']>[0]): void {
     const [data, lacksOwnFiles] = [this.#data, this.#lacksOwnFiles];
     this.#lastRead = { isBlank: data === 'none', lacksOwnFiles };

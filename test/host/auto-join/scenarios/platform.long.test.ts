@@ -113,6 +113,7 @@ describe('processes that are no founders leave when they close', () => {
       readData: (done) => clock.soon(() => done({ clusterId: clusterIdOf(fleet) ?? '' })),
       start: (_how, _failed, done) =>
         clock.soon(() => done({ ok: false, failure: { code: 'DATA_DIR_IN_USE', text: '' } })),
+      hasDataFiles: (done) => done(false),
       setAside: (done) => done(),
     });
     connection.gateway.start(() => {});
