@@ -53,10 +53,15 @@ export class ClusterFollower {
     return this.#cluster !== undefined && this.#deps.connection.gateway.outage === undefined;
   }
 
-  /** Searches if no node serves this process and a search is due. `ownCluster`: the id in its data, if it has any. */
+  /**
+   * Searches if that is due. A process that is served does so only if it has data of another cluster, and no result by which to
+   * judge them. `ownCluster`: the id in its data, if it has any.
+   */
   follow(ownCluster: string | undefined, searched: (result: SearchResult) => void): void {
     const { clock, search } = this.#deps;
-    if (this.isServed || this.#isSearching || clock.now() < this.#searchAt) return;
+    const hasOtherData = ownCluster !== undefined && ownCluster !== this.#cluster?.clusterId;
+    const isNeeded = !this.isServed || (hasOtherData && this.#lastSearch === undefined);
+    if (!isNeeded || this.#isSearching || clock.now() < this.#searchAt) return;
     this.#isSearching = true;
     const isOwn = (cluster: FleetCluster): boolean =>
       ownCluster === undefined ? search.isOurs(cluster) : cluster.clusterId === ownCluster;

@@ -164,6 +164,14 @@ export const founderMutants: readonly Mutant[] = [
     killer: { tests: ['test/sim/fleet/late-answer.long.test.ts'] },
   },
   {
+    id: 'former-data-are-not-judged',
+    guard: 'a process that is served says that its data belong to a former cluster',
+    in: 'ClusterFollower',
+    find: '(hasOtherData && this.#lastSearch === undefined)',
+    plant: '(hasOtherData && this.#isClosed)',
+    killer: { tests: ['test/sim/fleet/scenarios/folders.long.test.ts'] },
+  },
+  {
     id: 'blank-quarantine-stays',
     guard: 'a process moves a blank directory aside that is quarantined',
     in: 'JoiningProcess',

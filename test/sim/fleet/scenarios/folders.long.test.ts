@@ -111,4 +111,18 @@ describe('a fleet whose folders go away while its processes run', () => {
     expect(fleet.processes.get('p0')?.hasFormerData).toBe(true);
     expect(fleet.historyOf('p0')).toBe(fleet.histories[0]);
   });
+
+  it('says so too if they return while the new cluster serves the process, and it waits for a place', () => {
+    const { fleet, folders } = started(4);
+    const process = fleet.processes.get('p3');
+    expect(fleet.run(60_000, () => fleet.disks.clusterOf('p3') !== undefined)).toBe(true);
+    const away = folders.takeAway(fleet.names);
+    const isServedAgain = () => fleet.histories.length === 2 && process?.connection.gateway.outage === undefined;
+    expect(fleet.run(60_000, isServedAgain)).toBe(true);
+
+    for (const folder of away) if (folder.name === 'p3') folders.bringBack(folder);
+    fleet.run(90_000, () => process?.hasFormerData === true);
+
+    expect([fleet.journal.countOf('starts in a changed directory'), process?.hasFormerData]).toEqual([1, true]);
+  });
 });
