@@ -46,6 +46,12 @@ export class SimulatedDirectory {
     return this.#lacksOwnFiles && this.#data !== 'none' && !(this.#disk instanceof EarlierCopy);
   }
 
+  /** Whether data have appeared for which the process does not look: it has started without any, and runs no node. */
+  get hasUnreadData(): boolean {
+    const isIdle = !this.knowsOwnFiles && !this.#cluster.isAlive(this.#name);
+    return isIdle && this.#lastRead.isBlank && this.#data !== 'none';
+  }
+
   get hasDataFiles(): boolean {
     const image = this.#disk?.image;
     return (image?.log ?? image?.table ?? image?.watermark) !== undefined;
