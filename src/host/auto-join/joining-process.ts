@@ -246,9 +246,12 @@ export class JoiningProcess {
     this.#deps.readData((data, lacksOwnFiles) => this.#found(data, lacksOwnFiles));
   }
 
-  /** A cluster that serves this process does not depend on its files, so it looks for them only while it waits. */
+  /**
+   * A cluster that serves this process does not depend on its files. The process then looks for them only while it cannot start a
+   * blank node: it still waits, or other data are in the way.
+   */
   #lookForFiles(): void {
-    const isNeeded = this.#files.areAwaited || !this.#follower.isServed;
+    const isNeeded = this.#files.areAwaited || this.#data !== 'none' || !this.#follower.isServed;
     if (!isNeeded || this.#data === undefined || !this.#files.beginLook()) return;
     this.#deps.readData((data, lacksOwnFiles) => {
       // Otherwise the process has begun to change the directory, and reads it again afterwards.

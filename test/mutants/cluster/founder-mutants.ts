@@ -172,6 +172,14 @@ export const founderMutants: readonly Mutant[] = [
     killer: { tests: ['test/sim/fleet/scenarios/folders.long.test.ts'] },
   },
   {
+    id: 'other-data-are-not-watched',
+    guard: 'a process that is served notices when other data leave its directory',
+    in: 'JoiningProcess',
+    find: "this.#data !== 'none' || !this.#follower.isServed",
+    plant: '!this.#follower.isServed',
+    killer: { tests: ['test/sim/fleet/scenarios/folders.long.test.ts'] },
+  },
+  {
     id: 'blank-quarantine-stays',
     guard: 'a process moves a blank directory aside that is quarantined',
     in: 'JoiningProcess',

@@ -24,8 +24,8 @@ export const missingFilesMutants: readonly Mutant[] = [
     id: 'away-files-not-sought-later',
     guard: 'a process that no cluster serves goes on looking for its files after the wait',
     in: 'JoiningProcess',
-    find: 'this.#files.areAwaited || !this.#follower.isServed',
-    plant: 'this.#files.areAwaited',
+    find: "this.#data !== 'none' || !this.#follower.isServed",
+    plant: "this.#data !== 'none'",
     killer,
   },
   {

@@ -125,4 +125,19 @@ describe('a fleet whose folders go away while its processes run', () => {
 
     expect([fleet.journal.countOf('starts in a changed directory'), process?.hasFormerData]).toEqual([1, true]);
   });
+
+  it('hosts a node again when the data of a former cluster, which lay in place of its own, are taken away', () => {
+    const { fleet, folders } = started(3);
+    const [former] = folders.takeAway(fleet.names);
+    expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2 && fleet.areReady())).toBe(true);
+    if (former === undefined) throw new Error('p0 has no folder');
+    folders.bringBack(former);
+    fleet.run(30_000);
+    expect(fleet.processes.get('p0')?.hasFormerData).toBe(true);
+
+    folders.takeAway(['p0']);
+
+    expectService(fleet);
+    expect(fleet.historyOf('p0')).toBe(fleet.histories[1]);
+  });
 });
