@@ -22,7 +22,7 @@ const serveMs = 150_000;
 
 /**
  * Ends the faults of one process and its disk. One whose disk hangs is restarted, as `/livez` asks. So is one that refuses data
- * which are no copy, as its log asks, and one whose data were mounted only after its start.
+ * which are no copy, as its log asks, and one whose data were mounted only after it had found none.
  */
 export function repair(fleet: FleetSimulation, name: string): void {
   fleet.cluster.acceptMs.delete(name);

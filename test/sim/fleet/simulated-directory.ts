@@ -24,6 +24,7 @@ export class SimulatedDirectory {
   #opened: MemoryDisk | undefined;
   /** Those of the last node that was a member, and has stopped. */
   #files: OwnFiles | undefined;
+  #hasRead = false;
   #lastRead = { isBlank: true, lacksOwnFiles: false };
   /** The files that the last read has not found. A later node of this process has other ones. */
   #missed: OwnFiles | undefined;
@@ -46,10 +47,10 @@ export class SimulatedDirectory {
     return this.#lacksOwnFiles && this.#data !== 'none' && !(this.#disk instanceof EarlierCopy);
   }
 
-  /** Whether data have appeared for which the process does not look: it has started without any, and runs no node. */
+  /** Whether data have appeared for which the process does not look: it has found none, was never a member, and runs no node. */
   get hasUnreadData(): boolean {
     const isIdle = !this.knowsOwnFiles && !this.#cluster.isAlive(this.#name);
-    return isIdle && this.#lastRead.isBlank && this.#data !== 'none';
+    return isIdle && this.#hasRead && this.#lastRead.isBlank && this.#data !== 'none';
   }
 
   get hasDataFiles(): boolean {
@@ -59,6 +60,7 @@ export class SimulatedDirectory {
 
   read(done: Parameters<JoiningProcessDeps['readData']>[0]): void {
     const [data, lacksOwnFiles] = [this.#data, this.#lacksOwnFiles];
+    this.#hasRead = true;
     this.#lastRead = { isBlank: data === 'none', lacksOwnFiles };
     this.#missed = lacksOwnFiles ? this.#ownFiles : undefined;
     this.#awaitedUntil = lacksOwnFiles ? (this.#awaitedUntil ?? this.#cluster.time.now + filesWaitMs) : undefined;
