@@ -12,7 +12,7 @@ it('some calls of embedded nodes end unsent in a stall, and callers succeed agai
 });
 
 it('callers succeed again after a stall if they need over half of the capacity, all at the leader', async () => {
-  const { failure, counts } = await simulateOverload(699_008_134, { without: ['spikes'] });
+  const { failure, counts } = await simulateOverload(3_186, { without: ['spikes'] });
 
   expect(failure?.report).toBeUndefined();
   expect(new Map(counts).get('commits announced before they are applied')).toBeGreaterThan(0);
