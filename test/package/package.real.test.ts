@@ -290,7 +290,7 @@ describe('the package', () => {
     const declarations = [...files].filter((path) => path.endsWith('.d.ts'));
     const referred = declarations.flatMap((path) => {
       const text = readFileSync(`${root}/${path}`, 'utf8');
-      return [...text.matchAll(/\bfrom '(\.[^']+)\.[jt]s'/g)].map(([, to]) =>
+      return [...text.matchAll(/\b(?:from |import\()'(\.[^']+)\.[jt]s'/g)].map(([, to]) =>
         posix.join(posix.dirname(path), `${to}.d.ts`),
       );
     });
