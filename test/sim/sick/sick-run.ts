@@ -179,9 +179,10 @@ export class SickRun {
   /** A client needs this time to compare a crowded node with another. It stays if the node's pauses are shorter. */
   #toleratedMsOf(client: string): number | undefined {
     const { sickness, cluster } = this.#conditions;
-    const view = this.simulation.gatewayOf(client)?.view;
-    if (sickness.kind !== 'throttled' || view?.isCrowded !== true || !this.#infected.has(view.nodeId)) return undefined;
-    const { lateMs, leadMs } = thresholdsFor(cluster.pingIntervalMs, view.spreadMs, 0);
+    const gateway = this.simulation.gatewayOf(client);
+    const view = gateway?.isCrowded === true ? gateway.view : undefined;
+    if (sickness.kind !== 'throttled' || view === undefined || !this.#infected.has(view.nodeId)) return undefined;
+    const { lateMs, leadMs } = thresholdsFor(cluster.pingIntervalMs, view.spreadMs ?? 0, 0);
     return lateMs + leadMs;
   }
 
