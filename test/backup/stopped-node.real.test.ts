@@ -51,7 +51,7 @@ describe('a backup from disk', () => {
 
     const { clusterId, page } = await backupOfStoppedNode(copy.of(nodeId), join(directory.path, 'file'));
 
-    expect([clusterId, page.level]).toEqual([state?.clusterId, levelOf[release] === 6 ? 6 : 2]);
+    expect([clusterId, page.level]).toEqual([state?.clusterId, levelOf[release] >= 6 ? 6 : 2]);
     expect(page.facts.length).toBeGreaterThan(1);
   });
 

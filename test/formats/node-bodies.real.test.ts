@@ -71,6 +71,12 @@ it.each(releases)(
       presence: (_from, message) => presence.push(message),
       administer: (request, done) => {
         adminRequests.push(request);
+        if (request.kind === 'resize' && request.call !== undefined) {
+          return done({
+            ok: false,
+            failure: { code: 'CONNECTION', text: 'the change was interrupted', kind: 'partly-done' },
+          });
+        }
         const isUnknown = request.kind === 'replace' && request.nodeId !== 'c';
         done(isUnknown ? { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } } : { ok: true });
       },

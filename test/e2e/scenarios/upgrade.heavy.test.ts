@@ -1,7 +1,7 @@
 import type { HoldfastClient } from 'holdfast';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { knownLevels } from '../../../src/commands/index.ts';
-import { type Release, releases } from '../../formats/golden.ts';
+import { levelOf, type Release, releases } from '../../formats/golden.ts';
 import { withRepetitions } from '../../repetitions.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
@@ -155,7 +155,7 @@ it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an
   await expect(untilHolding(cluster.restart('c', { release }))).rejects.toThrow(`feature level ${knownLevels.max}`);
 });
 
-it.for(['0.5.0', '0.6.0', '0.7.0'] as const)(
+it.for(['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const)(
   'a cluster of %s is upgraded, rolled back and upgraded under load, and keeps its leases and extended holds',
   async (version, context) => {
     const running = await startRelease(context, version);
@@ -173,7 +173,7 @@ it.for(['0.5.0', '0.6.0', '0.7.0'] as const)(
     await expectUpgrades(running, extendBoth);
     await extendBoth();
 
-    expect((await client.status()).level).toBe(6);
+    expect((await client.status()).level).toBe(levelOf[version]);
     expect(await client.verify(limited)).toBe(true);
     expect(await formerClient.createLease('leased', 'order/7').release()).toBe(true);
     await expectEqualTables(running);

@@ -27,6 +27,7 @@ const recorded = (): readonly (readonly string[])[] => [
   backupOf('0.5.0'),
   backupOf('0.6.0'),
   backupOf('0.7.0'),
+  backupOf('0.8.0'),
 ];
 
 export const backups: Target = {

@@ -52,6 +52,23 @@ export async function tellAtLevel6(client) {
   await tellAtLevel5(client);
 }
 
+/** The mark of a session passes two waits. Both are granted later, and the session confirms only one of these answers. */
+export async function tellAtLevel7(client) {
+  const [fay, gus] = [await client.open(hour, 'fay'), await client.open(hour, 'gus')];
+  const waits = [];
+  for (const name of ['confirmed', 'unconfirmed']) {
+    const { token } = await gus.ask('granted', acquire(name));
+    waits.push({ name, token, sequence: (await fay.ask('queued', acquire(name))).sequence });
+  }
+  const { sequence: upTo } = await fay.ask('busy', acquire('confirmed', false));
+  await fay.ask('confirmed', { kind: 'confirm', upTo, waiting: waits.map(({ sequence }) => sequence), received: [] });
+  for (const { name, token, sequence } of waits) {
+    await Promise.all([fay.later(sequence), gus.ask('released', { kind: 'release', name, token })]);
+  }
+  await fay.ask('confirmed', { kind: 'confirm', upTo, waiting: [], received: [waits[0].sequence] });
+  await tellAtLevel6(client);
+}
+
 async function extensions(eve) {
   const extend = (name, { token }, ms) => ({ kind: 'extend', name, token, ms });
   const options = { holdMsMax: 100 * hour, secret: secret(3), sticky: true };

@@ -44,7 +44,7 @@ const handlers = {
   commands: (_commands, receipt) => ['accepted', 'try-there', 'slow-down', ...(further.receipts ?? [])].forEach(receipt),
   beats: (beats, acknowledge) => acknowledge(beats),
   replace: (nodeId, done) => done(nodeId === 'c' ? { ok: true } : { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } }),
-  administer: (_request, done) => done({ ok: true }),
+  administer: ({ kind, call }, done) => done(kind === 'resize' && call !== undefined ? { ok: false, failure: further.changeFailure } : { ok: true }),
   address: nothing,
   overdue: nothing,
   receipt: nothing,
