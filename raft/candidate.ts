@@ -16,6 +16,8 @@ export interface CampaignKind {
   readonly stage: 'pre-candidate' | 'candidate';
   readonly urgent: boolean;
   readonly transfer: boolean;
+  /** See `Transition`. */
+  readonly votes?: ReadonlySet<MemberId> | undefined;
 }
 
 /** Campaigns for leadership (paper, 5.2; dissertation, 9.6). */
@@ -24,6 +26,7 @@ export class Candidate implements RoleState {
   readonly leader: undefined;
   readonly opened: undefined;
   readonly isSticky = false;
+  readonly awaitsWinner = false;
   readonly progress: readonly PeerProgress[] = [];
   readonly #state: RaftState;
   readonly #campaign: CampaignKind;
@@ -33,6 +36,8 @@ export class Candidate implements RoleState {
   readonly #granted: Set<MemberId> = new Set();
   /** Who has refused its vote in this campaign. It only grows, and nobody is in both sets. */
   readonly #refused: Set<MemberId> = new Set();
+  /** The votes of the current term, for a pre-candidate whose candidacy has timed out. It only grows. */
+  readonly #votes: Set<MemberId> | undefined;
   readonly #beganAt: number;
   /**
    * When this campaign has failed. A pause of the process can postpone it. It begins anew when a candidate's own vote
@@ -44,6 +49,7 @@ export class Candidate implements RoleState {
     this.#state = state;
     this.#campaign = campaign;
     this.role = campaign.stage;
+    this.#votes = campaign.votes && new Set(campaign.votes);
     this.#beganAt = state.now;
     const soon = state.now + (1 + state.random()) * state.options.heartbeatInterval;
     this.#deadline = this.#repeatsSoon ? soon : state.electionDeadline();
@@ -77,7 +83,8 @@ export class Candidate implements RoleState {
         if (this.role !== 'pre-candidate' || message.term !== (message.granted ? term + 1 : term)) return undefined;
         return this.#count(message.from, message.granted);
       case 'vote-reply':
-        return this.role === 'candidate' ? this.#count(message.from, message.granted) : undefined;
+        if (this.role === 'candidate') return this.#count(message.from, message.granted);
+        return message.granted ? this.#countLateVote(message.from) : undefined;
       case 'read-request': {
         const { from: to, read } = message;
         this.#state.post({ kind: 'read-reply', from: this.#state.self, to, term, read, index: undefined });
@@ -110,7 +117,8 @@ export class Candidate implements RoleState {
       return undefined;
     }
     if (!this.#state.isPromotable) return leaderless;
-    return { to: 'pre-candidate', urgent: this.#repeatsSoon };
+    const votes = this.role === 'candidate' ? this.#granted : this.#votes;
+    return { to: 'pre-candidate', urgent: this.#repeatsSoon, votes };
   }
 
   durable(): Transition | undefined {
@@ -180,6 +188,19 @@ export class Candidate implements RoleState {
       this.#deadline = this.#state.deadlineAfterVote(this.#beganAt);
     }
     return this.#count(self, true);
+  }
+
+  /**
+   * A pre-vote changes neither the term nor the log, so a vote that had to wait for a slow disk is as valid as a timely one.
+   *
+   * The votes are forgotten in every other role, and at a restart. A leader sends entries before they are on its own disk, so
+   * one that won its term a second time could write other entries at the same positions.
+   */
+  #countLateVote(from: MemberId): Transition | undefined {
+    const granted = this.#votes?.add(from);
+    if (granted === undefined) return undefined;
+    const hasWon = electionResult(this.#state.membership.configuration, granted, new Set()) === 'won';
+    return hasWon ? { to: 'leader', granted } : undefined;
   }
 
   #count(from: MemberId, granted: boolean): Transition | undefined {

@@ -1,6 +1,6 @@
 import type { Peers } from './peers.ts';
 import type { RaftState } from './raft-state.ts';
-import type { MemberId } from './types.ts';
+import { isReplaceable } from './replaceable.ts';
 
 /** In election timeouts. It is long because the silent voters may be dead, and then nobody can be elected. */
 const blockedTimeoutsMax = 10;
@@ -24,10 +24,10 @@ export class CommitWatch {
    */
   #blocked: { readonly since: number; readonly stored: number } | undefined;
 
-  /** Call it at each tick. `refusedAt`: when the host of each peer last refused a connection. */
-  mustStepDown(state: RaftState, peers: Peers, refusedAt: ReadonlyMap<MemberId, number>): boolean {
+  /** Call it at each tick. */
+  mustStepDown(state: RaftState, peers: Peers): boolean {
     const { now, commit, options } = state;
-    if (!mayBlockOthers(state, peers, refusedAt)) {
+    if (!mayBlockOthers(state, peers)) {
       this.#blocked = undefined;
       return false;
     }
@@ -38,15 +38,11 @@ export class CommitWatch {
   }
 }
 
-function mayBlockOthers(
-  { now, commit, durableIndex, options }: RaftState,
-  peers: Peers,
-  refusedAt: ReadonlyMap<MemberId, number>,
-): boolean {
+function mayBlockOthers(state: RaftState, peers: Peers): boolean {
+  const { now, commit, durableIndex, options } = state;
   if (durableIndex <= commit) return false;
   const silentAt = now - options.electionTimeout;
   // A snapshot shows no progress until it is complete, and an election would start it again.
   if (peers.all.some(({ mode, contactAt }) => mode === 'snapshot' && contactAt > silentAt)) return false;
-  const isDown = (id: MemberId): boolean => (refusedAt.get(id) ?? silentAt) > silentAt;
-  return peers.areQuorum(({ id, match, contactAt }) => (contactAt <= silentAt ? !isDown(id) : match > commit));
+  return isReplaceable(state, peers, commit + 1, silentAt);
 }

@@ -240,7 +240,7 @@ export class Core {
       case 'follower':
         return new Follower(state, transition.leader, transition.deadline);
       case 'pre-candidate':
-        return new Candidate(state, { stage: 'pre-candidate', urgent: transition.urgent, transfer: false });
+        return new Candidate(state, { ...transition, stage: 'pre-candidate', transfer: false });
       case 'candidate':
         state.enterTerm(state.term + 1, state.self);
         return new Candidate(state, { stage: 'candidate', urgent: transition.urgent, transfer: transition.transfer });

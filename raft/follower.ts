@@ -45,6 +45,8 @@ export class Follower implements RoleState {
    * the vote is durable, or a leader was heard.
    */
   #votedAt: number | undefined;
+  /** When that vote became durable, and so left; minus infinity before that. */
+  #voteSentAt = Number.NEGATIVE_INFINITY;
 
   constructor(state: RaftState, leader: MemberId | undefined, deadline: number | undefined) {
     this.#state = state;
@@ -70,6 +72,11 @@ export class Follower implements RoleState {
   get isSticky(): boolean {
     const { now, options } = this.#state;
     return this.#leader !== undefined && !this.#waived && now - this.#heardAt < options.electionTimeout;
+  }
+
+  get awaitsWinner(): boolean {
+    const { now, options } = this.#state;
+    return this.#leader === undefined && now - this.#voteSentAt < options.electionTimeout;
   }
 
   start(): undefined {}
@@ -117,7 +124,11 @@ export class Follower implements RoleState {
     if (mayCampaign) return { to: 'pre-candidate', urgent: this.#waived };
     // A learner cannot elect another leader, but must not go on naming one that is silent.
     this.#leader = undefined;
-    this.#deadline = this.#state.electionDeadline();
+    // If the leader's process has ended and nobody has asked for a vote, the disks of the others may be stalled too.
+    const waitsForDisk = this.#waived && this.#state.diskStalledAt !== undefined;
+    this.#deadline = waitsForDisk
+      ? now + (1 + this.#state.random()) * options.heartbeatInterval
+      : this.#state.electionDeadline();
     return undefined;
   }
 
@@ -125,6 +136,7 @@ export class Follower implements RoleState {
     if (this.#votedAt !== undefined && this.#state.ballotIsDurable) {
       this.#deadline = this.#state.deadlineAfterVote(this.#votedAt);
       this.#votedAt = undefined;
+      this.#voteSentAt = this.#state.now;
     }
     this.#commitWithLeader();
   }
@@ -234,8 +246,10 @@ export class Follower implements RoleState {
     // The leader never sends a commit index above what this member acknowledged. If it is beyond the log, the disk lost
     // entries. It is then ignored, and the leader detects the loss with its next append.
     if (message.commit > commit && message.commit <= log.last.index) this.#state.commitTo(message.commit);
+    // The reply only says that this member has entered no later term. That is true even if the present one is not durable yet,
+    // and a new leader could not keep its quorum if it had to wait for a slow disk.
     if (message.round > 0)
-      this.#state.post({ kind: 'heartbeat-reply', from: self, to: message.from, term, round: message.round });
+      this.#state.postAtOnce({ kind: 'heartbeat-reply', from: self, to: message.from, term, round: message.round });
   }
 
   #readReply(message: ReadReply): void {

@@ -21,6 +21,7 @@ import type { RaftState } from './raft-state.ts';
 import { ReadIndexRounds, type ReadRequester } from './read-index.ts';
 import { Replication } from './replication.ts';
 import { leaderless, type RoleState, refuseProposal, refuseRead, type Transition } from './role.ts';
+import { StallWatch } from './stall-watch.ts';
 import type { PeerProgress } from './status.ts';
 import type { LogIndex, MemberId } from './types.ts';
 import { UncommittedQuota } from './uncommitted-quota.ts';
@@ -30,11 +31,11 @@ interface Transfer {
   readonly target: MemberId;
   readonly until: number;
   readonly isFinal: boolean;
+  /** The target is told to campaign only when this index is committed. */
+  readonly awaited: LogIndex;
   /** Whether the target was told to campaign. That happens at most once, when it has acknowledged the whole log. */
   isTimeoutNowSent: boolean;
 }
-
-const nothing = new Uint8Array(0);
 
 /** Heartbeats in an election timeout while all members have everything. Options allow no fewer at any time. */
 const idleBeats = 5;
@@ -52,21 +53,18 @@ const aliveTimeouts = 5;
 export class Leader implements RoleState {
   readonly role = 'leader';
   readonly deadline: undefined;
+  readonly awaitsWinner = false;
   readonly #state: RaftState;
   readonly #replication: Replication;
   readonly #reads: ReadIndexRounds = new ReadIndexRounds();
   readonly #commits: CommitWatch = new CommitWatch();
+  readonly #stalls: StallWatch;
   /**
    * The first entry of this leader's term. Until it is committed, the leader can neither commit older entries nor
    * answer reads.
    */
   readonly opened: LogIndex;
   readonly #quota: UncommittedQuota;
-  /**
-   * When the host of each peer last refused a connection, because the peer's process had ended. Nothing is deleted: a
-   * later answer of the peer outweighs it.
-   */
-  readonly #refusedAt: Map<MemberId, number> = new Map();
   /** The outgoing voters that stay as learners, by the last change that this leader has accepted. */
   #demoted: readonly MemberId[] = [];
   /**
@@ -83,15 +81,18 @@ export class Leader implements RoleState {
    */
   #graceUntil: number;
   /**
-   * The transfer of leadership that is in progress. While it is set, proposals, changes of members and new reads are
-   * refused. It ends at the first tick from its `until` on, unless a transfer to another voter replaces it.
+   * The transfer of leadership that is in progress. While it is set, proposals and changes of members are refused. It
+   * ends at the first tick from its `until` on, unless another transfer replaces it.
    */
   #transfer: Transfer | undefined;
+  /** The empty entry that was last added for a transfer, and the time by which it must be committed. */
+  #diskTest: Pick<Transfer, 'awaited' | 'until'> | undefined;
 
   constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
     this.#state = state;
     this.opened = state.log.last.index + 1;
     this.#replication = new Replication(state, granted);
+    this.#stalls = new StallWatch(state, this.#replication.peers);
     this.#beatAt = state.now;
     this.#graceUntil = state.now;
     this.#quota = new UncommittedQuota(state);
@@ -119,14 +120,16 @@ export class Leader implements RoleState {
   }
 
   start(): undefined {
-    this.#state.add('noop', nothing);
+    this.#state.addEmpty();
   }
 
   receive(message: Message): Transition | undefined {
     const progress = this.#replication.peers.get(message.from);
     switch (message.kind) {
       case 'append-reply':
-        if (progress !== undefined && this.#replication.replied(progress, message)) this.#advance();
+        if (progress === undefined || !this.#replication.replied(progress, message)) return undefined;
+        this.#advance();
+        this.#checkStall();
         return undefined;
       case 'heartbeat-reply':
         if (progress === undefined || message.round > this.#round) return undefined;
@@ -152,18 +155,18 @@ export class Leader implements RoleState {
   }
 
   tick(wasPaused: boolean): Transition | undefined {
-    const { now, options, diskStalledAt } = this.#state;
+    const { now, options } = this.#state;
     const { electionTimeout } = options;
     if (wasPaused) this.#graceUntil = now + electionTimeout / 2;
     if (now >= this.#graceUntil && this.#silence() >= electionTimeout) {
       return this.#mayOthersElect() ? this.#campaignLast() : leaderless;
     }
-    if (diskStalledAt !== undefined && now - diskStalledAt >= electionTimeout) return leaderless;
-    if (this.#commits.mustStepDown(this.#state, this.#replication.peers, this.#refusedAt)) return leaderless;
+    this.#checkStall();
+    if (this.#stalls.mustStepDown) return leaderless;
+    if (this.#commits.mustStepDown(this.#state, this.#replication.peers)) return leaderless;
     if (this.#transfer?.isFinal === true && now >= this.#transfer.until) return this.#campaignLast();
     if (this.#transfer !== undefined && now >= this.#transfer.until) this.#transfer = undefined;
-    // A leader that cannot write must not send heartbeats, so that the others can elect a leader that can.
-    if (now < this.due || diskStalledAt !== undefined) return undefined;
+    if (now < this.due || this.#stalls.makesWay) return undefined;
     this.#beatAt = now;
     this.#beatIsDue = true;
     this.#replication.retry();
@@ -175,6 +178,7 @@ export class Leader implements RoleState {
   }
 
   propose({ id, payload, awaitedBy = [], leaderCommitsFirst }: Proposal): void {
+    this.#stalls.recordProposal();
     const reason = this.#refusal() ?? this.#quota.refusal(payload.length);
     if (reason !== undefined) {
       refuseProposal(this.#state, id, { reason, leader: this.#state.self });
@@ -215,14 +219,24 @@ export class Leader implements RoleState {
     const target = to === undefined ? peers.best(now - options.electionTimeout) : peers.get(to);
     if (target === undefined || target.id === self || target.reverted) return;
     if (!membership.configuration.voters.some((voter) => voter.id === target.id)) return;
-    if (this.#transfer?.target === target.id) return;
-    this.#transfer = { target: target.id, until: now + options.electionTimeout, isFinal, isTimeoutNowSent: false };
+    const former = this.#transfer?.target === target.id ? this.#transfer : undefined;
+    if (former !== undefined && (former.isFinal || !isFinal)) return;
+    const leavesAnyway = isFinal || this.#stalls.makesWay;
+    const { awaited, until } = leavesAnyway ? { awaited: 0, until: now + options.electionTimeout } : this.#testDisks();
+    if (now >= until) return;
+    this.#transfer = {
+      target: target.id,
+      until,
+      isFinal,
+      awaited,
+      isTimeoutNowSent: former?.isTimeoutNowSent === true,
+    };
   }
 
   unreachable(peer: MemberId, refused: boolean): void {
     const progress = this.#replication.peers.get(peer);
     if (progress === undefined) return;
-    if (refused) this.#refusedAt.set(peer, this.#state.now);
+    if (refused) progress.recordRefusal(this.#state.now);
     this.#replication.broken(progress);
   }
 
@@ -234,8 +248,8 @@ export class Leader implements RoleState {
   }
 
   flush(): Transition | undefined {
-    if (this.#state.diskStalledAt !== undefined) return undefined;
-    this.#pursueChange();
+    if (this.#stalls.makesWay) return undefined;
+    if (this.#state.diskStalledAt === undefined) this.#pursueChange();
     this.#beat();
     this.#replication.flush();
     this.#pursueTransfer();
@@ -252,11 +266,30 @@ export class Leader implements RoleState {
     return now - this.#replication.peers.contact(now);
   }
 
+  #checkStall(): void {
+    const { now, options } = this.#state;
+    // After a pause of this process, the peers have had no time to answer yet.
+    this.#stalls.check(now < this.#graceUntil ? Number.NEGATIVE_INFINITY : now - options.electionTimeout);
+  }
+
+  /**
+   * An election needs writes at the target and at a majority, and no session is served until they are done. So a transfer first
+   * tests those disks with an empty entry, which they must store within an election timeout. While such an entry is not
+   * committed, no other is added.
+   */
+  #testDisks(): Pick<Transfer, 'awaited' | 'until'> {
+    const { now, options, commit } = this.#state;
+    if (this.#diskTest === undefined || this.#diskTest.awaited <= commit) {
+      this.#diskTest = { awaited: this.#state.addEmpty().index, until: now + options.electionTimeout };
+    }
+    return this.#diskTest;
+  }
+
   /** Whether the peers that have answered lately are a quorum. If not, an election probably needs this member. */
   #mayOthersElect(): boolean {
     const { now, options } = this.#state;
     const since = now - aliveTimeouts * options.electionTimeout;
-    const isAlive = ({ id, heardAt }: Progress): boolean => heardAt > Math.max(since, this.#refusedAt.get(id) ?? since);
+    const isAlive = ({ heardAt, refusedAt }: Progress): boolean => heardAt > Math.max(since, refusedAt);
     return this.#replication.peers.areQuorum(isAlive);
   }
 
@@ -313,8 +346,8 @@ export class Leader implements RoleState {
   }
 
   #ask(requester: ReadRequester): void {
-    // During a transfer another member may already lead, so reads are refused.
-    const mayAnswer = this.#transfer === undefined && this.#isVoter() && this.#state.diskStalledAt === undefined;
+    // Once the target of a transfer campaigns, it may already lead.
+    const mayAnswer = this.#transfer?.isTimeoutNowSent !== true && !this.#stalls.makesWay;
     if (!mayAnswer || !this.#reads.ask(requester)) this.#refuse(requester);
   }
 
@@ -410,6 +443,7 @@ export class Leader implements RoleState {
     if (transfer === undefined || transfer.isTimeoutNowSent || isJoint(this.#state.membership.configuration)) return;
     const target = this.#replication.peers.get(transfer.target);
     if (target === undefined || target.match < this.#state.log.last.index) return;
+    if (this.#state.commit < transfer.awaited) return;
     transfer.isTimeoutNowSent = true;
     this.#timeoutNow(target.id);
   }

@@ -69,6 +69,8 @@ export class Progress {
   /** No snapshot is requested before this time. It is set when one has failed or was not acknowledged. */
   #snapshotFrom = Number.NEGATIVE_INFINITY;
   readonly #contact: PeerContact;
+  /** When the peer's host last refused a connection. It is never cleared: a later answer of the peer outweighs it. */
+  #refusedAt = Number.NEGATIVE_INFINITY;
   /** The newest heartbeat round that the peer has answered. It never falls, and never passes the leader's round. */
   #round = 0;
   /**
@@ -137,6 +139,11 @@ export class Progress {
     return this.#contact.heardAt;
   }
 
+  /** When the peer's host last refused a connection, because the peer's process had ended. */
+  get refusedAt(): number {
+    return this.#refusedAt;
+  }
+
   /** The newest heartbeat round that the peer answered. */
   get round(): number {
     return this.#reverted ? 0 : this.#round;
@@ -161,6 +168,10 @@ export class Progress {
   answered(round: number, now: number): void {
     this.#contact.recordHeartbeat(now);
     this.#round = Math.max(this.#round, round);
+  }
+
+  recordRefusal(now: number): void {
+    this.#refusedAt = now;
   }
 
   recordCommitSent(commit: LogIndex): void {

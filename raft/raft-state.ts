@@ -5,13 +5,15 @@ import { invariant, violation } from './invariant.ts';
 import { Log } from './log.ts';
 import type { SnapshotHead } from './log-write.ts';
 import { Membership } from './membership.ts';
-import type { Message } from './message.ts';
+import type { HeartbeatReply, Message } from './message.ts';
 import type { CoreOptions } from './options.ts';
 import { Random } from './random.ts';
 import type { Entry, EntryKind, LogIndex, MemberId, Term } from './types.ts';
 
 /** Maximum number of entries that are given to the state machine and not yet reported as applied. */
 const applyingMax = 4096;
+
+const nothing = new Uint8Array(0);
 
 /**
  * The state that a member has in every role: term, vote, log, configuration, commit index and applied index (paper,
@@ -165,6 +167,11 @@ export class RaftState {
     this.outbox.post(message, this.#durability.writeFor(match), this.#durability.nextId);
   }
 
+  /** Sends a message that promises nothing about the disk, so that it need not wait for any write. */
+  postAtOnce(message: HeartbeatReply): void {
+    this.outbox.post(message, 0, this.#durability.nextId);
+  }
+
   /** Like `post`, but never before the write that is being collected. */
   postAfterWrite(message: Message): void {
     this.outbox.post(message, this.#durability.nextId, this.#durability.nextId);
@@ -175,6 +182,11 @@ export class RaftState {
     const entry = this.log.add(this.#term, kind, payload);
     this.membership.appended(entry);
     return entry;
+  }
+
+  /** Appends an entry without content, as leader. */
+  addEmpty(): Entry {
+    return this.add('noop', nothing);
   }
 
   /** Appends an entry from the leader. */

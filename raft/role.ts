@@ -11,8 +11,11 @@ import type { MemberId } from './types.ts';
 export type Transition =
   /** Stays in the current term. `deadline` continues an election timeout; if undefined, a new one begins. */
   | { readonly to: 'follower'; readonly leader: MemberId | undefined; readonly deadline: number | undefined }
-  /** `urgent`: the leader's process is known to have ended, so the election need not wait for a timeout. */
-  | { readonly to: 'pre-candidate'; readonly urgent: boolean }
+  /**
+   * `urgent`: the leader's process is known to have ended, so the election need not wait for a timeout. `votes`: who has
+   * voted for this member in the current term, if it has campaigned without interruption since it entered that term.
+   */
+  | { readonly to: 'pre-candidate'; readonly urgent: boolean; readonly votes?: ReadonlySet<MemberId> | undefined }
   /**
    * Enters the next term. `urgent`: the leader's process is known to have ended, so a split vote need not wait for a
    * timeout. `transfer`: the leader asked for this election.
@@ -38,6 +41,8 @@ export interface RoleState {
    * (dissertation, 4.2.3).
    */
   readonly isSticky: boolean;
+  /** This member's vote for another one has left within the last election timeout, and it has heard of no leader since. */
+  readonly awaitsWinner: boolean;
   /** For a leader, the index of the first entry of its term. Otherwise undefined. */
   readonly opened: number | undefined;
   readonly progress: readonly PeerProgress[];

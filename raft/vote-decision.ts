@@ -13,6 +13,7 @@ export interface VoteDecision {
 export function decidePreVote(state: RaftState, role: RoleState, request: PreVote): boolean {
   return (
     request.term > state.term &&
+    !isElectionOpen(state, role, request) &&
     isEligible(state, request) &&
     mayReplaceLeader(role, request) &&
     isUpToDate(state, request)
@@ -31,6 +32,18 @@ export function decideVote(state: RaftState, role: RoleState, request: Vote): Vo
   // of the same candidate is granted again.
   const isFree = state.votedFor === undefined || state.votedFor === request.from;
   return { raises: false, granted: isFree && role.leader === undefined && isUpToDate(state, request) };
+}
+
+/**
+ * A member supports no new election while it writes its term or vote. Once its vote has left, it gives its candidate an election
+ * timeout to win. Otherwise slow disks could prevent every election:
+ *
+ *   1. `a` and `b` are candidates. The others vote for `a`, and take seconds to write that.
+ *   2. `b` times out, and asks for pre-votes. The answers wait for the same writes.
+ *   3. The writes end. `a` wins, and at the same moment `b` begins the next term, which deposes `a`.
+ */
+function isElectionOpen(state: RaftState, role: RoleState, request: PreVote): boolean {
+  return !state.ballotIsDurable || (role.awaitsWinner && request.from !== state.votedFor);
 }
 
 /**

@@ -3,7 +3,7 @@
  */
 
 export { asError, failureOf } from './failure.ts';
-export { workingWriteMsMax } from './health/thresholds.ts';
+export { liveWriteMsMax, workingWriteMsMax } from './health/thresholds.ts';
 export type { StartOutcome } from './lifecycle.ts';
 export type { MemoCheck } from './memo.ts';
 export type { Observer } from './observer.ts';

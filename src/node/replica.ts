@@ -20,6 +20,7 @@ import type { Fitness } from './fitness/fitness.ts';
 import { AdminRoutes } from './forwarding/admin-routes.ts';
 import { Forwarder, type ForwardHandlers } from './forwarding/forwarder.ts';
 import { RevocationIndexes } from './forwarding/revocation-indexes.ts';
+import { liveWriteMsMax } from './health/thresholds.ts';
 import { LeadershipServices } from './leader/leadership-services.ts';
 import { LevelRecord } from './levels/level-record.ts';
 import { demotedIn } from './membership/voter-keeper.ts';
@@ -70,10 +71,9 @@ const eventBufferLimitsOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventB
 
 function coreOf(self: MemberId, { chainOf, random, timings, limits }: RuntimeOptions, restored: Restored): Core {
   const { heartbeatIntervalMs: heartbeatInterval, electionTimeoutMs: electionTimeout } = timings;
-  return new Core(
-    { self, chainOf, seed: random.u32(), heartbeatInterval, electionTimeout, limits: limits.core, demotedIn },
-    restored,
-  );
+  const stallTimeout = Math.max(0, liveWriteMsMax - timings.diskStallTimeoutMs);
+  const times = { heartbeatInterval, electionTimeout, stallTimeout };
+  return new Core({ self, chainOf, seed: random.u32(), limits: limits.core, demotedIn, ...times }, restored);
 }
 
 /** A member of a cluster: connects the Raft core with the parts that act for it. */

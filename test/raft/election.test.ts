@@ -121,12 +121,12 @@ describe('counting votes', () => {
     expect(node.status.role).toBe('leader');
   });
 
-  test('a late vote from a failed election does not count as a pre-vote for the next (S07)', () => {
-    const node = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
-    node.wait(2 * electionTimeout);
+  test('a late vote does not count as a pre-vote for the next election (S07)', () => {
+    const node = new Node('a', { configuration: votersOf('a', 'b', 'c', 'd', 'e') }).step({ kind: 'campaign' });
+    node.receive(preVoteReply({ term: 1 }), preVoteReply({ term: 1, from: 'c' })).wait(2 * electionTimeout);
     const stage = node.status.role;
 
-    node.receive(voteReply({ term: 1 }));
+    node.receive(voteReply({ term: 1 }), preVoteReply({ term: 2, from: 'c' }));
 
     expect(stage).toBe('pre-candidate');
     expect(node.status).toMatchObject({ role: 'pre-candidate', term: 1 });

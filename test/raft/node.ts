@@ -30,6 +30,7 @@ export interface NodeOptions {
 
 export const heartbeatInterval = 100;
 export const electionTimeout = 1000;
+export const stallTimeout = 29_000;
 
 /** One core with a disk whose writes complete only when told to. */
 export class Node {
@@ -155,6 +156,7 @@ export class Node {
         seed: seed + 1000 * this.#lives,
         heartbeatInterval,
         electionTimeout,
+        stallTimeout,
         limits: { ...defaultCoreLimits, ...limits },
       },
       this.disk.restored,

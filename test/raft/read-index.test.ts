@@ -119,9 +119,10 @@ describe('a read at the leader', () => {
     expect(node.reads).toEqual([{ id: 1, kind: 'confirmed', index: 1, term: 1 }]);
   });
 
-  test('is refused during a leadership transfer (S44)', () => {
-    const node = leader().step({ kind: 'transfer', to: 'b' }).step(read(1));
+  test('is refused once the target of a leadership transfer was told to campaign (S44)', () => {
+    const node = leader().step({ kind: 'transfer', to: 'b', isFinal: true }).step(read(1));
 
+    expect(node.sent('timeout-now')).toHaveLength(1);
     expect(node.reads).toEqual([{ id: 1, kind: 'refused', leader: undefined }]);
   });
 

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Persist } from '../../raft/index.ts';
 import { CoreCluster } from './core-cluster.ts';
 import { votersOf } from './entries.ts';
-import { heartbeat, preVoteReply, vote } from './messages.ts';
-import { electionTimeout, Node } from './node.ts';
+import { heartbeat, preVote, preVoteReply, vote, voteReply } from './messages.ts';
+import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 
 const stepMs = 25;
 
@@ -103,5 +103,93 @@ describe('an election with slow disks', () => {
     node.receive(heartbeat({ term: 1 })).sync();
 
     expect(node.wait(2 * electionTimeout).status.role).toBe('pre-candidate');
+  });
+});
+
+describe('a vote that arrives after the timeout of its candidate', () => {
+  /** `a` was a candidate of term 1, and has asked for pre-votes twice since. */
+  function timedOut(): Node {
+    const node = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
+    return node.wait(4 * electionTimeout);
+  }
+
+  test('elects it', () => {
+    const node = timedOut();
+    const before = node.status.role;
+
+    node.receive(voteReply({ term: 1 }));
+
+    expect(before).toBe('pre-candidate');
+    expect(node.status).toMatchObject({ role: 'leader', term: 1 });
+  });
+
+  test('adds to the timely ones', () => {
+    const node = new Node('a', { configuration: votersOf('a', 'b', 'c', 'd', 'e') }).step({ kind: 'campaign' });
+    node.receive(preVoteReply({ term: 1 }), preVoteReply({ term: 1, from: 'c' }), voteReply({ term: 1 }));
+    node.wait(2 * electionTimeout);
+
+    const roles = ['b', 'c'].map((from) => node.receive(voteReply({ term: 1, from })).status.role);
+
+    expect(roles).toEqual(['pre-candidate', 'leader']);
+  });
+
+  test('does not count if it is a refusal', () => {
+    expect(timedOut().receive(voteReply({ term: 1, granted: false })).status.role).toBe('pre-candidate');
+  });
+
+  test.each<[string, (node: Node) => void]>([
+    ['has won that term already', (node) => node.receive(voteReply({ term: 1, from: 'c' }))],
+    ['has heard of a leader', (node) => node.receive(heartbeat({ term: 1, from: 'c' }))],
+    ['has restarted', (node) => node.restart().pass(0)],
+  ])('does not count once it %s', (_what, happen) => {
+    const node = timedOut();
+    happen(node);
+
+    node.wait(6 * electionTimeout).receive(voteReply({ term: 1 }));
+
+    expect(node.status).toMatchObject({ role: 'pre-candidate', term: 1 });
+  });
+});
+
+describe('a voter with a slow disk', () => {
+  function voting(): Node {
+    const node = new Node('a');
+    node.syncsAtOnce = false;
+    return node.receive(vote({ term: 1 })).wait(3 * electionTimeout);
+  }
+
+  const grants = (node: Node, from: string): boolean | undefined =>
+    node
+      .receive(preVote({ term: 2, from }))
+      .sync()
+      .sent('pre-vote-reply')[0]?.granted;
+
+  test('refuses pre-votes while it writes its vote', () => {
+    expect(grants(voting(), 'c')).toBe(false);
+  });
+
+  test('refuses those of other members for an election timeout after that', () => {
+    const node = voting().sync();
+
+    node.wait(electionTimeout - 50);
+    const early = [grants(node, 'c'), grants(node, 'b')];
+    node.wait(50);
+
+    expect([...early, grants(node, 'c')]).toEqual([false, true, true]);
+  });
+
+  test('campaigns right after a stall, if the process of its leader has ended meanwhile', () => {
+    const node = new Node('a').receive(heartbeat({ term: 1 })).step({ kind: 'disk-stalled', stalled: true });
+    node.step({ kind: 'unreachable', peer: 'b', refused: true }).wait(heartbeatInterval);
+
+    node.step({ kind: 'disk-stalled', stalled: false }).wait(2 * heartbeatInterval);
+
+    expect(node.status.role).toBe('pre-candidate');
+  });
+
+  test('answers the heartbeats of a new leader before its term is durable', () => {
+    const node = voting().receive(heartbeat({ term: 1 }));
+
+    expect(node.outbox).toMatchObject([{ kind: 'heartbeat-reply', term: 1 }]);
   });
 });

@@ -103,19 +103,19 @@ describe('the persisted term and vote', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ to: 'c', granted: false }]);
   });
 
-  test('no message of a new term is sent before that term is durable', () => {
+  test('an append of a new term is not answered before that term is durable', () => {
     const node = new Node('a');
     node.syncsAtOnce = false;
 
-    node.receive(heartbeat({ term: 3 }));
-    node.receive(heartbeat({ term: 3, round: 2 }));
+    node.receive(append({ term: 3 }));
+    node.receive(append({ term: 3, request: 2 }));
     const early = node.outbox.length;
     const writes = node.writes.length;
     node.sync();
 
     expect(early).toBe(0);
     expect(writes).toBe(1);
-    expect(node.sent('heartbeat-reply').map(({ round }) => round)).toEqual([1, 2]);
+    expect(node.sent('append-reply').map(({ request }) => request)).toEqual([1, 2]);
   });
 
   test('a heartbeat in a durable term is answered while the disk is busy', () => {

@@ -94,7 +94,8 @@ export class CoreObserver {
     const checker = this.#checker;
     const hasValidSender = message.from === this.#who && message.to !== this.#who;
     checker.assert(hasValidSender, 'I22', () => `${this.#who} sends as ${message.from} to ${message.to}`);
-    if (message.kind !== 'pre-vote' && message.kind !== 'pre-vote-reply') {
+    // These promise nothing that a crash could break.
+    if (message.kind !== 'pre-vote' && message.kind !== 'pre-vote-reply' && message.kind !== 'heartbeat-reply') {
       const isDurable = hardState.term >= message.term;
       checker.assert(isDurable, 'I16', () => `${this.#who} acts in term ${message.term}, durable is ${hardState.term}`);
     }

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AdminOutcome, NodeStatus } from '../../gateway/index.ts';
 import { contentTypes, formatFor, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { workingWriteMsMax } from '../../node/index.ts';
+import { liveWriteMsMax, workingWriteMsMax } from '../../node/index.ts';
 import { type Address, type Clock, limitConnections, systemClock } from '../../platform/index.ts';
 import type { Application, NodeSettings } from '../../settings.ts';
 import type { HostListener } from '../contract/index.ts';
@@ -82,9 +82,6 @@ interface Check {
 /** How long the event loop may be blocked before the process counts as hanging, in milliseconds. */
 const lagMsMax = 5_000;
 const lagSampleMs = 1_000;
-
-/** How long a write may take before the process should be restarted, perhaps on another machine, in milliseconds. */
-const writeMsMax = 30_000;
 
 /**
  * The HTTP endpoint for health checks and metrics. `/livez`: whether the process works; if not, restart it. It does not
@@ -188,7 +185,7 @@ export class Health {
     return [
       check('event-loop', lagMs <= lagMsMax, `${Math.round(lagMs)} ms behind`),
       ...(application === undefined ? [] : [turning(application)]),
-      writing(node, writeMsMax),
+      writing(node, liveWriteMsMax),
       check('storage', status.role !== 'failed' && status.role !== 'stopped', status.reason),
     ];
   }

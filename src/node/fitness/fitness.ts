@@ -20,7 +20,10 @@ export interface TransferPlan {
   readonly reason: string;
   /** The strictest first. The next apply if no voter meets them. */
   readonly criteria: readonly SuccessorCriteria[];
-  /** The sickness can make the transfer itself fail. The leader then steps down, which needs no message. */
+  /**
+   * The leader steps down even if the transfer fails: it stops, or its sickness may be the reason for that failure. Any other
+   * transfer takes place only if the disks of a majority are quick enough for an election.
+   */
   readonly isFinal?: boolean;
 }
 
@@ -169,7 +172,7 @@ export class Fitness {
 
   /** For a leader that is told to transfer leadership, by an administrator or because it stops. The successor must not rank lower. */
   get planOnRequest(): TransferPlan {
-    if (this.#isStopping) return { kind: 'stopping', reason: 'is stopping', criteria: bestAvailable };
+    if (this.#isStopping) return { kind: 'stopping', reason: 'is stopping', criteria: bestAvailable, isFinal: true };
     const mayAvoid = this.#deps.options.avoidsLeadership === true;
     const { rank } = this;
     const slowToo: readonly SuccessorCriteria[] = rank === 'slow' || rank === 'unable' ? [{ mayAvoid }] : [];

@@ -38,6 +38,11 @@ export interface Thresholds {
   readonly cutOffMs: number;
   /** A round trip is slow. Smaller moves leadership for jitter, larger keeps a leader that delays every call. */
   readonly slowLinkMs: number;
+  /**
+   * The leader is told that it can stop only if the others store an entry within this time. An election and the first commit take five
+   * syncs in a row. A smaller value refuses harmless stops, and with a larger one those syncs outlast the sessions.
+   */
+  readonly electionWriteMs: number;
   /** A snapshot without replies has failed. Smaller restarts it for slow disks, larger delays the next attempt. */
   readonly snapshotSilentMs: number;
 }
@@ -67,6 +72,7 @@ export function thresholdsFor(electionTimeoutMs: number): Thresholds {
     oneWayMs: Math.max(2_000, electionTimeoutMs),
     cutOffMs: electionTimeoutMs,
     slowLinkMs: 0.15 * scaleMs,
+    electionWriteMs: 1.5 * scaleMs,
     snapshotSilentMs: 5 * electionTimeoutMs,
   };
 }
@@ -74,11 +80,18 @@ export function thresholdsFor(electionTimeoutMs: number): Thresholds {
 type DiskTimings = Pick<Timings, 'diskStallTimeoutMs' | 'electionTimeoutMs'>;
 
 /**
- * The longest write of a working voter. A leader steps down after that time. Smaller reports faults in a cluster that still
- * commits, larger counts on a disk that Raft has given up.
+ * The longest write of a working voter. A leader steps down after that time, if the others can replace it. A smaller value reports
+ * faults in a cluster that still commits quickly. A larger one counts on disks that are too slow for an election within a session.
  */
 export const workingWriteMsMax = (timings: DiskTimings): number =>
   timings.diskStallTimeoutMs + timings.electionTimeoutMs;
+
+/**
+ * The longest write of a live process. After that time a supervisor should restart it, perhaps on another machine with the same
+ * volume, so a leader gives up even if nobody can replace it. A smaller value lets shorter pauses of the disks cost locks. A larger
+ * one leaves a hanging process in place for longer.
+ */
+export const liveWriteMsMax = 30_000;
 
 /**
  * How long a member may lack a committed entry. That can wait for one write and then needs another, both of which may take

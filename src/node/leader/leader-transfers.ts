@@ -93,11 +93,11 @@ export class LeaderTransfers implements Duty {
     this.#stopAsking();
     const target = this.#open?.target;
     // The core may have given this transfer up already.
-    if (target !== undefined) return transferTo(target, false);
+    if (target !== undefined) return transferTo(target, true);
     this.start(otherVotersIn(status()), fitness.planOnRequest, (end) => {
       if (end.kind !== 'declined') return;
       logger.info({}, 'this node hands leadership to any voter, because it is stopping and no fit one has agreed');
-      transferTo(undefined, false);
+      transferTo(undefined, true);
     });
   }
 

@@ -77,7 +77,12 @@ export class LeadershipServices {
     const fitness = new Fitness({ ...dutyDeps, driver, hasJustReturned });
     this.fitness = fitness;
     this.voters = new WorkingVoters({ ...deps, ...dutyDeps, fitness });
-    this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });
+    this.#search = new SuccessorSearch({
+      ...dutyDeps,
+      fitness,
+      voters: this.voters,
+      isBeginning: () => this.#bootstrap.opensNoSession,
+    });
     this.#transferRequests = new TransferRequests({ ...dutyDeps, fitness });
     this.#dutiesDeps = {
       ...dutyDeps,

@@ -11,6 +11,8 @@ export class OverdueEntries {
   #due: readonly { readonly index: LogIndex; readonly at: number }[] = [];
   /** An entry whose commit is being timed. */
   #sample: { readonly index: LogIndex; readonly since: number } | undefined;
+  /** How long the last commit took. It is 0 for one that began and ended between two calls of `observe`. */
+  #lastCommitMs = 0;
   #commitIndex: LogIndex = 0;
   #index: LogIndex = 0;
 
@@ -23,9 +25,16 @@ export class OverdueEntries {
     return this.#index;
   }
 
+  /** How long a commit takes: as long as the last one, or the present one if that is longer. */
+  commitMs(now: number): number {
+    return Math.max(this.#lastCommitMs, now - (this.#sample?.since ?? now));
+  }
+
   observe(commitIndex: LogIndex, lastIndex: LogIndex, now: number): void {
     if (commitIndex > this.#commitIndex) {
-      const allowanceMs = Math.min(now - (this.#sample?.since ?? now), lagAllowanceMax * this.#limitMs);
+      const waitedMs = now - (this.#sample?.since ?? now);
+      if ((this.#sample?.index ?? 0) <= commitIndex) this.#lastCommitMs = waitedMs;
+      const allowanceMs = Math.min(waitedMs, lagAllowanceMax * this.#limitMs);
       this.#due = [...this.#due, { index: commitIndex, at: now + this.#limitMs + allowanceMs }];
       this.#commitIndex = commitIndex;
     }

@@ -6,7 +6,7 @@ import { describeFaults, type Fault } from '../health/faults.ts';
 import { spareAmong, votersIn } from './majorities.ts';
 import type { WorkingVoters } from './working-voters.ts';
 
-export interface StopChecksDeps extends Pick<DutyDeps, 'status' | 'health' | 'askPeer'> {
+export interface StopChecksDeps extends Pick<DutyDeps, 'thresholds' | 'status' | 'health' | 'askPeer'> {
   readonly fitness: Pick<Fitness, 'isStopping'>;
   readonly voters: Pick<WorkingVoters, 'faultOf'>;
   /** Adds an entry without commands to the log, unless the core refuses it. */
@@ -46,10 +46,11 @@ export class StopChecks implements Duty {
   start(nodeId: string, now: number, done: Check['done']): void {
     if (this.#open.size >= openMax)
       return done(refusal({ code: 'OVERLOADED', text: 'the leader has too many pending stop checks' }));
-    const { status, health, askPeer } = this.#deps;
-    const { lastIndex, configuration } = status();
+    const { thresholds, status, health, askPeer } = this.#deps;
+    const { lastIndex, configuration, self } = status();
+    const limitMs = nodeId === nodeIdOf(self) ? Math.min(proofMs, thresholds.electionWriteMs) : proofMs;
     const answers = new Map<MemberId, AdminOutcome>();
-    this.#open.add({ nodeId, index: lastIndex + 1, until: now + proofMs, answers, done });
+    this.#open.add({ nodeId, index: lastIndex + 1, until: now + limitMs, answers, done });
     for (const id of votersIn(configuration)) {
       const peer = health.of(id);
       if (nodeIdOf(id) === nodeId || !peer.isConnected) continue;

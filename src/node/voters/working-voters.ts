@@ -69,6 +69,11 @@ export class WorkingVoters {
     );
   }
 
+  /** For a leader: how long its commits take at present, to the nearest heartbeat interval. */
+  get commitMs(): number {
+    return this.#overdue.commitMs(this.#runMs);
+  }
+
   /** Why nothing is committed, for a leader or a node that knows none. */
   get outage(): string {
     const status = this.#deps.status();
