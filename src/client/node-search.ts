@@ -15,6 +15,8 @@ interface NodeSearchDeps {
   readonly events: LinkEvents;
   /** A candidate is late. Its endpoint counts as failed, but its connection stays, and may still serve. */
   readonly overdue: (candidate: Link, failure: LinkFailure) => void;
+  /** A candidate has not become ready in time. Returns whether the client has taken it nevertheless. */
+  readonly takesUnready: (candidate: Link) => boolean;
   /** See `ConnectionEvents`. */
   readonly timeLeftMs: () => number;
   /** See `Placement`. */
@@ -223,6 +225,7 @@ export class NodeSearch {
 
   /** A node that only lacks a leader keeps its candidates too: new connections would delay those of its peers. */
   #onDeadline(candidate: Link): void {
+    if (this.#deps.takesUnready(candidate)) return;
     const { view, endpoint } = candidate;
     const ageMs = this.#attempts.ageOf(candidate);
     const failure = failureOfLate(candidate, this.#attempts.limitOf(candidate));

@@ -104,6 +104,8 @@ export class Driver {
     this.#logWriter = new LogWriter(deps.store, deps.clock, {
       durable: (write, released) => {
         this.#send(released);
+        if (this.#isStalled) this.feed({ kind: 'disk-stalled', stalled: false });
+        this.#isStalled = false;
         this.feedUrgent({ kind: 'durable', write });
       },
       installed: (write) => deps.handlers.installed(write),
@@ -259,9 +261,9 @@ export class Driver {
     this.#isTickDue = false;
     this.#tickedAt = now;
     const isStalled = this.#logWriter.busyMs > this.#deps.timings.diskStallTimeoutMs;
-    if (isStalled !== this.#isStalled) {
-      this.#isStalled = isStalled;
-      this.#step({ kind: 'disk-stalled', stalled: isStalled }, now);
+    if (isStalled && !this.#isStalled) {
+      this.#isStalled = true;
+      this.#step({ kind: 'disk-stalled', stalled: true }, now);
     }
     this.#step({ kind: 'tick' }, now);
   }

@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -78,6 +78,12 @@ export class DiskImage {
     return isLost;
   }
 
+  /** Blocks every write until the result is disposed of. Meanwhile a process that writes cannot even be killed. */
+  async freeze(): Promise<Disposable> {
+    await execute('fsfreeze', ['--freeze', this.path]);
+    return { [Symbol.dispose]: () => thaw(this.path) };
+  }
+
   /** Unmounts the disk. The image file remains. */
   close(): void {
     unmount(this.path);
@@ -125,9 +131,15 @@ export function unmountBelow(folder: string): void {
   for (const path of mountPoints().keys()) if (path.startsWith(`${folder}/`)) unmount(path);
 }
 
+/** The command fails for a file system that is not frozen, which does no harm. */
+function thaw(path: string): void {
+  spawnSync('fsfreeze', ['--unfreeze', path], { stdio: 'ignore' });
+}
+
 /** Lazy, because a process that was just killed may still have files open. */
 function unmount(path: string): void {
   if (!mountPoints().has(path)) return;
+  thaw(path);
   try {
     execFileSync('umount', ['--lazy', path], { stdio: 'pipe' });
   } catch (error) {

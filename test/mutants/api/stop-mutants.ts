@@ -146,9 +146,9 @@ export const stopMutants: readonly Mutant[] = [
   {
     id: 'dead-voters-may-elect',
     guard: 'a leader stays if the silent voters refuse connections',
-    in: 'mayBlockOthers',
-    find: '!isDown(id)',
-    plant: 'true',
+    in: 'isReplaceable',
+    find: 'refusedAt > silentAt && refusedAt >= heardAt',
+    plant: 'false',
     killer: harmless,
   },
   {

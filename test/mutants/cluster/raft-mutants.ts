@@ -150,10 +150,10 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'read-while-transferring',
-    guard: 'no read is answered during a leadership transfer (S44)',
+    guard: 'no read is answered once the target of a transfer campaigns (S44)',
     in: 'Leader',
-    find: 'mayAnswer = this.#transfer === undefined && this.#isVoter() && this.#state.diskStalledAt === undefined;',
-    plant: 'mayAnswer = this.#isVoter() && this.#state.diskStalledAt === undefined;',
+    find: 'this.#transfer?.isTimeoutNowSent !== true && ',
+    plant: '',
     killer: raft,
   },
   {
@@ -176,8 +176,8 @@ export const raftMutants: readonly Mutant[] = [
     id: 'stalled-disk-beats',
     guard: 'a leader that cannot write stops its heartbeats (S77)',
     in: 'Leader',
-    find: 'if (now < this.due || diskStalledAt !== undefined) return undefined;',
-    plant: 'if (now < this.due) return undefined;',
+    find: 'if (this.#stalls.makesWay) return undefined;',
+    plant: '',
     killer: raft,
   },
   {

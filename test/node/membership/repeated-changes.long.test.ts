@@ -252,8 +252,13 @@ describe('a change at level 7', () => {
           .runtime(cluster.leader() ?? '')
           .administer({ kind: 'leave', nodeId: 'd' }, (outcome) => left.push(outcome));
       expect(ask(cluster, standby('f'))).toEqual(ok);
+      const { arrivals } = cluster;
+      cluster.arrivals = (from, to, packet) => {
+        const isCampaign = packet?.kind === 'raft' && packet.message.kind === 'pre-vote';
+        return isCampaign && from === 'd' ? [] : arrivals(from, to, packet);
+      };
       interrupt(cluster, call, afterMs);
-      if (membersOf(cluster).includes('(d)') || cluster.leader() === 'd') continue;
+      if (membersOf(cluster).includes('(d)')) continue;
       leave();
       cluster.time.advance(6_000);
       if (left[0]?.ok !== true) continue;

@@ -183,6 +183,18 @@ describe('the question whether a node can stop', () => {
     }
   });
 
+  it('gets a no for the leader if the other disks are too slow for an election, and a yes for a follower', () => {
+    const answersAt = (ms: number): readonly (string | undefined)[] =>
+      ['a', 'b'].map((asked) => {
+        const { cluster } = start();
+        for (const id of three) cluster.diskMs.set(id, ms);
+        return canStop(cluster, asked);
+      });
+
+    expect(answersAt(1_200)).toEqual(['yes', 'yes']);
+    expect(answersAt(1_800)).toEqual([expect.stringContaining('b does not store new entries in time'), 'yes']);
+  });
+
   it('gets a yes for the voter that does not work', () => {
     const { cluster } = start();
     cluster.diskMs.set('c', hourMs);
