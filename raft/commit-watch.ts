@@ -1,6 +1,7 @@
 import type { Peers } from './peers.ts';
 import type { RaftState } from './raft-state.ts';
 import { isReplaceable } from './replaceable.ts';
+import type { LogIndex } from './types.ts';
 
 /** In election timeouts. It is long because the silent voters may be dead, and then nobody can be elected. */
 const blockedTimeoutsMax = 10;
@@ -24,10 +25,10 @@ export class CommitWatch {
    */
   #blocked: { readonly since: number; readonly stored: number } | undefined;
 
-  /** Call it at each tick. */
-  mustStepDown(state: RaftState, peers: Peers): boolean {
+  /** Call it at each tick. `opened`: the first entry of this leader's term. */
+  mustStepDown(state: RaftState, peers: Peers, opened: LogIndex): boolean {
     const { now, commit, options } = state;
-    if (!mayBlockOthers(state, peers)) {
+    if (!mayBlockOthers(state, peers, Math.max(commit + 1, opened))) {
       this.#blocked = undefined;
       return false;
     }
@@ -38,11 +39,12 @@ export class CommitWatch {
   }
 }
 
-function mayBlockOthers(state: RaftState, peers: Peers): boolean {
-  const { now, commit, durableIndex, options } = state;
-  if (durableIndex <= commit) return false;
+/** `next`: the first entry whose copies would raise the commit index. Those of earlier terms never do. */
+function mayBlockOthers(state: RaftState, peers: Peers, next: LogIndex): boolean {
+  const { now, durableIndex, options } = state;
+  if (durableIndex < next) return false;
   const silentAt = now - options.electionTimeout;
   // A snapshot shows no progress until it is complete, and an election would start it again.
   if (peers.all.some(({ mode, contactAt }) => mode === 'snapshot' && contactAt > silentAt)) return false;
-  return isReplaceable(state, peers, commit + 1, silentAt);
+  return isReplaceable(state, peers, next, silentAt);
 }

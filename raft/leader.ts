@@ -43,7 +43,7 @@ const idleBeats = 5;
 /** The longest pause between heartbeats while entries flow, in election timeouts. The node times its links by them. */
 const busyPauseTimeouts = 0.4;
 
-/** How many election timeouts later than the others a leader campaigns that has stepped down because of its links. */
+/** How many election timeouts later than the others a leader campaigns that has stepped down because of a fault. */
 const headStartTimeouts = 2;
 
 /** A peer that has answered within this many election timeouts is probably alive, even if bad links hide it now. */
@@ -158,12 +158,14 @@ export class Leader implements RoleState {
     const { now, options } = this.#state;
     const { electionTimeout } = options;
     if (wasPaused) this.#graceUntil = now + electionTimeout / 2;
-    if (now >= this.#graceUntil && this.#silence() >= electionTimeout) {
-      return this.#mayOthersElect() ? this.#campaignLast() : leaderless;
-    }
     this.#checkStall();
-    if (this.#stalls.mustStepDown) return leaderless;
-    if (this.#commits.mustStepDown(this.#state, this.#replication.peers)) return leaderless;
+    if (this.#stalls.mustStepDown) {
+      // This leader has asked the peers nothing for an election timeout.
+      this.#nominateSuccessor(now - 2 * electionTimeout);
+      return this.#stepDown();
+    }
+    if (now >= this.#graceUntil && this.#silence() >= electionTimeout) return this.#stepDown();
+    if (this.#commits.mustStepDown(this.#state, this.#replication.peers, this.opened)) return leaderless;
     if (this.#transfer?.isFinal === true && now >= this.#transfer.until) return this.#campaignLast();
     if (this.#transfer !== undefined && now >= this.#transfer.until) this.#transfer = undefined;
     if (now < this.due || this.#stalls.makesWay) return undefined;
@@ -293,7 +295,11 @@ export class Leader implements RoleState {
     return this.#replication.peers.areQuorum(isAlive);
   }
 
-  /** Steps down because of bad links. This member has the longest log, so it would often win again if it did not wait. */
+  #stepDown(): Transition {
+    return this.#mayOthersElect() ? this.#campaignLast() : leaderless;
+  }
+
+  /** Steps down because of a fault. This member has the longest log, so it would often win again if it did not wait. */
   #campaignLast(): Transition {
     const headStart = headStartTimeouts * this.#state.options.electionTimeout;
     return { to: 'follower', leader: undefined, deadline: this.#state.electionDeadline() + headStart };
@@ -453,11 +459,16 @@ export class Leader implements RoleState {
    * steps down.
    */
   #resignation(): Transition | undefined {
-    const { now, options, log } = this.#state;
+    const { now, options } = this.#state;
     if (this.#isVoter() || !this.#maySetConfiguration()) return undefined;
-    const best = this.#replication.peers.best(now - options.electionTimeout);
-    if (best !== undefined && best.match === log.last.index) this.#timeoutNow(best.id);
+    this.#nominateSuccessor(now - options.electionTimeout);
     return leaderless;
+  }
+
+  /** Saves the others the rest of their election timeouts, if a voter with contact since `since` has the whole log. */
+  #nominateSuccessor(since: number): void {
+    const best = this.#replication.peers.best(since);
+    if (best !== undefined && best.match === this.#state.log.last.index) this.#timeoutNow(best.id);
   }
 
   #timeoutNow(to: MemberId): void {

@@ -90,7 +90,7 @@ export class Connection {
       options,
       events: this.#linkEvents(),
       overdue: (link, failure) => this.#onOverdue(link, failure),
-      takesUnready: (link) => this.#takeAsLastResort(link),
+      lastResort: (link) => this.#takeCandidate(link),
       timeLeftMs: () => events.timeLeftMs(),
       rankOf: this.#placement.rankOf,
       isSick: (nodeId) => this.#sick.has(nodeId),
@@ -347,15 +347,6 @@ export class Connection {
     if (!mayStay) return this.#takeCandidate(link);
     search.setDeadline(link);
     link.confirm();
-  }
-
-  /** While all disks stand still, no node is ready. But each one that knows the leader can keep the sessions alive. */
-  #takeAsLastResort(link: Link): boolean {
-    const passesHeartbeats = link.view !== undefined && isUnreadyDespiteLeader(link.view) && !isStopping(link);
-    const isUrgent =
-      this.#isIn('searching') && this.#events.timeLeftMs() <= this.#meter.thresholdsAt(link).lastResortMs;
-    if (passesHeartbeats && isUrgent) this.#takeCandidate(link);
-    return passesHeartbeats && isUrgent;
   }
 
   #takeCandidate(link: Link): void {

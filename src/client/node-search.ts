@@ -2,8 +2,8 @@ import { knownLevels } from '../commands/index.ts';
 import type { EndpointFailure, Failure } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import { Attempts, type AttemptTerms, limitedByDeadline } from './attempts.ts';
-import { isElecting, type NodeView } from './choice/node-view.ts';
-import { crowdWaitMsFor, dialling } from './choice/thresholds.ts';
+import { isElecting, isUnreadyDespiteLeader, type NodeView } from './choice/node-view.ts';
+import { crowdWaitMsFor, dialling, thresholdsFor } from './choice/thresholds.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { Endpoints, type Targets } from './endpoints.ts';
 import { Link, type LinkEvents, type LinkFailure, type LinkOptions } from './link.ts';
@@ -15,8 +15,8 @@ interface NodeSearchDeps {
   readonly events: LinkEvents;
   /** A candidate is late. Its endpoint counts as failed, but its connection stays, and may still serve. */
   readonly overdue: (candidate: Link, failure: LinkFailure) => void;
-  /** A candidate has not become ready in time. Returns whether the client has taken it nevertheless. */
-  readonly takesUnready: (candidate: Link) => boolean;
+  /** The client must take this candidate although it is not ready, or its sessions will end. */
+  readonly lastResort: (candidate: Link) => void;
   /** See `ConnectionEvents`. */
   readonly timeLeftMs: () => number;
   /** See `Placement`. */
@@ -25,7 +25,7 @@ interface NodeSearchDeps {
   /** The cluster that the node at this endpoint must belong to. */
   readonly clusterAt: (endpoint: string) => string | undefined;
   /** The links that the client has, other than candidates. */
-  readonly links: () => readonly (Link | undefined)[];
+  readonly links: () => readonly [serving: Link | undefined, spare: Link | undefined];
   /** Whether a slow dial stays the only one, because the client is served meanwhile. Call `resume` when that ends. */
   readonly isPatient: () => boolean;
   /** Called before each step of a search. */
@@ -225,7 +225,7 @@ export class NodeSearch {
 
   /** A node that only lacks a leader keeps its candidates too: new connections would delay those of its peers. */
   #onDeadline(candidate: Link): void {
-    if (this.#deps.takesUnready(candidate)) return;
+    if (this.#isLastResort(candidate)) return this.#deps.lastResort(candidate);
     const { view, endpoint } = candidate;
     const ageMs = this.#attempts.ageOf(candidate);
     const failure = failureOfLate(candidate, this.#attempts.limitOf(candidate));
@@ -236,6 +236,14 @@ export class NodeSearch {
     this.#attempts.markOverdue(candidate);
     this.#deps.options.logger.debug({ endpoint, text: failure.text }, 'a dial is overdue, and keeps its place');
     this.#deps.overdue(candidate, failure);
+  }
+
+  /** While all disks stand still, no node is ready. But each one that knows the leader can keep the sessions alive. */
+  #isLastResort({ view }: Link): boolean {
+    const { links, timeLeftMs, options } = this.#deps;
+    const [serving] = links();
+    if (serving !== undefined || view === undefined || view.role === 'stopped') return false;
+    return isUnreadyDespiteLeader(view) && timeLeftMs() <= thresholdsFor(options.pingIntervalMs, 0, 0).lastResortMs;
   }
 
   #startWait(kind: 'pause' | 'head-start', ms: number, next: () => void): void {

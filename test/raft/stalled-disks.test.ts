@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { MemberId } from '../../raft/index.ts';
 import { CoreCluster } from './core-cluster.ts';
+import { logOf } from './entries.ts';
 import { electionTimeout, heartbeatInterval, type Node, type NodeOptions, stallTimeout } from './node.ts';
 
 const three = ['a', 'b', 'c'];
@@ -65,6 +66,15 @@ describe('a leader whose disk has stalled', () => {
     expect(leader.proposals.map(({ kind }) => kind)).toEqual(['accepted', 'refused']);
     expect([confirms, sent]).toEqual([false, 0]);
     expect([before, leader.status.role]).toEqual(['leader', 'follower']);
+  });
+
+  test('has a successor as soon as it has stepped down', () => {
+    const { cluster } = led(three);
+    stall(cluster);
+
+    cluster.wait(electionTimeout);
+
+    expect(cluster.leaders()).toEqual(['b']);
   });
 
   test.each([
@@ -205,6 +215,17 @@ describe('a leader whose disk has stalled', () => {
   });
 });
 
+test('a new leader stays while the others have only its entries of earlier terms, and write the first of its own', () => {
+  const cluster = CoreCluster.of(three, { entries: logOf([1, 1]) });
+  const leader = cluster.node('a').step({ kind: 'campaign' });
+  while (leader.status.role !== 'leader') cluster.round();
+  pause(cluster, 'b', 'c');
+
+  cluster.wait(20 * electionTimeout);
+
+  expect(leader.status).toMatchObject({ role: 'leader', commitIndex: 0, progress: [{ match: 2 }, { match: 2 }] });
+});
+
 describe('a leadership transfer beside paused disks', () => {
   test.each([
     { ids: three, paused: ['a', 'b'] },
@@ -242,6 +263,7 @@ describe('a leadership transfer beside paused disks', () => {
 
     leader.step({ kind: 'transfer', to: 'c' }).wait(electionTimeout);
 
-    expect([leader.outbox, leader.status.role]).toEqual([[], 'follower']);
+    expect(leader.outbox).toMatchObject([{ kind: 'timeout-now' }]);
+    expect(leader.status.role).toBe('follower');
   });
 });

@@ -95,6 +95,22 @@ export const slowDiskMutants: readonly Mutant[] = [
     killer: raft,
   },
   {
+    id: 'earlier-terms-show-working-disks',
+    guard: 'a new leader does not make way for voters that have only stored entries of earlier terms',
+    in: 'CommitWatch',
+    find: 'Math.max(commit + 1, opened)',
+    plant: 'commit + 1',
+    killer: raft,
+  },
+  {
+    id: 'no-successor-after-stall',
+    guard: 'a leader that steps down for its disk tells a voter to campaign',
+    in: 'Leader',
+    find: 'this.#nominateSuccessor(now - 2 * electionTimeout);',
+    plant: '',
+    killer: raft,
+  },
+  {
     id: 'late-vote-dropped',
     guard: 'a vote counts after the timeout of its candidate',
     in: 'Candidate',
@@ -177,9 +193,9 @@ export const slowDiskMutants: readonly Mutant[] = [
   {
     id: 'client-takes-no-unready-node',
     guard: 'a client without a node takes one with a paused disk before its sessions end',
-    in: 'Connection',
-    find: 'takesUnready: (link) => this.#takeAsLastResort(link)',
-    plant: 'takesUnready: () => false',
+    in: 'NodeSearch',
+    find: 'if (this.#isLastResort(candidate))',
+    plant: 'if (false)',
     killer: nodes,
   },
 ];
