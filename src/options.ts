@@ -87,7 +87,10 @@ export interface HoldfastOptions {
   readonly signal?: AbortSignal | undefined;
   /** How long `close` may take to release locks, send clients away and hand over leadership, 0 to 600,000. Default 5,000. */
   readonly closeTimeout?: number | undefined;
-  /** A leader steps down if a single disk write takes longer than this, 10 to 600,000. Default: `electionTimeout`. */
+  /**
+   * A leader steps down if a single disk write takes longer than this and the others can replace it, 10 to 600,000. Default:
+   * `electionTimeout`.
+   */
   readonly diskStallTimeout?: number | undefined;
   /**
    * The node joins an existing cluster instead of forming one. `members` names members of that cluster; the node itself
