@@ -29,13 +29,17 @@ import { UncommittedQuota } from './uncommitted-quota.ts';
 /** A transfer of leadership to another voter that is in progress. */
 interface Transfer {
   readonly target: MemberId;
-  readonly until: number;
+  /** When the transfer is given up. It is postponed once, when the target is told to campaign. */
+  until: number;
   readonly isFinal: boolean;
   /** The target is told to campaign only when this index is committed. */
   readonly awaited: LogIndex;
   /** Whether the target was told to campaign. That happens at most once, when it has acknowledged the whole log. */
   isTimeoutNowSent: boolean;
 }
+
+/** An empty entry that was added for a transfer, and the time by which it must be committed. */
+type DiskTest = Readonly<Pick<Transfer, 'awaited' | 'until'>>;
 
 /** Heartbeats in an election timeout while all members have everything. Options allow no fewer at any time. */
 const idleBeats = 5;
@@ -85,8 +89,8 @@ export class Leader implements RoleState {
    * ends at the first tick from its `until` on, unless another transfer replaces it.
    */
   #transfer: Transfer | undefined;
-  /** The empty entry that was last added for a transfer, and the time by which it must be committed. */
-  #diskTest: Pick<Transfer, 'awaited' | 'until'> | undefined;
+  /** The last one that was begun. */
+  #diskTest: DiskTest | undefined;
 
   constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
     this.#state = state;
@@ -269,6 +273,8 @@ export class Leader implements RoleState {
   }
 
   #checkStall(): void {
+    // A further entry would make the successor lose its election.
+    if (this.#transfer?.isTimeoutNowSent === true) return;
     const { now, options } = this.#state;
     // After a pause of this process, the peers have had no time to answer yet.
     this.#stalls.check(now < this.#graceUntil ? Number.NEGATIVE_INFINITY : now - options.electionTimeout);
@@ -279,7 +285,7 @@ export class Leader implements RoleState {
    * tests those disks with an empty entry, which they must store within an election timeout. While such an entry is not
    * committed, no other is added.
    */
-  #testDisks(): Pick<Transfer, 'awaited' | 'until'> {
+  #testDisks(): DiskTest {
     const { now, options, commit } = this.#state;
     if (this.#diskTest === undefined || this.#diskTest.awaited <= commit) {
       this.#diskTest = { awaited: this.#state.addEmpty().index, until: now + options.electionTimeout };
@@ -385,6 +391,7 @@ export class Leader implements RoleState {
 
   /** Appends `next` to the log, unless `refusal` or the state of this leader prevents it. Answers the input `id`. */
   #change(id: number, refusal: Refusal | undefined, next: Configuration, demoted: readonly MemberId[] = []): void {
+    this.#stalls.recordProposal();
     const inProgress = this.#maySetConfiguration() ? undefined : 'change-in-progress';
     const reason = this.#refusal() ?? inProgress ?? refusal;
     if (reason !== undefined) {
@@ -450,6 +457,11 @@ export class Leader implements RoleState {
     const target = this.#replication.peers.get(transfer.target);
     if (target === undefined || target.match < this.#state.log.last.index) return;
     if (this.#state.commit < transfer.awaited) return;
+    // The target writes its vote with two syncs, each about as long as the test. An entry that this leader accepted meanwhile
+    // would make it lose the election.
+    const { now, options } = this.#state;
+    const testMs = now - (transfer.until - options.electionTimeout);
+    if (!transfer.isFinal) transfer.until = now + options.electionTimeout + 2 * testMs;
     transfer.isTimeoutNowSent = true;
     this.#timeoutNow(target.id);
   }

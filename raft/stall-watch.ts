@@ -48,14 +48,14 @@ export class StallWatch {
     const { now, options, log, diskStalledAt } = this.#state;
     if (diskStalledAt === undefined) return;
     const isOverdue = now - diskStalledAt >= options.stallTimeout;
-    const haveWholeLog = isReplaceable(this.#state, this.#peers, log.last.index, silentAt);
-    if (isOverdue || (haveWholeLog && this.#isInStall(this.#test?.at))) {
+    const mayElect = isReplaceable(this.#state, this.#peers, log.last.index, silentAt);
+    if (isOverdue || (mayElect && this.#isInStall(this.#test?.at))) {
       if (!this.makesWay) this.#makesWaySince = now;
       return;
     }
     this.#makesWaySince = undefined;
     // Entries from before the stall prove nothing, because the other disks may have stalled after they stored them.
-    if (haveWholeLog && !this.#isOnlyTesting) {
+    if (mayElect && !this.#isOnlyTesting) {
       this.#test = { index: this.#state.addEmpty().index, at: now };
       this.#isIdle = true;
     }

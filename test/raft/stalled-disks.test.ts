@@ -246,6 +246,21 @@ describe('a leadership transfer beside paused disks', () => {
     expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
   });
 
+  test('adds no entries until a slow target has had time to write its vote', () => {
+    const { cluster, leader } = led(three);
+    pause(cluster, 'c');
+    leader.step({ kind: 'transfer', to: 'c' });
+    cluster.wait(0.8 * electionTimeout);
+    cluster.node('c').sync();
+    cluster.settle().wait(1.6 * electionTimeout);
+
+    leader.propose('x', 1).turn({ kind: 'disk-stalled', stalled: true }, { kind: 'tick' });
+    resume(cluster, 'c');
+
+    expect(leader.proposals).toMatchObject([{ kind: 'refused', reason: 'transferring' }]);
+    expect(cluster.leaders()).toEqual(['c']);
+  });
+
   test('begins at once if the leader leaves in any case', () => {
     const { cluster, leader } = led(three);
     pause(cluster, 'a', 'b');

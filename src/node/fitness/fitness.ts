@@ -11,6 +11,8 @@ export interface FitnessDeps extends Omit<OwnDelaysDeps, 'timings'> {
   readonly options: RuntimeOptions;
   /** As a leader, this node would let sessions wait: see `ReturnWait`. */
   readonly hasJustReturned: (now: number) => boolean;
+  /** See `WorkingVoters.commitMs`. */
+  readonly commitMs: () => number;
 }
 
 /** Why a leader wants a successor, and what it asks of one. */
@@ -155,6 +157,10 @@ export class Fitness {
       return { kind: 'sick', reason: describeUnfitness(lackOfSpace), criteria: bestAvailable };
     const avoids = this.#deps.options.avoidsLeadership === true;
     const slowness = this.delays.presentSlowness;
+    // The core would find the disks too slow for an election, and refuse all requests while it finds that out. But slow commits
+    // say nothing about the disks if this node's loop or links are slow.
+    const areDisksSlow = this.#deps.commitMs() >= this.#deps.options.timings.electionTimeoutMs;
+    if (areDisksSlow && (slowness === undefined || slowness.cause === 'disk')) return undefined;
     if (slowness !== undefined && (avoids || !this.#isSlowFromLeading(slowness))) {
       const { cause, ms } = slowness;
       const faster = { cause, ms: Math.ceil(ms / fasterBy) };

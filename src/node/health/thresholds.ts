@@ -72,7 +72,7 @@ export function thresholdsFor(electionTimeoutMs: number): Thresholds {
     oneWayMs: Math.max(2_000, electionTimeoutMs),
     cutOffMs: electionTimeoutMs,
     slowLinkMs: 0.15 * scaleMs,
-    electionWriteMs: 1.5 * scaleMs,
+    electionWriteMs: 1.25 * scaleMs,
     snapshotSilentMs: 5 * electionTimeoutMs,
   };
 }

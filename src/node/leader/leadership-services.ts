@@ -74,15 +74,10 @@ export class LeadershipServices {
     });
     this.#replacements = new Replacements({ ...dutyDeps, members, proposeChange });
     const hasJustReturned = (now: number): boolean => this.#bootstrap.hasJustReturned(now);
-    const fitness = new Fitness({ ...dutyDeps, driver, hasJustReturned });
+    const fitness = new Fitness({ ...dutyDeps, driver, hasJustReturned, commitMs: () => this.voters.commitMs });
     this.fitness = fitness;
     this.voters = new WorkingVoters({ ...deps, ...dutyDeps, fitness });
-    this.#search = new SuccessorSearch({
-      ...dutyDeps,
-      fitness,
-      voters: this.voters,
-      isBeginning: () => this.#bootstrap.opensNoSession,
-    });
+    this.#search = new SuccessorSearch({ ...dutyDeps, fitness, isBeginning: () => this.#bootstrap.opensNoSession });
     this.#transferRequests = new TransferRequests({ ...dutyDeps, fitness });
     this.#dutiesDeps = {
       ...dutyDeps,

@@ -23,7 +23,7 @@ interface RefusedGroup {
   readonly arrivedAt: number;
 }
 
-/** How long refused heartbeats are kept, in election timeouts. A transfer or a stall ends after one. */
+/** How long refused heartbeats are kept, in election timeouts. A transfer, or making way for another leader, usually ends after one. */
 const refusedTimeouts = 2;
 
 /**
@@ -44,7 +44,7 @@ export class SessionDeadlines implements Duty {
   /** Heartbeats that wait for the answer of a quorum. */
   readonly #groups = new Set<Group>();
   #gathering: Group = { beats: [], handlers: [] };
-  /** Heartbeats whose round the core has refused, because of a transfer or a stalled disk. They get another one. */
+  /** Heartbeats whose round the core has refused, because it transfers leadership or makes way. They get another one. */
   readonly #refused: RefusedGroup[] = [];
   #isRetryDue = false;
   #waitingSince: number | undefined;

@@ -3,12 +3,10 @@ import { Backoff } from '../../platform/index.ts';
 import type { DutyDeps } from '../duty.ts';
 import type { Fitness, TransferPlan } from '../fitness/fitness.ts';
 import { isSettled } from '../membership/member-view.ts';
-import type { WorkingVoters } from '../voters/working-voters.ts';
 import type { LeaderTransfers, TransferEnd } from './leader-transfers.ts';
 
 interface SuccessorSearchDeps extends Pick<DutyDeps, 'electionTimeoutMs' | 'logger'> {
   readonly fitness: Pick<Fitness, 'plan'>;
-  readonly voters: Pick<WorkingVoters, 'commitMs'>;
   /** Whether this leader waits before it opens sessions. Another one would begin that wait anew. */
   readonly isBeginning: () => boolean;
 }
@@ -58,15 +56,13 @@ export class SuccessorSearch {
 
   /** Call it once per heartbeat interval, in every role. `transfers`: those of this term, if this node leads. */
   sweep(status: CoreStatus, transfers: LeaderTransfers | undefined, now: number): void {
-    const { electionTimeoutMs, fitness, voters, isBeginning } = this.#deps;
+    const { electionTimeoutMs, fitness, isBeginning } = this.#deps;
     if (transfers === undefined || !status.leads) return this.#follow(status, now);
     this.#ledAt = now;
     const { earlierIndex } = this.#markLog(status, now);
     const { plan } = fitness;
     this.#searchesSince = plan && (this.#searchesSince ?? now);
     if (plan === undefined || transfers.isUnderWay || !isSettled(status)) return;
-    // The core would find the disks of the majority too slow for an election, and refuse all requests while it finds that out.
-    if (plan.isFinal !== true && voters.commitMs >= electionTimeoutMs) return;
     const urgency = urgencyOf(plan);
     if (urgency === 'avoiding' && (earlierIndex === undefined || isBeginning())) return;
     const pause = this.#pauses[urgency];

@@ -57,9 +57,9 @@ export const slowDiskMutants: readonly Mutant[] = [
   {
     id: 'idle-leader-never-tests-again',
     guard: 'a proposal makes a stalled leader test the other disks again',
-    in: 'Leader',
-    find: 'this.#stalls.recordProposal();',
-    plant: '',
+    in: 'StallWatch',
+    find: 'this.#isIdle = false;\n  }',
+    plant: '}',
     killer: raft,
   },
   {
@@ -108,6 +108,14 @@ export const slowDiskMutants: readonly Mutant[] = [
     in: 'Leader',
     find: 'this.#nominateSuccessor(now - 2 * electionTimeout);',
     plant: '',
+    killer: raft,
+  },
+  {
+    id: 'transfer-ends-during-election',
+    guard: 'a leader accepts no entries while its successor writes its vote',
+    in: 'Leader',
+    find: 'if (!transfer.isFinal) transfer.until =',
+    plant: 'if (false) transfer.until =',
     killer: raft,
   },
   {
@@ -169,9 +177,9 @@ export const slowDiskMutants: readonly Mutant[] = [
   {
     id: 'successor-sought-among-slow-disks',
     guard: 'a leader seeks no successor while commits are too slow for an election',
-    in: 'SuccessorSearch',
-    find: 'plan.isFinal !== true && voters.commitMs >= electionTimeoutMs',
-    plant: 'voters.commitMs < 0',
+    in: 'Fitness',
+    find: 'if (areDisksSlow && ',
+    plant: 'if (false && ',
     killer: nodes,
   },
   {

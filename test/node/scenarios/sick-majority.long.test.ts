@@ -110,6 +110,18 @@ describe('slow disks', () => {
     expect(holder.isHeld).toBe(true);
   });
 
+  it('that have recovered do not keep a leader whose disk is full', () => {
+    const { cluster } = slow({ b: 2_000, c: 2_000 });
+    new Holder(cluster, 'a').get('other');
+    cluster.time.advance(10_000);
+    cluster.diskMs.clear();
+
+    Object.assign(cluster.disks.get('a') ?? {}, { bytesFree: 0 });
+    cluster.time.advance(5_000);
+
+    expect(cluster.leader()).toMatch(/^[bc]$/);
+  });
+
   it('of a follower do not depose the successor of a leader that has stopped', () => {
     const { cluster, holder } = slow({ b: 2_500 });
     new Holder(cluster, 'c').get('other');
