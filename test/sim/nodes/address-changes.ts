@@ -6,8 +6,8 @@ type Members = Readonly<Record<string, string>>;
 interface AddressChangeCallbacks {
   /** Whether nodes change their addresses at all. */
   readonly areOn: boolean;
-  /** The option `members` of a node that joins; undefined for other nodes. */
-  contactsFor(nodeId: string): Members | undefined;
+  /** The option `members` of a node that joins; undefined for other nodes. `needsAll`: a single contact is not enough. */
+  contactsFor(nodeId: string, needsAll: boolean): Members | undefined;
   moved(nodeId: string, address: string): void;
 }
 
@@ -21,6 +21,8 @@ export class AddressChanges {
   readonly #callbacks: AddressChangeCallbacks;
   readonly #stream: RandomStream;
   readonly #configuredMembers = new Map<string, Members>();
+  /** Nodes that have moved, and whose address some of the others may not know. */
+  readonly #moving = new Set<string>();
   readonly #firstAddresses: ReadonlyMap<string, string>;
   #ports = 7400;
   #hasFormed = false;
@@ -30,14 +32,18 @@ export class AddressChanges {
     this.#callbacks = callbacks;
     this.#stream = new RandomStream(seed, 'addresses');
     this.#firstAddresses = new Map(cluster.addresses);
-    cluster.membersFor = (nodeId) =>
-      callbacks.contactsFor(nodeId) ?? this.#configuredMembers.get(nodeId) ?? cluster.members;
+    cluster.membersFor = (nodeId) => {
+      // The manual asks this for a member that moves, even if it once joined through a single contact. That one may move next.
+      const needsAll = this.#moving.has(nodeId) && cluster.disks.get(nodeId)?.image.log !== undefined;
+      return callbacks.contactsFor(nodeId, needsAll) ?? this.#configuredMembers.get(nodeId) ?? cluster.members;
+    };
   }
 
   /** The nodes form a new cluster, at their first addresses. */
   newCluster(): void {
     this.#hasFormed = false;
     this.#configuredMembers.clear();
+    this.#moving.clear();
     for (const [id, address] of this.#firstAddresses) this.#cluster.addresses.set(id, address);
   }
 
@@ -49,7 +55,10 @@ export class AddressChanges {
     const address = addresses.get(nodeId) ?? '';
     const hasMoved = processes.get(nodeId)?.address !== address;
     if (hasMoved) this.#callbacks.moved(nodeId, address);
-    const isForgotten = !hasMoved && this.#isKnownAt(nodeId, address) && this.#stream.chance(0.7);
+    const isKnown = !hasMoved && this.#isKnownAt(nodeId, address);
+    if (hasMoved) this.#moving.add(nodeId);
+    if (isKnown) this.#moving.delete(nodeId);
+    const isForgotten = isKnown && this.#stream.chance(0.7);
     this.#configuredMembers.set(nodeId, isForgotten ? members : Object.fromEntries(addresses));
   }
 

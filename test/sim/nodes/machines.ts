@@ -84,13 +84,13 @@ export class Machines {
   }
 
   /** The option `members` of a node that starts with `join`; undefined for all other nodes. */
-  contactsFor(nodeId: string): Addresses | undefined {
+  contactsFor(nodeId: string, needsAll: boolean): Addresses | undefined {
     const { cluster, conditions } = this.#simulation;
     this.#contacts.delete(nodeId);
     if (!cluster.joining.has(nodeId)) return undefined;
     const members = this.#soundMembers().filter((other) => other !== nodeId);
     const isSingle = conditions.faults.includes('single-contacts') && members.length > 0 && this.#stream.chance(0.7);
-    if (!isSingle) return Object.fromEntries(cluster.addresses);
+    if (!isSingle || needsAll) return Object.fromEntries(cluster.addresses);
     const contact = this.#stream.pick(members);
     const address = cluster.addresses.get(contact) ?? '';
     this.#contacts.set(nodeId, { nodeId: contact, address });

@@ -131,7 +131,7 @@ export class NodeSimulation extends World {
     this.#disk = new RandomStream(seed, 'disk');
     this.#addressChanges = new AddressChanges(this.cluster, seed, {
       areOn: conditions.faults.includes('moves'),
-      contactsFor: (nodeId) => this.machines.contactsFor(nodeId),
+      contactsFor: (nodeId, needsAll) => this.machines.contactsFor(nodeId, needsAll),
       moved: (nodeId, address) => {
         this.count('moves');
         this.trace(nodeId, `moves to ${address}`);
