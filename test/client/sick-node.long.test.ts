@@ -93,20 +93,26 @@ describe('a client', () => {
     expect([holders([client]), lines]).toMatchObject([1, [{ from: home, to: client.node(), reason }]]);
   });
 
-  it('does not return to a home that still loses packets, and returns when it has recovered', () => {
-    const { cluster } = readyCluster();
-    const { client, home, visited } = atFollower(cluster);
-    const stream = new RandomStream(1, 'loss');
-    // Only on the way to clients, and so rarely that most comparisons see nothing of it.
-    cluster.linkMs = (from, to) => (from === home && !three.includes(to) && stream.chance(0.4) ? 600 : 1);
-    cluster.time.advance(120_000);
-    const whileSick = [...visited];
+  // Such a node often passes a few comparisons in a row by luck, so one pattern of losses would not show that many are needed.
+  const seeds = Array.from({ length: 10 }, (_, at) => at + 1);
 
-    cluster.linkMs = () => 1;
-    cluster.time.until(() => client.node() === home, 150_000, 'it returns');
+  it.each(seeds)(
+    'does not return to a home that still loses packets, and returns when it has recovered (seed %i)',
+    (seed) => {
+      const { cluster } = readyCluster();
+      const { client, home, visited } = atFollower(cluster);
+      const stream = new RandomStream(seed, 'loss');
+      // Only on the way to clients, and so rarely that most comparisons see nothing of it.
+      cluster.linkMs = (from, to) => (from === home && !three.includes(to) && stream.chance(0.4) ? 600 : 1);
+      cluster.time.advance(120_000);
+      const whileSick = [...visited];
 
-    expect([whileSick.length > 0, whileSick.includes(home)]).toEqual([true, false]);
-  });
+      cluster.linkMs = () => 1;
+      cluster.time.until(() => client.node() === home, 150_000, 'it returns');
+
+      expect([whileSick.length > 0, whileSick.includes(home)]).toEqual([true, false]);
+    },
+  );
 
   it('that is busy does not follow leadership to a node that it has found sick', () => {
     const { cluster, leader } = readyCluster();
