@@ -8,8 +8,11 @@ import {
 } from '../../src/protocol/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 
-/** With this value for `LoadLimits`, a single client makes a node crowded. */
-export const crowdedSpreadMsPerClient = 600;
+/** In a crowded run, each client weighs as much as this many real connections. */
+export const connectionsPerCrowdedClient = 60;
+
+/** With this value for `LoadLimits`, a single client makes a node crowded. A real connection counts for 10 ms. */
+export const crowdedSpreadMsPerClient: number = 10 * connectionsPerCrowdedClient;
 
 /** Whether the nodes of this seed treat their few clients like thousands. */
 export const isCrowdedSeed = (seed: number): boolean => new RandomStream(seed, 'crowd').chance(0.4);

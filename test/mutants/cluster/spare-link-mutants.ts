@@ -27,6 +27,15 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: sick,
   },
   {
+    id: 'client-rotates-at-late-results',
+    guard: 'a client whose result is late moves only if another node is quicker',
+    in: 'onSpareRead',
+    find: '  if (!isSpareAhead(measured))',
+    plant:
+      "  if (measured.late !== undefined) return move({ kind: 'placement' }, 'it is late');\n  if (!isSpareAhead(measured))",
+    killer: { tests: ['test/sim/sick/sick.long.test.ts'] },
+  },
+  {
     id: 'held-back-call-is-never-late',
     guard: 'a call that waits in its process for a node that is not ready counts as late',
     in: 'Connection',

@@ -39,8 +39,6 @@ export interface ServiceOracleDeps {
  * had time to settle, acquires and releases a free lock within a second, or one and a half if it opens its session for that (H3).
  */
 export class ServiceOracle {
-  /** The longest time that any process has waited for a pair so far. */
-  longestPairMs = 0;
   readonly #deps: ServiceOracleDeps;
   /** The pair that each process still waits for. */
   readonly #pairs = new Map<Customer, { readonly beganAt: number; readonly limitMs: number }>();
@@ -101,7 +99,6 @@ export class ServiceOracle {
   checkPairs(): void {
     const { now } = this.#deps.time;
     for (const [customer, { beganAt, limitMs }] of this.#pairs) {
-      this.longestPairMs = Math.max(this.longestPairMs, now - beganAt);
       if (now <= Math.max(beganAt + limitMs, this.#settledAt + pairMsMax)) continue;
       this.#pairs.delete(customer);
       if (customer.isHealthy) this.#violate('H3', `${customer.name} waits for a pair since ${beganAt.toFixed(0)}`);

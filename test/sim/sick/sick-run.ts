@@ -1,5 +1,5 @@
-import { thresholdsFor } from '../../../src/client/choice/thresholds.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
+import { connectionsPerCrowdedClient } from '../crowd.ts';
 import { NodeNemesis } from '../nodes/nemesis.ts';
 import { NodeSimulation } from '../nodes/node-simulation.ts';
 import { Recovery } from '../nodes/recovery.ts';
@@ -15,6 +15,13 @@ import { VoterOracle } from './voter-oracle.ts';
 
 /** Pauses between pairs. A busy client goes to the leader, and an idle one has only its heartbeats to judge by. */
 const pausesMs = { busy: 350, calm: 2_000, idle: 12_000 };
+
+/** The figures of G19: how long each answer may take at a node with so many connections. */
+const toleratedAnswers = [
+  { connectionsMin: 257, ms: 900 },
+  { connectionsMin: 513, ms: 1_800 },
+  { connectionsMin: 1_025, ms: 2_600 },
+] as const;
 
 /** A healthy cluster gets sick, stays so while its service is judged, and recovers. */
 export class SickRun {
@@ -74,7 +81,7 @@ export class SickRun {
 
   #infectAll(): void {
     for (const nodeId of this.simulation.nodeIds) this.#infect(nodeId);
-    checkRest(this.simulation, this.journal, this.#conditions.sickness, () => this.#oracle.longestPairMs);
+    checkRest(this.simulation, this.journal, this.#conditions.sickness);
   }
 
   #infectOne(): void {
@@ -176,14 +183,13 @@ export class SickRun {
     probe.start();
   }
 
-  /** A client needs this time to compare a crowded node with another. It stays if the node's pauses are shorter. */
+  /** A client of a throttled node with hundreds of connections stays there if its pauses are short. */
   #toleratedMsOf(client: string): number | undefined {
     const { sickness, cluster } = this.#conditions;
-    const gateway = this.simulation.gatewayOf(client);
-    const view = gateway?.isCrowded === true ? gateway.view : undefined;
-    if (sickness.kind !== 'throttled' || view === undefined || !this.#infected.has(view.nodeId)) return undefined;
-    const { lateMs, leadMs } = thresholdsFor(cluster.pingIntervalMs, view.spreadMs ?? 0, 0);
-    return lateMs + leadMs;
+    const nodeId = this.simulation.gatewayOf(client)?.view?.nodeId ?? '';
+    if (sickness.kind !== 'throttled' || !cluster.isCrowded || !this.#infected.has(nodeId)) return undefined;
+    const connections = this.simulation.gateways.length * connectionsPerCrowdedClient;
+    return toleratedAnswers.findLast(({ connectionsMin }) => connections >= connectionsMin)?.ms;
   }
 
   /** An application cannot call its node before that has opened its data. */

@@ -18,11 +18,15 @@ describe('healthy processes keep their locks, and are soon served at normal spee
   });
 });
 
-it('among equally slow disks, clients leave only a node whose write has stalled', { timeout }, async () => {
-  const { failure, counts } = await simulateSickness(506_082_998);
+it('clients keep to their budget of moves and dials if all disks are equally slow', { timeout }, async () => {
+  const seed = 96;
+  const options = { role: 'all' } as const;
+  // Each result is late for a client, and no other node would be quicker.
+  expect(drawSickConditions(seed, options).sickness).toEqual({ kind: 'slow-disk', writeMs: 388, share: 1 });
+
+  const { failure } = await simulateSickness(seed, options);
 
   expect(failure?.report).toBeUndefined();
-  expect(new Map(counts).get('moves from a stalled write among slow disks')).toBeGreaterThan(0);
 });
 
 it('leadership stays if all nodes are throttled in a cycle of just over a heartbeat interval', {
