@@ -30,6 +30,8 @@ export class CoreObserver {
   /** The log as the core knows it, with all requested writes. */
   readonly #log: LogImage;
   #status: CoreStatus;
+  /** The latest status that was seen, also within a turn. */
+  #latest: CoreStatus;
   #delivered: number;
   /** The index of a snapshot that was written but is not yet installed in the state machine, or 0. */
   #installing = 0;
@@ -39,6 +41,7 @@ export class CoreObserver {
     this.#disk = disk;
     this.#log = new LogImage(restored, chainOf);
     this.#status = status;
+    this.#latest = status;
     this.#delivered = restored.checkpoint.position.index;
   }
 
@@ -51,6 +54,7 @@ export class CoreObserver {
    * change later in the same turn.
    */
   stepped(status: CoreStatus): void {
+    this.#checkRole(status);
     const { commitIndex, configuration } = this.#status;
     const known = status.role === 'leader' ? commitIndex : this.#checker.committedIndex;
     if (status.commitIndex > known) this.#checker.committed(status, this.#log, configuration);
@@ -60,6 +64,7 @@ export class CoreObserver {
   effectsTaken(status: CoreStatus, write: LogWrite | undefined): void {
     const former = this.#status;
     if (write !== undefined) this.#wrote(write, status);
+    this.#checkRole(status);
     this.#checkProgress(former, status);
     this.#checkLog(status);
     if (status.role === 'leader') {
@@ -149,6 +154,14 @@ export class CoreObserver {
       const isCurrent = hardState.term <= status.term;
       checker.assert(isCurrent, 'I10', () => `${this.#who} writes term ${hardState.term}, has ${status.term}`);
     }
+  }
+
+  #checkRole(status: CoreStatus): void {
+    const roleInTerm = this.#latest.term === status.term ? this.#latest.role : undefined;
+    this.#latest = status;
+    if (status.role !== 'leader' || roleInTerm === 'leader') return;
+    if (roleInTerm === 'pre-candidate') this.#checker.count('elections won by a late vote');
+    this.#checker.won(status.self, status.term);
   }
 
   #checkProgress(former: CoreStatus, status: CoreStatus): void {

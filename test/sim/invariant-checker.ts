@@ -10,6 +10,8 @@ export class InvariantChecker {
   readonly counts: Map<string, number>;
   readonly #ignoredRules: ReadonlySet<string>;
   readonly #leaders = new Map<Term, MemberId>();
+  /** As `member/term`. */
+  readonly #wonTerms = new Set<string>();
   /** By term: the last configuration that was both in force and committed at its leader. */
   readonly #settled = new Map<Term, Configuration>();
   readonly #votes = new Map<string, MemberId>();
@@ -31,6 +33,7 @@ export class InvariantChecker {
   newCluster(): void {
     for (const known of [this.#leaders, this.#settled, this.#votes, this.#chains, this.#states, this.#disks])
       known.clear();
+    this.#wonTerms.clear();
     this.#committed.length = 0;
   }
 
@@ -80,6 +83,13 @@ export class InvariantChecker {
     const committed = this.#committed[entry.index - 1];
     const isCommitted = committed?.chain === entry.chain && committed.inTerm <= term;
     this.assert(!isCommitted, 'I7', () => `${member} truncates ${entry.index}/${entry.term}, which is committed`);
+  }
+
+  /** I23: a member begins to lead. If it did so again, it could replace entries that it had sent but not stored. */
+  won(member: MemberId, term: Term): void {
+    const victory = `${member}/${term}`;
+    this.assert(!this.#wonTerms.has(victory), 'I23', () => `${member} leads term ${term} a second time`);
+    this.#wonTerms.add(victory);
   }
 
   /** I1, I4 and I11: a member leads its term with `log`. */
