@@ -13,31 +13,21 @@ const silentIntervals = 2;
  * keeps to a budget of moves and dials (H5).
  */
 export function checkRest(simulation: NodeSimulation, journal: Journal, sickness: Sickness): void {
-  checkLeadership(simulation, journal, sickness);
+  checkLeadership(simulation, journal);
   const { pingIntervalMs, timings } = simulation.conditions;
   if (pauseMsOf(sickness, timings.diskStallTimeoutMs) <= silentIntervals * pingIntervalMs)
     checkClients(simulation, journal);
 }
 
-function checkLeadership(simulation: NodeSimulation, journal: Journal, sickness: Sickness): void {
+function checkLeadership(simulation: NodeSimulation, journal: Journal): void {
   const { cluster } = simulation;
-  const { leaving, logged } = cluster;
-  const { timings } = simulation.conditions;
-  let forcesElections =
-    sickness.kind === 'slow-disk' && sickness.writeMs >= timings.diskStallTimeoutMs + timings.electionTimeoutMs;
-  cluster.logged = (who, text, context) => {
-    logged(who, text, context);
-    // Somewhat shorter writes do so now and then.
-    forcesElections ||= sickness.kind === 'slow-disk' && text.includes('has stopped leading: it waits for its disk');
-  };
-  const transfers = new Set<number | 'from an avoiding node'>();
-  const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
+  const { leaving } = cluster;
+  const terms = new Set<number>();
   cluster.leaving = (from, to, packet) => {
     leaving(from, to, packet);
     if (packet.kind !== 'raft' || packet.message.kind !== 'timeout-now' || simulation.isOver) return;
-    // If disks force leaders to step down, a node that avoids leadership can win again and again, and may hand it on each time.
-    transfers.add(forcesElections && avoids(from) && !avoids(to) ? 'from an avoiding node' : packet.message.term);
-    if (transfers.size > 1) journal.violate('H4', `${from} hands on to ${to}, as number ${transfers.size}`);
+    terms.add(packet.message.term);
+    if (terms.size > 1) journal.violate('H4', `${from} hands on to ${to}, as number ${terms.size}`);
   };
 }
 
