@@ -34,6 +34,7 @@ export class Disk {
   #isWriting = false;
   #checkpoint: Table | undefined;
   #stalledUntil = 0;
+  #slowness = { writeMs: 0, until: 0 };
   /** Incremented at each power loss, so that older callbacks have no effect. */
   #life = 0;
   /** Incremented when the current write is scheduled again. */
@@ -97,10 +98,16 @@ export class Disk {
     this.#stalledUntil = this.#time.now + ms;
   }
 
+  /** For the next `ms`, each write takes `writeMs` longer. */
+  slowDown(writeMs: number, ms: number): void {
+    this.#slowness = { writeMs, until: this.#time.now + ms };
+  }
+
   /** Ends the current stall and prevents further ones. */
   stabilize(delay: number): void {
     this.#speed = { ...this.#speed, delay, jitter: delay / 10 };
     this.#stalledUntil = 0;
+    this.slowDown(0, 0);
     this.#attempt += 1;
     this.#isWriting = false;
     this.#next();
@@ -146,6 +153,7 @@ export class Disk {
   }
 
   #latency(): number {
-    return this.#speed.delay + this.#stream.exponential(this.#speed.jitter);
+    const addedMs = this.#time.now < this.#slowness.until ? this.#slowness.writeMs : 0;
+    return addedMs + this.#speed.delay + this.#stream.exponential(this.#speed.jitter);
   }
 }

@@ -5,6 +5,9 @@ export const expectedEvents: readonly string[] = [
   'commits by followers',
   'bare majorities',
   'truncated configurations',
+  'paused majorities of disks',
+  'slow majorities of disks',
+  'elections won by a late vote',
 ];
 
 /** Rare branches that such a search must reach at least once. */

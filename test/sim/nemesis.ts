@@ -1,6 +1,7 @@
 import type { MemberId, Message } from '../../raft/index.ts';
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import type { CoreSimulation } from './core-simulation.ts';
+import { drawMajority, drawSpreadMs } from './disk-majority.ts';
 import { allShapes, linksCut } from './partitions.ts';
 import type { Process } from './process.ts';
 
@@ -54,6 +55,8 @@ export class Nemesis {
       if (leader?.hear({ kind: 'transfer', to, isFinal }) === true) this.#simulation.checker.count('transfers');
     });
     this.#recur(campaign, () => this.#victim()?.hear({ kind: 'campaign' }));
+    const { seed, faults } = this.#simulation.conditions;
+    if (faults.includes('disk-majorities')) this.#troubleDisks(new RandomStream(seed, 'disks of majorities'));
   }
 
   /** Ends all faults, and starts all members that are not gone. */
@@ -123,6 +126,25 @@ export class Nemesis {
       if (this.#isOver) return;
       act();
       this.#recur(every, act);
+    });
+  }
+
+  /** Again and again, the disks of a majority get slow, or pause for up to 40 election timeouts. */
+  #troubleDisks(stream: RandomStream, busyMs = 0): void {
+    const { time, conditions, checker, processes } = this.#simulation;
+    const { electionTimeout } = conditions;
+    time.at(busyMs + stream.exponential(6 * electionTimeout), () => {
+      if (this.#isOver) return;
+      const leader = stream.chance(0.7) ? this.#simulation.leader : undefined;
+      const disks = drawMajority(stream, [...processes.values()], leader).map(({ disk }) => disk);
+      const [isPause, ms] = [stream.chance(0.5), electionTimeout * stream.logUniform(2, 40)];
+      const [writeMs, spreadMs] = [electionTimeout * stream.between(0.3, 4), drawSpreadMs(stream, electionTimeout)];
+      checker.count(isPause ? 'paused majorities of disks' : 'slow majorities of disks');
+      for (const disk of disks) {
+        if (isPause) time.at(stream.between(0, spreadMs), () => this.#isOver || disk.stall(ms));
+        else disk.slowDown(writeMs * stream.between(0.9, 1.1), ms);
+      }
+      this.#troubleDisks(stream, ms);
     });
   }
 
