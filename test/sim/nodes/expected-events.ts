@@ -2,6 +2,8 @@ import { absenceEvents } from '../disconnects/absence-checker.ts';
 import { sicknessKinds } from '../sickness.ts';
 import { featureEvents } from '../workloads/workloads.ts';
 import { queueEvents } from '../world/dialling.ts';
+import { diskPauseEvents } from '../world/faults.ts';
+import { stalledLeaderEvents } from './stalled-leaders.ts';
 
 /** Events that must be frequent in a search of 1,000 seeds. Otherwise the search tests less than it should. */
 export const expectedEvents: readonly string[] = [
@@ -95,6 +97,13 @@ export const nodeWorkloadEvents: readonly string[] = [
   'runs in which all leases ran out',
 ];
 
+/** What slow and paused disks must lead to, here and in the layer `sick`. */
+export const diskEvents: readonly string[] = [
+  ...Object.values(stalledLeaderEvents),
+  ...diskPauseEvents,
+  'elections won by a late vote',
+];
+
 /** Events that must occur at least once in a search of 1,000 seeds. */
 export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
@@ -110,6 +119,9 @@ export const rareEvents: readonly string[] = [
   'outages of all clients',
   'slowdowns of all disks',
   'stalls of over a TTL',
+  'slow majorities of disks',
+  'reads that hung',
+  ...diskEvents,
   'transfers for sickness',
   'moves for sickness',
   'refusals by one node behind a balancer',

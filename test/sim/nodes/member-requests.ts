@@ -27,6 +27,7 @@ export function requestChange(simulation: NodeSimulation, change: Change, { at, 
     }
     done?.(outcome);
   };
+  if (change.kind !== 'policy') simulation.count('requests for a change of members');
   simulation.trace(at, 'is asked', change);
   simulation.cluster.runtime(at).administer(change, answered);
 }

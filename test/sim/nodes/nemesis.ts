@@ -14,6 +14,7 @@ import {
 import { requestChange } from './member-requests.ts';
 import { injected, type NodeSimulation } from './node-simulation.ts';
 import { readmit } from './readmission.ts';
+import { pauseMsMax } from './stalled-leaders.ts';
 
 /** Selects the faults of this layer, and adds those that need to know which members can be spared. */
 export class NodeNemesis {
@@ -34,7 +35,7 @@ export class NodeNemesis {
     if (simulation.conditions.crashPoints > 0) simulation.onCrashPoint = (nodeId) => this.#crashAtPoint(nodeId);
   }
 
-  /** The remaining time of writes that were hanging when the faults ended. */
+  /** The remaining time of writes and reads that were hanging when the faults ended. */
   get hangsMs(): number {
     return this.#hangsMs;
   }
@@ -66,7 +67,7 @@ export class NodeNemesis {
   /** Ends all faults. The recovery phase restarts nodes that are down. */
   stop(): void {
     const { conditions, faults, nodeIds } = this.#simulation;
-    this.#hangsMs = Math.max(...nodeIds.map((nodeId) => faults.stallMsOf(nodeId)));
+    this.#hangsMs = Math.max(faults.hangsMs, ...nodeIds.map((nodeId) => faults.stallMsOf(nodeId)));
     faults.heal();
     const delay = conditions.timings.electionTimeoutMs / 100;
     this.#simulation.links.reset({
@@ -129,6 +130,7 @@ export class NodeNemesis {
       ],
       stops: { fault: catalogue.stop, every: around(every.stop), lasts: down, stream },
       ...this.#planWithOwnStreams(),
+      ...this.#planForDisks(),
     };
   }
 
@@ -181,6 +183,24 @@ export class NodeNemesis {
           stream.pick(world.nodeIds),
         stream: world.stream('choice of sicknesses'),
       },
+    };
+  }
+
+  #planForDisks(): FaultPlan {
+    const world = this.#simulation;
+    const timeoutMs = world.conditions.timings.electionTimeoutMs;
+    const every = (stream: RandomStream, lastedMs = 0): number => lastedMs + stream.exponential(8 * timeoutMs);
+    const lasts = (stream: RandomStream): number =>
+      stream.chance(0.7) ? stream.logUniform(timeoutMs, pauseMsMax) : pauseMsMax * stream.between(1, 1.5);
+    return {
+      'disk-majorities': (['pauseMajority', 'slowDownMajority'] as const).map((name) => ({
+        fault: catalogue[name],
+        every,
+        lasts,
+        victim: mostlyLeader(world, 0.7),
+        stream: world.stream(name),
+      })),
+      'hanging-reads': { fault: catalogue.hangReads, every: around(4 * timeoutMs), lasts },
     };
   }
 

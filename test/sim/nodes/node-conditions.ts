@@ -37,6 +37,8 @@ const separateFaults = [
   'disconnects',
   'outages',
   'slow-accepts',
+  'disk-majorities',
+  'hanging-reads',
   // No faults, but they change a run as faults do.
   'single-flight',
   'leases',
@@ -78,6 +80,7 @@ const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   leases: 0.5,
   outages: 0.2,
   'slow-accepts': 0.25,
+  'disk-majorities': 0.25,
   'small-bounds': 0.35,
   administration: 0.25,
   'change-points': 0.7,

@@ -121,6 +121,11 @@ export class NodeObserver implements Observer {
     return this.#appliedIndex;
   }
 
+  /** The end of the log, including entries that are not durable yet. */
+  get lastIndex(): LogIndex {
+    return this.#coreObserver?.log.last.index ?? 0;
+  }
+
   get ballot(): HardState {
     return this.#durable?.hardState ?? noBallot;
   }

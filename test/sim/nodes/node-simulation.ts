@@ -1,4 +1,4 @@
-import type { Configuration, LogWrite } from '../../../raft/index.ts';
+import type { Configuration } from '../../../raft/index.ts';
 import type { RemoteGateway } from '../../../src/client/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
 import type { Table } from '../../../src/table/index.ts';
@@ -32,11 +32,12 @@ import { OldCopies } from './old-copies.ts';
 import { throughCodec } from './packets.ts';
 import { countSharedReads } from './register-worker.ts';
 import { ResultChecker } from './result-checker.ts';
+import { StalledLeaders } from './stalled-leaders.ts';
 import { TableChecker } from './table-checker.ts';
 import { mayUseThread } from './threads.ts';
 import type { Ticket } from './transfer-worker.ts';
 import { VersionChanges } from './version-changes.ts';
-import { WatchedStore } from './watched-store.ts';
+import { type StoreEvents, WatchedStore } from './watched-store.ts';
 import { Worker } from './worker.ts';
 
 /** The message of injected disk errors. */
@@ -86,6 +87,7 @@ export class NodeSimulation extends World {
   readonly #lossMemoryChecker: LossMemoryChecker;
   readonly heartbeats: HeartbeatChecker;
   readonly #heartbeatObservers = new Map<string, HeartbeatObserver>();
+  readonly #stalledLeaders = new StalledLeaders(this);
   readonly #firstTokens: FirstTokenChecker;
   readonly #disk: RandomStream;
   readonly #remoteClients = new Map<string, SimulatedClient & { readonly rate: number }>();
@@ -206,6 +208,7 @@ export class NodeSimulation extends World {
     this.versionChanges.starts(nodeId);
     this.leadership.starts(nodeId);
     this.#firstTokens.starts(nodeId);
+    this.#stalledLeaders.writeEnded(nodeId);
     const runtime = cluster.start(nodeId);
     const process = cluster.processes.get(nodeId);
     this.trace(nodeId, 'starts');
@@ -287,6 +290,7 @@ export class NodeSimulation extends World {
   protected override inspect(): void {
     this.lockChecker.check();
     this.#checkNodes();
+    this.#stalledLeaders.inspect();
   }
 
   /** N1: no node stops by itself without a disk fault, unless its version does not know the level of the cluster. */
@@ -320,6 +324,7 @@ export class NodeSimulation extends World {
       acknowledged: (beat) => {
         const appliedIndex = this.observers.get(nodeId)?.appliedIndex ?? 0;
         this.check(() => this.heartbeats.acknowledged(beat, { nodeId, appliedIndex }));
+        this.#stalledLeaders.acknowledged(nodeId);
       },
     });
     this.#heartbeatObservers.set(nodeId, observer);
@@ -427,23 +432,32 @@ export class NodeSimulation extends World {
       this.observers.set(nodeId, observer);
       return observer;
     };
-    cluster.wrapStore = (nodeId, store) => {
-      const isAlive = (): boolean => cluster.isAlive(nodeId);
-      const events = {
-        submitted: (write: LogWrite) => {
-          this.trace(nodeId, 'writes', write);
-          this.onCrashPoint(nodeId);
-        },
-        durable: (write: LogWrite) => {
-          this.observers.get(nodeId)?.wrote(write);
-          this.onCrashPoint(nodeId);
-        },
-        saving: ({ rows }: Checkpoint) => {
-          this.#countCheckpoint(nodeId, rows);
-          this.onCrashPoint(nodeId);
-        },
-      };
-      return new WatchedStore(store, events, isAlive);
+    cluster.wrapStore = (nodeId, store) =>
+      new WatchedStore(store, this.#storeEventsOf(nodeId), () => cluster.isAlive(nodeId));
+  }
+
+  #storeEventsOf(nodeId: string): StoreEvents {
+    return {
+      submitted: (write) => {
+        this.trace(nodeId, 'writes', write);
+        this.#stalledLeaders.writeBegan(nodeId);
+        this.onCrashPoint(nodeId);
+      },
+      durable: (write) => {
+        this.observers.get(nodeId)?.wrote(write);
+        this.#stalledLeaders.writeEnded(nodeId);
+        this.onCrashPoint(nodeId);
+      },
+      saving: ({ rows }) => {
+        this.#countCheckpoint(nodeId, rows);
+        this.onCrashPoint(nodeId);
+      },
+      reading: (finish) => {
+        const [ms, clock] = [this.faults.beginRead(nodeId), this.cluster.clock(nodeId)];
+        if (ms === 0) return finish();
+        this.count('reads that hung', nodeId);
+        this.time.at(ms, () => clock.deliver(finish));
+      },
     };
   }
 

@@ -53,6 +53,11 @@ export class OperatorWorker {
     this.#order({ kind, name, token: undefined, ...by }, done);
   }
 
+  forceRelease(name: string): void {
+    const by = { actor: this.#access.connection.name, reason: 'it was told to' };
+    this.#order({ kind: 'force-release', name, token: undefined, ...by }, () => {});
+  }
+
   #closeSession(by: { readonly actor: string; readonly reason: string }, done: Done): void {
     const { stream, connection, ask } = this.#access;
     const settle = ask('sessions');
@@ -67,6 +72,7 @@ export class OperatorWorker {
   #order(order: OperatorRequestBody, done: Done): void {
     const { connection, pool, ask } = this.#access;
     const settle = ask(order.kind);
+    if (order.kind === 'force-release') this.#simulation.count('requests for a forced release');
     pool.run(operatorRequestOf(order), (outcome) => {
       settle();
       this.#simulation.trace(

@@ -22,9 +22,11 @@ export interface StoreEvents {
   durable(write: LogWrite): void;
   /** The checkpoint was submitted to the disk. */
   saving(checkpoint: Checkpoint): void;
+  /** A part of a snapshot or checkpoint is being read. The node gets it when `finish` is called. */
+  reading(finish: () => void): void;
 }
 
-/** The store of a node, which also reports its writes to the simulation. */
+/** The store of a node, which also reports its writes and reads to the simulation. */
 export class WatchedStore implements Store {
   readonly #store: Store;
   readonly #events: StoreEvents;
@@ -62,7 +64,10 @@ export class WatchedStore implements Store {
   }
 
   readSnapshot(): SnapshotReader {
-    return this.#store.readSnapshot();
+    const reader = this.#store.readSnapshot();
+    const next = reader.next.bind(reader);
+    reader.next = (bytesMax, done) => next(bytesMax, (outcome) => this.#events.reading(() => done(outcome)));
+    return reader;
   }
 
   receiveSnapshot(head: SnapshotHead): SnapshotReceiver {
@@ -70,7 +75,10 @@ export class WatchedStore implements Store {
   }
 
   rows(): RowReader {
-    return this.#store.rows();
+    const reader = this.#store.rows();
+    const next = reader.next.bind(reader);
+    reader.next = (done) => next((outcome) => this.#events.reading(() => done(outcome)));
+    return reader;
   }
 
   bytesFree(): number | undefined {

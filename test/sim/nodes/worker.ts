@@ -157,6 +157,11 @@ export class Worker implements HolderProcess {
     });
   }
 
+  /** Ends all holds of this lock, as an operator. */
+  forceRelease(name: string): void {
+    this.#operatorWorker.forceRelease(name);
+  }
+
   whenLost(hold: Hold, listener: (error: LockLostError) => void): void {
     this.#lossListeners.set(hold, listener);
   }

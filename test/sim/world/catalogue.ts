@@ -1,4 +1,5 @@
 import type { NodeClock } from '../../../src/testing/index.ts';
+import { drawMajority, drawSpreadMs } from '../disk-majority.ts';
 import { allShapes, linksCut } from '../partitions.ts';
 import { drawSickness, sicknessKinds } from '../sickness.ts';
 import type { Dose, Strike } from './fault-plan.ts';
@@ -29,6 +30,9 @@ export const catalogue = {
   stall: atVictim(stall),
   stallFollowers,
   slowDownDisks,
+  pauseMajority,
+  slowDownMajority,
+  hangReads: atVictim(hangReads),
   infect: atVictim(infect),
   transfer,
 } satisfies Record<string, Dose['fault']>;
@@ -226,6 +230,27 @@ function slowDownDisks({ world, stream, lastsMs }: Strike): void {
   const [writeMs, ms] = [stream.logUniform(100, 800), lastsMs()];
   world.count('slowdowns of all disks', lasting(`writes take ${writeMs.toFixed(0)} ms`, ms));
   for (const nodeId of world.nodeIds) world.faults.slowDown(nodeId, writeMs, ms);
+}
+
+/** The disks of a majority stand still, as when they share a storage system. */
+function pauseMajority({ world, stream, victim, lastsMs }: Strike): void {
+  const spreadMs = drawSpreadMs(stream, world.cluster.timings.electionTimeoutMs);
+  const nodeIds = drawMajority(stream, world.nodeIds, victim());
+  world.faults.pauseDisks(new Map(nodeIds.map((nodeId) => [nodeId, stream.between(0, spreadMs)])), lastsMs());
+}
+
+function slowDownMajority({ world, stream, victim, lastsMs }: Strike): void {
+  const [writeMs, ms] = [world.cluster.timings.electionTimeoutMs * stream.between(0.3, 4), lastsMs()];
+  const nodeIds = drawMajority(stream, world.nodeIds, victim());
+  world.count('slow majorities of disks', lasting(`writes of ${nodeIds.join(' ')} take ${writeMs.toFixed(0)} ms`, ms));
+  for (const nodeId of nodeIds) world.faults.slowDown(nodeId, writeMs, ms);
+}
+
+/** On one node or all. A leader reads to send a snapshot, and a follower to load one. */
+function hangReads({ world, stream, lastsMs }: Strike, victim: string): void {
+  const [nodeIds, ms] = [stream.chance(0.5) ? world.nodeIds : [victim], lastsMs()];
+  world.journal.note(lasting(`reads of ${nodeIds.join(' ')} hang`, ms));
+  for (const nodeId of nodeIds) world.faults.hangReads(nodeId, ms);
 }
 
 function infect({ world, stream, lastsMs }: Strike, nodeId: string): void {

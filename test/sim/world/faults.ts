@@ -29,6 +29,19 @@ export const lastingFaults = [
 
 export type LastingFault = (typeof lastingFaults)[number] | 'not to be dialled';
 
+/** What a pause of disks can meet, and the events that show it. */
+const meetings = {
+  'a kill': 'crashes',
+  'a stop': 'stops',
+  'a cut': 'partitions',
+  'a forced release': 'requests for a forced release',
+  'a change of members': 'requests for a change of members',
+} as const;
+
+const meetingEventOf = (what: string): string => `pauses of disks that met ${what}`;
+
+export const diskPauseEvents: readonly string[] = Object.keys(meetings).map(meetingEventOf);
+
 /** Longer than any run. */
 const foreverMs = 1e9;
 
@@ -48,6 +61,8 @@ export class Faults {
   readonly onEnd: (() => void)[] = [];
   readonly #world: FaultTarget;
   readonly #stalledUntil = new Map<string, number>();
+  readonly #readsHangUntil = new Map<string, number>();
+  #hangsUntil = 0;
   #sickMachines: SickMachines | undefined;
   #planned = 0;
   #isOver = false;
@@ -64,6 +79,11 @@ export class Faults {
   /** Whether all faults with a time have ended. */
   get areIdle(): boolean {
     return this.#planned === 0 && this.stopping.size === 0;
+  }
+
+  /** The time until the last pause of disks is over, and no read hangs. */
+  get hangsMs(): number {
+    return Math.max(0, this.#hangsUntil - this.#world.time.now);
   }
 
   /** The delays of the cluster must be set before its first use. */
@@ -163,6 +183,37 @@ export class Faults {
     return Math.max(0, (this.#stalledUntil.get(nodeId) ?? 0) - this.#world.time.now);
   }
 
+  /** Each of these disks stalls for `ms`, after its delay. */
+  pauseDisks(delaysMs: ReadonlyMap<string, number>, ms: number): void {
+    const { journal, time } = this.#world;
+    const disks = [...delaysMs].map(([nodeId, delayMs]) => `${nodeId} after ${delayMs.toFixed(0)} ms`);
+    journal.count('paused majorities of disks', `${disks.join(', ')}, for ${ms.toFixed(0)} ms`);
+    for (const [nodeId, delayMs] of delaysMs) {
+      this.#hangsUntil = Math.max(this.#hangsUntil, time.now + delayMs + ms);
+      this.after(delayMs, () => this.stall(nodeId, ms));
+    }
+    for (const [what, event] of Object.entries(meetings)) {
+      const before = journal.countOf(event);
+      const count = (): void => {
+        if (journal.countOf(event) > before) journal.count(meetingEventOf(what));
+      };
+      // The recovery causes such events too.
+      time.at(Math.min(ms, this.endAt - time.now), count);
+    }
+  }
+
+  /** Reads of snapshots and checkpoints that begin from now on end after `ms` at the earliest. */
+  hangReads(nodeId: string, ms: number): void {
+    this.#readsHangUntil.set(nodeId, this.#world.time.now + ms);
+  }
+
+  /** The node begins such a read. Returns for how long it hangs. */
+  beginRead(nodeId: string): number {
+    const until = this.#readsHangUntil.get(nodeId) ?? 0;
+    this.#hangsUntil = Math.max(this.#hangsUntil, until);
+    return Math.max(0, until - this.#world.time.now);
+  }
+
   /** Each write takes `writeMs`. */
   slowDown(nodeId: string, writeMs: number, ms?: number): void {
     const { diskMs } = this.#world.cluster;
@@ -215,7 +266,7 @@ export class Faults {
     for (const listener of this.onEnd.splice(0)) listener();
   }
 
-  /** Ends the faults of links, disks and clocks for good. Nodes that are down stay down, and writes that hang go on hanging. */
+  /** Ends the faults of links, disks and clocks for good. Nodes that are down stay down, and writes and reads that hang go on hanging. */
   heal(): void {
     const world = this.#world;
     const { cluster } = world;
@@ -226,6 +277,7 @@ export class Faults {
     cluster.diskMs.clear();
     cluster.acceptMs.clear();
     this.#stalledUntil.clear();
+    this.#readsHangUntil.clear();
     for (const disk of cluster.disks.values()) disk.mend();
     for (const nodeId of world.nodeIds) if (world.isAlive(nodeId)) this.resume(world.clocksOf(nodeId));
     for (const { clock, thread, isAlive } of world.applications.values())
