@@ -1,5 +1,6 @@
 import { fleetWorkloadEvents } from '../sim/fleet/counts.ts';
-import { nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
+import { diskEvents, nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
+import { majorityEvents } from '../sim/sick/simulate.ts';
 import { queueEvents } from '../sim/world/dialling.ts';
 import { tableSeeds } from '../sweep/layer.ts';
 
@@ -21,11 +22,16 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   core: { seeds: [149, 249, 410, 486, 505] },
   losses: { seeds: [5, 29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
   nodes: {
-    seeds: [3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183],
-    required: [...nodeWorkloadEvents, ...queueEvents],
+    seeds: [
+      3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183, 104, 132, 276, 281, 839,
+    ],
+    required: [...nodeWorkloadEvents, ...queueEvents, ...diskEvents, 'reads that hung'],
   },
   fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
-  sick: { seeds: [2, 3], required: ['pairs that were timed'] },
+  sick: {
+    seeds: [2, 4, 191, 292, 297, 370, 389, 406, 535, 588, 590, 711],
+    required: ['pairs that were timed', ...majorityEvents],
+  },
   limits: { seeds: [1, 2, 3], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
   overload: { seeds: [1], required: ['calls that ended unsent'] },
 };

@@ -22,7 +22,7 @@ export interface SeedOptions {
   readonly safetyMs?: number | undefined;
   readonly clients?: number | undefined;
   readonly sickness?: SicknessKind | undefined;
-  readonly role?: 'leader' | 'follower' | 'all' | undefined;
+  readonly role?: 'leader' | 'follower' | 'all' | 'majority' | undefined;
   /** No lock may be lost with this TTL, even if it is shorter than the default. */
   readonly ttlMs?: number | undefined;
   /** Plants the bug of the core whose name contains this text. */

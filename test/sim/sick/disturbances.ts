@@ -3,7 +3,7 @@ import type { NodeSimulation } from '../nodes/node-simulation.ts';
 import type { DisturbanceKind } from './sick-conditions.ts';
 
 /** The default of `closeTimeout`. */
-const stopMs = 5_000;
+export const stopMs = 5_000;
 
 /** How long the sick node is the only candidate, at most. */
 const headStartMs = 2_500;

@@ -14,6 +14,8 @@ export interface ProbeDeps {
   readonly isFirstPairSlower: boolean;
   readonly isHealthy: () => boolean;
   readonly toleratedMs: () => number | undefined;
+  /** Called at each grant. */
+  readonly granted?: () => void;
 }
 
 const retryMs = 1_000;
@@ -26,6 +28,7 @@ export class Probe implements Customer {
   #kept: readonly Claim[] = [];
   /** A lost lock may stay taken for a while, so the next one has another name. */
   #losses = 0;
+  #openAcquires = 0;
   #isOver = false;
 
   constructor(worker: Worker, deps: ProbeDeps) {
@@ -42,9 +45,23 @@ export class Probe implements Customer {
     return this.#deps.toleratedMs();
   }
 
+  get awaitsGrant(): boolean {
+    return this.#openAcquires > 0;
+  }
+
+  /** The name of the lock that it keeps. */
+  get keptName(): string {
+    return this.#nameFor('kept');
+  }
+
   start(): void {
     this.#after(0, () => this.#keepLock());
     this.#after(0, () => this.#runPair(this.#deps.isFirstPairSlower));
+  }
+
+  /** Begins a pair now, besides the usual ones. */
+  startPair(): void {
+    this.#after(0, () => this.#runPair());
   }
 
   stop(): void {
@@ -79,18 +96,25 @@ export class Probe implements Customer {
   }
 
   #acquire(purpose: string, onLost: () => void, settled: (claims: readonly Claim[] | undefined) => void): void {
-    const { oracle, id } = this.#deps;
-    const name = `${purpose}-${id}-${this.#losses}`;
+    const { oracle, granted } = this.#deps;
+    const name = this.#nameFor(purpose);
+    this.#openAcquires += 1;
     this.#worker.acquire({ name, waits: true, limitMs: undefined }, settled, (outcome) => {
+      this.#openAcquires -= 1;
       if (outcome.kind !== 'granted') {
         return oracle.refused(this, outcome.kind === 'failed' ? outcome.error.message : outcome.kind);
       }
+      granted?.();
       this.#worker.whenLost(outcome.hold, (error) => {
         oracle.lost(this, `${name}: ${error.reason}`);
         this.#losses += 1;
         onLost();
       });
     });
+  }
+
+  #nameFor(purpose: string): string {
+    return `${purpose}-${this.#deps.id}-${this.#losses}`;
   }
 
   #after(ms: number, run: () => void): void {

@@ -4,8 +4,8 @@ import type { SeedOptions } from '../layer.ts';
 import { drawNodeConditions, type NodeConditions, nodeFaults } from '../nodes/node-conditions.ts';
 import { drawSickness, type Sickness, type SicknessKind, sicknessKinds } from '../sickness.ts';
 
-/** Who gets sick. */
-export const sickRoles = ['leader', 'follower', 'all'] as const;
+/** Who gets sick. For a majority, only the disks do (`majority-conditions.ts`). */
+export const sickRoles = ['leader', 'follower', 'all', 'majority'] as const;
 
 export type SickRole = (typeof sickRoles)[number];
 
@@ -73,7 +73,7 @@ export function drawSickConditions(seed: number, overrides: SeedOptions): SickCo
 }
 
 /** A cluster with the settings of production, on good machines in one data centre. */
-function drawCluster(seed: number, { without = [], ttlMs, clients = 4 }: SeedOptions): NodeConditions {
+export function drawCluster(seed: number, { without = [], ttlMs, clients = 4 }: SeedOptions): NodeConditions {
   const stream = new RandomStream(seed, 'sick cluster');
   const has = (fault: string, chance: number): boolean => stream.chance(chance) && !without.includes(fault);
   const otherTtlMs = stream.pick([1_000, 2_000, 4_000, 7_000, 15_000, 30_000]);

@@ -1,4 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { runWorld } from '../world/run-world.ts';
+import { drawMajorityConditions, type MajorityConditions } from './majority-conditions.ts';
+import { MajorityRun } from './majority-run.ts';
 import { drawSickConditions } from './sick-conditions.ts';
 import { simulateSickness } from './simulate.ts';
 
@@ -39,4 +42,31 @@ it('leadership stays if all nodes are throttled in a cycle of just over a heartb
 
   expect(failure?.report).toBeUndefined();
   expect(new Map(counts).get('transfers for sickness')).toBeUndefined();
+});
+
+/** Runs a cluster of so many voters whose disks get into this trouble, and returns the counts. No rule may be violated. */
+async function countsOf(nodes: number, plan: Pick<MajorityConditions, 'trouble' | 'isIdle'>) {
+  const drawn = drawMajorityConditions(1, { without: ['members'] });
+  const cluster = { ...drawn.cluster, nodes, concurrency: plan.isIdle ? 0 : 1 };
+  const conditions = { ...drawn, ...plan, cluster, disturbance: undefined };
+  const run = new MajorityRun(conditions);
+  const { failure, counts } = await runWorld(run.simulation, { layer: 'sick', options: {}, conditions }, () =>
+    run.run(),
+  );
+  expect(failure?.report).toBeUndefined();
+  return Object.fromEntries(counts);
+}
+
+describe.each([1, 3, 5])('if the disks of a majority of %i voters', { timeout }, (nodes) => {
+  it('pause for 29 s, no lock is lost, and grants resume within 2 s', async () => {
+    const counts = await countsOf(nodes, { trouble: { kind: 'paused', ms: 29_000, spreadMs: 500 }, isIdle: false });
+
+    expect(counts).toMatchObject({ 'pauses of disks that must cost no lock': 1, 'grants that were timed': 1 });
+  });
+
+  it('take 2 s for each write, a lock is granted, and the idle cluster then adds no entries', async () => {
+    const counts = await countsOf(nodes, { trouble: { kind: 'slow', ms: 70_000, writeMs: 2_000 }, isIdle: true });
+
+    expect(counts).toMatchObject({ 'grants that were timed': 1, 'idle clusters with slow disks': 1 });
+  });
 });

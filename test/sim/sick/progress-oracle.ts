@@ -1,0 +1,51 @@
+import type { VirtualTime } from '../../../src/testing/index.ts';
+import type { Journal } from '../world/journal.ts';
+
+/** While the disks of a majority are slow or paused: grants come in time (H6), and the log grows only for a reason (H7). */
+export class ProgressOracle {
+  readonly #time: VirtualTime;
+  readonly #journal: Journal;
+  #grant: { readonly since: number; readonly withinMs: number; readonly repeats: boolean } | undefined;
+  #log: { readonly indexMax: number; readonly text: string } | undefined;
+
+  constructor(time: VirtualTime, journal: Journal) {
+    this.#time = time;
+    this.#journal = journal;
+  }
+
+  /** Some process must get a lock within this time from now. If it `repeats`, that also applies after each grant. */
+  expectGrant(withinMs: number, { repeats = false } = {}): void {
+    this.#grant = { since: this.#time.now, withinMs, repeats };
+  }
+
+  granted(): void {
+    if (this.#grant === undefined) return;
+    this.#checkGrant();
+    this.#journal.count('grants that were timed');
+    this.#grant = this.#grant.repeats ? { ...this.#grant, since: this.#time.now } : undefined;
+  }
+
+  /** Until `liftLogLimit`, no log may get more than `entries` beyond `lastIndex`. */
+  limitLog(lastIndex: number, entries: number): void {
+    const text = `it had ${lastIndex} at ${this.#time.now.toFixed(0)}, and could get ${entries} more`;
+    this.#log = { indexMax: lastIndex + entries, text };
+  }
+
+  liftLogLimit(): void {
+    this.#log = undefined;
+  }
+
+  /** Call it often, with the end of the longest log. */
+  check(lastIndex: number): void {
+    this.#checkGrant();
+    if (this.#log !== undefined && lastIndex > this.#log.indexMax)
+      this.#journal.violate('H7', `the log has ${lastIndex} entries: ${this.#log.text}`);
+  }
+
+  #checkGrant(): void {
+    if (this.#grant === undefined) return;
+    const { since, withinMs } = this.#grant;
+    if (this.#time.now > since + withinMs)
+      this.#journal.violate('H6', `no lock is granted within ${withinMs.toFixed(0)} ms from ${since.toFixed(0)}`);
+  }
+}
