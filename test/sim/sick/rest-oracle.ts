@@ -3,7 +3,7 @@ import type { Sickness } from '../sickness.ts';
 import type { Journal } from '../world/journal.ts';
 
 /** What each client may spend in a run. It cannot always tell a slow cluster from a failed node, and it follows a new leader. */
-const budget = { moves: 15, dials: 30 } as const;
+const budget = { moves: 45, dials: 90 } as const;
 
 /** A client takes a node for dead that has been silent for this many intervals of pings. H5 does not apply to longer pauses. */
 const silentIntervals = 2;

@@ -128,7 +128,7 @@ export class SickRun {
       const worker = this.simulation.workers.get(name);
       if (worker === undefined || !gateway.isConnected || !this.#connecting.delete(name)) return;
       const isAtSickNode = gateway.view !== undefined && this.#infected.has(gateway.view.nodeId);
-      this.#startProbe(worker, isAtSickNode && this.#conditions.sickness.kind === 'throttled');
+      this.#startProbe(worker, isAtSickNode && ['throttled', 'loss'].includes(this.#conditions.sickness.kind));
     });
   }
 
