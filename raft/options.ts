@@ -17,7 +17,7 @@ export interface CoreOptions {
    * For how long after `disk-stalled` a leader stays if nobody can replace it. It must not stay for ever, because its volume may
    * have been given to another process.
    */
-  readonly stallTimeout: number;
+  readonly stallTolerance: number;
   readonly limits: CoreLimits;
   /**
    * Which of the voters that a joint configuration removes stay as learners. It must depend on nothing else, because any

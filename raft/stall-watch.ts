@@ -47,7 +47,7 @@ export class StallWatch {
   check(silentAt: number): void {
     const { now, options, log, diskStalledAt } = this.#state;
     if (diskStalledAt === undefined) return;
-    const isOverdue = now - diskStalledAt >= options.stallTimeout;
+    const isOverdue = now - diskStalledAt >= options.stallTolerance;
     const mayElect = isReplaceable(this.#state, this.#peers, log.last.index, silentAt);
     if (isOverdue || (mayElect && this.#isInStall(this.#test?.at))) {
       if (!this.makesWay) this.#makesWaySince = now;

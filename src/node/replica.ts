@@ -71,8 +71,8 @@ const eventBufferLimitsOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventB
 
 function coreOf(self: MemberId, { chainOf, random, timings, limits }: RuntimeOptions, restored: Restored): Core {
   const { heartbeatIntervalMs: heartbeatInterval, electionTimeoutMs: electionTimeout } = timings;
-  const stallTimeout = Math.max(0, liveWriteMsMax - timings.diskStallTimeoutMs);
-  const times = { heartbeatInterval, electionTimeout, stallTimeout };
+  const stallTolerance = Math.max(0, liveWriteMsMax - timings.diskStallTimeoutMs);
+  const times = { heartbeatInterval, electionTimeout, stallTolerance };
   return new Core({ self, chainOf, seed: random.u32(), limits: limits.core, demotedIn, ...times }, restored);
 }
 

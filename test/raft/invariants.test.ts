@@ -77,7 +77,7 @@ describe('a node does not start', () => {
     seed: 1,
     heartbeatInterval: 100,
     electionTimeout: 1000,
-    stallTimeout: 29_000,
+    stallTolerance: 29_000,
     limits: defaultCoreLimits,
   };
   const sound: Restored = {

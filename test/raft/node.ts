@@ -30,7 +30,7 @@ export interface NodeOptions {
 
 export const heartbeatInterval = 100;
 export const electionTimeout = 1000;
-export const stallTimeout = 29_000;
+export const stallTolerance = 29_000;
 
 /** One core with a disk whose writes complete only when told to. */
 export class Node {
@@ -156,7 +156,7 @@ export class Node {
         seed: seed + 1000 * this.#lives,
         heartbeatInterval,
         electionTimeout,
-        stallTimeout,
+        stallTolerance,
         limits: { ...defaultCoreLimits, ...limits },
       },
       this.disk.restored,

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { MemberId } from '../../raft/index.ts';
 import { CoreCluster } from './core-cluster.ts';
 import { logOf } from './entries.ts';
-import { electionTimeout, heartbeatInterval, type Node, type NodeOptions, stallTimeout } from './node.ts';
+import { electionTimeout, heartbeatInterval, type Node, type NodeOptions, stallTolerance } from './node.ts';
 
 const three = ['a', 'b', 'c'];
 const five = [...three, 'd', 'e'];
@@ -86,7 +86,7 @@ describe('a leader whose disk has stalled', () => {
     const { cluster, leader } = led(ids);
     stall(cluster, paused);
 
-    cluster.wait(stallTimeout - 50);
+    cluster.wait(stallTolerance - 50);
     const confirms = confirmsHeartbeats(cluster);
     resume(cluster, ...paused, 'a');
     cluster.wait(2 * electionTimeout);
@@ -95,16 +95,19 @@ describe('a leader whose disk has stalled', () => {
     expect(leader.status).toMatchObject({ role: 'leader', term: 1, commitIndex: leader.status.lastIndex });
   });
 
-  test.each([[['a']], [three]])('among %j gives up after the stall timeout, although nobody can replace it', (ids) => {
-    const { cluster, leader } = led(ids);
-    stall(cluster, ids);
+  test.each([[['a']], [three]])(
+    'among %j gives up after its tolerance for a stall, although nobody can replace it',
+    (ids) => {
+      const { cluster, leader } = led(ids);
+      stall(cluster, ids);
 
-    cluster.wait(stallTimeout);
-    const confirms = confirmsHeartbeats(cluster);
-    cluster.wait(electionTimeout);
+      cluster.wait(stallTolerance);
+      const confirms = confirmsHeartbeats(cluster);
+      cluster.wait(electionTimeout);
 
-    expect([confirms, leader.status.role]).toEqual([false, 'follower']);
-  });
+      expect([confirms, leader.status.role]).toEqual([false, 'follower']);
+    },
+  );
 
   test('makes way when the other disks resume without its own', () => {
     const { cluster } = led(three);

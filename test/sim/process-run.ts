@@ -47,7 +47,7 @@ export class ProcessRun implements ProcessContext {
     const { electionTimeout, heartbeatInterval, limits } = simulation.conditions;
     const found = disk.restored;
     const restored = simulation.mutant.restored?.(found) ?? found;
-    const times = { electionTimeout, heartbeatInterval, stallTimeout: 29 * electionTimeout };
+    const times = { electionTimeout, heartbeatInterval, stallTolerance: 29 * electionTimeout };
     this.#core = new Core({ self: id, chainOf, seed, limits, ...times }, restored);
     this.#status = this.#core.status;
     this.#observer = new CoreObserver(simulation.checker, { disk: disk.log, status: this.#status, restored: found });
