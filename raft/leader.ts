@@ -225,6 +225,7 @@ export class Leader implements RoleState {
     const target = to === undefined ? peers.best(now - options.electionTimeout) : peers.get(to);
     if (target === undefined || target.id === self || target.reverted) return;
     if (!membership.configuration.voters.some((voter) => voter.id === target.id)) return;
+    if (this.#transfer?.isTimeoutNowSent === true && !isFinal) return;
     const former = this.#transfer?.target === target.id ? this.#transfer : undefined;
     if (former !== undefined && (former.isFinal || !isFinal)) return;
     const leavesAnyway = isFinal || this.#stalls.makesWay;
@@ -457,9 +458,11 @@ export class Leader implements RoleState {
     const target = this.#replication.peers.get(transfer.target);
     if (target === undefined || target.match < this.#state.log.last.index) return;
     if (this.#state.commit < transfer.awaited) return;
+    const { now, options } = this.#state;
+    // After a pause of this process, the tick that ends the transfer may still be to come.
+    if (!transfer.isFinal && now >= transfer.until) return;
     // The target writes its vote with two syncs, each about as long as the test. An entry that this leader accepted meanwhile
     // would make it lose the election.
-    const { now, options } = this.#state;
     const testMs = now - (transfer.until - options.electionTimeout);
     if (!transfer.isFinal) transfer.until = now + options.electionTimeout + 2 * testMs;
     transfer.isTimeoutNowSent = true;

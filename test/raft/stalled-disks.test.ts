@@ -257,11 +257,22 @@ describe('a leadership transfer beside paused disks', () => {
     cluster.node('c').sync();
     cluster.settle().wait(1.6 * electionTimeout);
 
-    leader.propose('x', 1).turn({ kind: 'disk-stalled', stalled: true }, { kind: 'tick' });
+    leader.propose('x', 1).step({ kind: 'transfer', to: 'b' });
+    leader.turn({ kind: 'disk-stalled', stalled: true }, { kind: 'tick' });
     resume(cluster, 'c');
 
     expect(leader.proposals).toMatchObject([{ kind: 'refused', reason: 'transferring' }]);
     expect(cluster.leaders()).toEqual(['c']);
+  });
+
+  test('does not begin if the test of the disks ends after its time, even before the next tick', () => {
+    const { cluster, leader } = led(three);
+    leader.step({ kind: 'transfer', to: 'c' });
+
+    leader.now += electionTimeout;
+    cluster.settle();
+
+    expect(leader.status).toMatchObject({ role: 'leader', commitIndex: 2 });
   });
 
   test('begins at once if the leader leaves in any case', () => {

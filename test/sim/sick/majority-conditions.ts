@@ -22,8 +22,16 @@ export interface MajorityConditions {
   readonly trouble: DiskTrouble;
   /** The processes only keep their locks, apart from a single pair just after the onset. */
   readonly isIdle: boolean;
-  /** `afterMs` counts from the onset. */
-  readonly disturbance: { readonly kind: MajorityDisturbance; readonly afterMs: number } | undefined;
+  readonly disturbance: Disturbance | undefined;
+}
+
+export interface Disturbance {
+  readonly kind: MajorityDisturbance;
+  /** It counts from the onset. */
+  readonly afterMs: number;
+  /** For a kill, stop or cut: whether it meets the leader, and whether that node returns before the trouble ends. */
+  readonly hitsLeader: boolean;
+  readonly isBrief: boolean;
 }
 
 /** G11: the longest time without a grant, while a majority works. */
@@ -48,12 +56,13 @@ export function drawMajorityConditions(seed: number, options: SeedOptions): Majo
   const isPossible = nodes > 1 || (kind !== 'cuts' && kind !== 'transfers');
   const isDisturbed = stream.chance(0.7) && !isIdle && isPossible && options.without?.includes(kind) !== true;
   const administration = isDisturbed && kind === 'members' ? oneSpare : undefined;
+  const [hitsLeader, isBrief] = [nodes === 1 || stream.chance(0.5), nodes === 1 || stream.chance(0.4)];
   return {
     cluster: { ...drawn, nodes, administration, concurrency: isIdle ? 0 : drawn.concurrency },
     healthyMs: stream.int(3_000, 8_000),
     trouble,
     isIdle,
-    disturbance: isDisturbed ? { kind, afterMs } : undefined,
+    disturbance: isDisturbed ? { kind, afterMs, hitsLeader, isBrief } : undefined,
   };
 }
 

@@ -7,12 +7,7 @@ import { Recovery } from '../nodes/recovery.ts';
 import { pauseMsMax } from '../nodes/stalled-leaders.ts';
 import type { Worker } from '../nodes/worker.ts';
 import { stopMs } from './disturbances.ts';
-import {
-  type DiskTrouble,
-  grantMsMaxFor,
-  type MajorityConditions,
-  type MajorityDisturbance,
-} from './majority-conditions.ts';
+import { type DiskTrouble, type Disturbance, grantMsMaxFor, type MajorityConditions } from './majority-conditions.ts';
 import { Probe } from './probe.ts';
 import { ProgressOracle } from './progress-oracle.ts';
 import { ServiceOracle } from './service-oracle.ts';
@@ -76,7 +71,7 @@ export class MajorityRun {
       if (worker.isRemote || this.#voters.includes(worker.name)) this.#startProbe(worker);
     }
     this.#watchFor(healthyMs);
-    if (disturbance !== undefined) simulation.time.at(disturbance.afterMs, () => this.#disturb(disturbance.kind));
+    if (disturbance !== undefined) simulation.time.at(disturbance.afterMs, () => this.#disturb(disturbance));
     if (trouble.kind === 'paused') this.#pause(trouble);
     else this.#slowDown(trouble);
     this.#watchFor(settleMs + 5_000);
@@ -93,7 +88,7 @@ export class MajorityRun {
     const nodeIds = drawMajority(this.#stream, this.#voters, simulation.leader());
     const delays = new Map(nodeIds.map((nodeId) => [nodeId, this.#stream.between(0, spreadMs)]));
     const lastMs = Math.max(...delays.values());
-    const mustStay = spreadMs <= togetherMs && !removesNode(disturbance?.kind);
+    const mustStay = spreadMs <= togetherMs && !removesNode(disturbance);
     this.#mayLoseLocks = !mustStay || ms >= pauseMsMax;
     this.#endsAt = simulation.now + lastMs + ms;
     simulation.faults.pauseDisks(delays, ms);
@@ -115,13 +110,13 @@ export class MajorityRun {
     const { isIdle, cluster, disturbance } = this.#conditions;
     const grantMs = grantMsMaxFor(writeMs, cluster);
     const isQuick = writeMs < quickWriteMs && this.#voters.length > 1;
-    this.#mayLoseLocks = removesNode(disturbance?.kind) && !isQuick;
+    this.#mayLoseLocks = removesNode(disturbance) && !isQuick;
     this.#endsAt = simulation.now + ms;
     for (const nodeId of drawMajority(this.#stream, this.#voters, undefined)) {
       simulation.journal.note(nodeId, `GETS A SLOW DISK with writes of ${writeMs} ms`);
       simulation.faults.sickMachines.infect(nodeId, { kind: 'slow-disk', writeMs, share: 1 }, ms);
     }
-    this.#progress.expectGrant(grantMs, { repeats: !isIdle });
+    this.#progress.expectGrant(disturbance === undefined ? resumeMs + 3 * writeMs : grantMs, { repeats: !isIdle });
     if (isIdle) {
       this.#probes.at(-1)?.startPair();
       // For the grant, and for the release.
@@ -133,7 +128,7 @@ export class MajorityRun {
     this.#progress.liftLogLimit();
   }
 
-  #disturb(kind: MajorityDisturbance): void {
+  #disturb({ kind, hitsLeader, isBrief }: Disturbance): void {
     const { simulation } = this;
     const { faults } = simulation;
     const anybody = this.#stream.pick(this.#voters);
@@ -141,8 +136,7 @@ export class MajorityRun {
     if (kind === 'transfers') return faults.transfer(leader, anybody === leader ? undefined : anybody);
     if (kind === 'forced-releases') return this.#forceRelease();
     if (kind === 'members') return this.#changeMembers(leader, anybody);
-    const victim = this.#stream.chance(0.6) ? leader : anybody;
-    const isBrief = this.#voters.length === 1 || this.#stream.chance(0.5);
+    const victim = hitsLeader ? leader : this.#stream.pick(this.#voters.filter((id) => id !== leader));
     const briefMs = this.#stream.logUniform(200, 3_000);
     const awayMs = (): number => (isBrief ? briefMs : Math.max(0, this.#endsAt - simulation.now));
     this.#victims.add(victim);
@@ -205,5 +199,8 @@ export class MajorityRun {
 }
 
 /** A voter that is silent or restarts counts as able to elect another leader, so the present one may make way. */
-const removesNode = (kind: MajorityDisturbance | undefined): boolean =>
-  kind === 'kills' || kind === 'stops' || kind === 'cuts';
+function removesNode(disturbance: Disturbance | undefined): boolean {
+  if (disturbance === undefined) return false;
+  const { kind, hitsLeader, isBrief } = disturbance;
+  return kind === 'cuts' || ((kind === 'kills' || kind === 'stops') && (hitsLeader || isBrief));
+}

@@ -10,7 +10,7 @@ export interface ProbeDeps {
   readonly id: number;
   /** The mean pause between two pairs. */
   readonly pauseMs: number;
-  /** A new client at a throttled node: its first pair also opens its session, and each answer may wait for a pause. */
+  /** A new client at a node that is throttled or loses packets: its first pair also opens its session, and each answer may be late. */
   readonly isFirstPairSlower: boolean;
   readonly isHealthy: () => boolean;
   readonly toleratedMs: () => number | undefined;

@@ -2,8 +2,13 @@ import type { NodeSimulation } from '../nodes/node-simulation.ts';
 import type { Sickness } from '../sickness.ts';
 import type { Journal } from '../world/journal.ts';
 
+type Budget = Readonly<Record<'moves' | 'dials', number>>;
+
 /** What each client may spend in a run. It cannot always tell a slow cluster from a failed node, and it follows a new leader. */
-const budget = { moves: 45, dials: 90 } as const;
+const usualBudget: Budget = { moves: 15, dials: 30 };
+
+/** Nodes whose writes stall take turns being ready, and clients follow them. */
+const stalledBudget: Budget = { moves: 45, dials: 90 };
 
 /** A client takes a node for dead that has been silent for this many intervals of pings. H5 does not apply to longer pauses. */
 const silentIntervals = 2;
@@ -15,8 +20,9 @@ const silentIntervals = 2;
 export function checkRest(simulation: NodeSimulation, journal: Journal, sickness: Sickness): void {
   checkLeadership(simulation, journal);
   const { pingIntervalMs, timings } = simulation.conditions;
-  if (pauseMsOf(sickness, timings.diskStallTimeoutMs) <= silentIntervals * pingIntervalMs)
-    checkClients(simulation, journal);
+  const pauseMs = pauseMsOf(sickness, timings.diskStallTimeoutMs);
+  if (pauseMs > silentIntervals * pingIntervalMs) return;
+  checkClients(simulation, journal, sickness.kind === 'slow-disk' && pauseMs > 0 ? stalledBudget : usualBudget);
 }
 
 function checkLeadership(simulation: NodeSimulation, journal: Journal): void {
@@ -31,9 +37,9 @@ function checkLeadership(simulation: NodeSimulation, journal: Journal): void {
   };
 }
 
-function checkClients(simulation: NodeSimulation, journal: Journal): void {
+function checkClients(simulation: NodeSimulation, journal: Journal, budget: Budget): void {
   const spent = { moves: new Map<string, number>(), dials: new Map<string, number>() };
-  const spend = (client: string, what: keyof typeof budget, target: string): void => {
+  const spend = (client: string, what: keyof Budget, target: string): void => {
     if (simulation.isOver) return;
     const count = (spent[what].get(client) ?? 0) + 1;
     spent[what].set(client, count);
