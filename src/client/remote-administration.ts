@@ -9,7 +9,8 @@ type Done = (outcome: AdminOutcome) => void;
 
 interface RemoteAdministrationDeps {
   readonly clock: Clock;
-  readonly connection: Pick<Connection, 'send' | 'isConnected' | 'failure' | 'levels' | 'view'>;
+  readonly connection: Pick<Connection, 'isConnected' | 'failure' | 'levels' | 'view'>;
+  readonly send: Connection['send'];
   /** Returns a new message id, unique among all messages of this client. */
   readonly takeId: () => number;
 }
@@ -74,14 +75,14 @@ export class RemoteAdministration {
   }
 
   #send(request: AdminRequest, done: Done): void {
-    const { clock, connection, takeId } = this.#deps;
+    const { clock, connection, send, takeId } = this.#deps;
     const refusal = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (refusal !== undefined) return this.#failSoon(done, refusal);
     const id = takeId();
     const message = clientMessageOf(request, id);
     const malformed = failureOfMalformed(message);
     if (malformed !== undefined) return this.#failSoon(done, malformed);
-    if (!connection.send(message)) return this.#failSoon(done, { ...connection.failure, isUnsent: true });
+    if (!send(message)) return this.#failSoon(done, { ...connection.failure, isUnsent: true });
     const timer = clock.after(replaceTimeoutMs, () =>
       this.#giveUp(id, 'the request is taking too long; see the status of the node'),
     );

@@ -121,7 +121,7 @@ export class RemoteGateway implements Gateway {
         received: (message) => this.#received(message),
         viewed: () => this.#reviewRoute(),
         dismissed: (failure) => this.#dismissed(failure),
-        mayMove: () => this.#administration.isIdle && this.#queries.mayMove,
+        mayMove: () => this.#administration.isIdle,
         sessions: () => [...this.#sessions.values()].filter(({ closesWith }) => closesWith === undefined),
         openRequests: () => [...this.#sessions.values()].reduce((sum, { open }) => sum + open.size, 0),
         timeLeftMs: () => this.#timeLeftMs,
@@ -134,7 +134,12 @@ export class RemoteGateway implements Gateway {
       takeId,
       pages: this.pages,
     });
-    this.#administration = new RemoteAdministration({ clock: options.clock, connection: this.#connection, takeId });
+    this.#administration = new RemoteAdministration({
+      clock: options.clock,
+      connection: this.#connection,
+      send: (message) => this.#queries.sendChange(message),
+      takeId,
+    });
   }
 
   /** Starts to look for a node. `done` is called when one serves this client. */
@@ -275,7 +280,7 @@ export class RemoteGateway implements Gateway {
   forget(session: SessionId, sequence: Sequence): void {
     const known = this.#sessions.get(session);
     if (known?.open.delete(sequence) !== true || !known.isAttached) return;
-    this.#connection.send({ kind: 'forget', session, sequence });
+    this.#queries.sendChange({ kind: 'forget', session, sequence });
   }
 
   beat(session: SessionId, counter: number): void {
@@ -320,7 +325,6 @@ export class RemoteGateway implements Gateway {
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
-    this.#queries.changeSent('no lock');
     this.#administration.administer(request, done);
   }
 
@@ -520,16 +524,14 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
-    this.#queries.changeSent(request);
-    if (this.#isKnown(levelToSend(request))) this.#connection.send({ kind: 'submit', request });
+    if (this.#isKnown(levelToSend(request))) this.#queries.sendChange({ kind: 'submit', request });
   }
 
   #sendEnd(session: RemoteSession): void {
     const { id, closesWith: kind } = session;
     if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel))) {
       session.isEndSent ||= this.isConnected;
-      this.#queries.changeSent('any lock');
-      this.#connection.send({ kind, session: id });
+      this.#queries.sendChange({ kind, session: id });
     }
   }
 
@@ -539,8 +541,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {
-    this.#queries.changeSent('no lock');
-    this.#connection.send({ kind: 'open', id, nonce, ttlMs, label });
+    this.#queries.sendChange({ kind: 'open', id, nonce, ttlMs, label });
   }
 
   #nextId(): number {

@@ -12,9 +12,16 @@ import {
   withdrawnQuery,
 } from '../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
-import { hasLongAnswer, needsQuorum, queryTimeoutMs, queuesReads, type ServerMessage } from '../protocol/index.ts';
+import {
+  type ClientMessage,
+  hasLongAnswer,
+  needsQuorum,
+  queryTimeoutMs,
+  queuesReads,
+  type ServerMessage,
+} from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
-import { EventStarts, type SentChange } from './event-starts.ts';
+import { EventStarts } from './event-starts.ts';
 import { listAllPages } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
 import { PageGrowth } from './page-growth.ts';
@@ -87,7 +94,7 @@ export class RemoteQueries {
   readonly #catchingUp = new Set<number>();
   #budget: ReadBudget;
   #pages: PageGrowth;
-  readonly #starts = new EventStarts();
+  readonly #starts = new EventStarts((message) => this.#deps.connection.send(message));
   #refusal: Failure | undefined;
 
   constructor(deps: RemoteQueriesDeps) {
@@ -103,19 +110,16 @@ export class RemoteQueries {
     listAllPages(query, listRows, (page, pageDone) => this.#ask(page, pageDone, signal), done);
   }
 
-  /** False while a change of the node would make a reader of events fail. */
-  get mayMove(): boolean {
-    return !this.#starts.isAnyOvertaken;
-  }
-
-  /** Call it for each message that can cause events. */
-  changeSent(change: SentChange): void {
-    if (this.#deps.connection.isConnected) this.#starts.changeSent(change);
+  /** Like `Connection.send`, for a message that can cause events, or must stay behind one that can. See `EventStarts`. */
+  sendChange(message: ClientMessage): boolean {
+    const { isConnected } = this.#deps.connection;
+    if (isConnected) this.#starts.sendBehind(message);
+    return isConnected;
   }
 
   /** Another node serves this client, and has received nothing yet. */
   connected(): void {
-    for (const id of this.#open.keys()) this.#starts.sending(id);
+    this.#starts.dropHeld();
     const windows = Object.values(this.#windows);
     for (const [id, { isGivenUp }] of this.#open) if (isGivenUp) this.#remove(id);
     for (const [id, { query }] of this.#open)
@@ -134,10 +138,9 @@ export class RemoteQueries {
     if (pending?.query.kind === 'events' && pending.polledAt !== undefined && !isEmptyPage(outcome)) {
       this.#pages.answered(pending.query.prefix, json, pending.polledAt);
     }
-    const own = this.#starts.outcomeFor(id, outcome);
-    const sharers = outcome.ok ? this.#removeStartsBehind(id, outcome) : [];
-    this.#take(id)?.(own);
-    for (const answer of sharers) answer();
+    const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
+    this.#take(id)?.(outcome);
+    for (const done of sharers) done(outcome);
   }
 
   /** Returns false if `id` does not belong to a query. */
@@ -161,6 +164,7 @@ export class RemoteQueries {
 
   /** Fails all open queries. */
   failAll(failure: Failure): void {
+    this.#starts.dropHeld();
     for (const id of [...this.#open.keys()]) {
       const pending = this.#remove(id);
       this.#deps.clock.soon(() => pending?.done({ ok: false, failure }));
@@ -181,7 +185,7 @@ export class RemoteQueries {
     const window = this.#windowFor(query);
     const polledAt = query.kind === 'events' && query.after !== undefined ? clock.now() : undefined;
     this.#open.set(id, { query, done, polledAt, window, timer, signal, forgetSignal });
-    this.#starts.add(id, query);
+    if (query.kind === 'events' && query.after === undefined) this.#starts.add(id);
     window.add(id, query, isUrgent(query));
     if (followsFullPage(query)) this.#catchingUp.add(id);
     this.#sendFrom(window);
@@ -220,6 +224,7 @@ export class RemoteQueries {
 
   /** A query that was sent keeps its place in the window, because the node counts it until it has answered. */
   #withdraw(id: number): void {
+    this.#starts.delete(id);
     if (this.#open.get(id)?.window.isUnsent(id) !== true) return;
     const pending = this.#remove(id);
     this.#deps.clock.soon(() => pending?.done({ ok: false, failure: withdrawnQuery }));
@@ -244,7 +249,7 @@ export class RemoteQueries {
     if (query.kind !== 'events') return hasLongAnswer(query) ? long : this.#windowForRead(query);
     if (query.after !== undefined) return events;
     // A query without a position fixes where a reader starts, and is answered at once. If it waited behind polls or reads,
-    // a later request would overtake it, and the reader would miss its events. So it takes any place that is free.
+    // so would all later requests. So it takes any place that is free.
     if (events.size < underWayMax.events) return events;
     return short.size < underWayMax.short ? short : starts;
   }
@@ -255,23 +260,11 @@ export class RemoteQueries {
   }
 
   /** The answer to a start is only a position, whatever the prefix. So it also serves the starts that wait behind it. */
-  #removeStartsBehind(answeredId: number, outcome: QueryOutcome): readonly (() => void)[] {
+  #removeStartsBehind(answeredId: number): readonly Done[] {
     const { starts } = this.#windows;
     if (this.#open.get(answeredId)?.window !== starts) return [];
     const behind = [...this.#open.keys()].filter((id) => starts.isUnsent(id));
-    return behind.map((id) => {
-      const own = this.#starts.outcomeFor(id, outcome);
-      const pending = this.#remove(id);
-      return () => pending?.done(own);
-    });
-  }
-
-  /** The starts that wait behind this one will share its answer. */
-  #markStarts(sentId: number): void {
-    const { starts } = this.#windows;
-    this.#starts.sending(sentId);
-    if (this.#open.get(sentId)?.window !== starts) return;
-    for (const id of this.#open.keys()) if (starts.isUnsent(id)) this.#starts.sending(id);
+    return behind.flatMap((id) => this.#remove(id)?.done ?? []);
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
@@ -302,7 +295,6 @@ export class RemoteQueries {
   }
 
   #send(id: number, item: Query, answerBytesMax: number | undefined): void {
-    this.#markStarts(id);
     const limit = answerBytesMax === undefined ? undefined : { answerBytesMax };
     const query = queuesReads(this.#deps.connection.levels) ? this.#withFairWait(item) : withoutUrgency(item);
     const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });

@@ -97,8 +97,6 @@ export interface EventsPage {
 export interface EventsGap {
   /** Events are available from this log index on. */
   readonly firstIndex: number;
-  /** Set by a client that does not know where the reader should have started; see `EventStarts`. */
-  readonly isStartLost?: boolean | undefined;
 }
 
 export const isBefore = (a: EventPosition, b: EventPosition): boolean =>

@@ -145,7 +145,7 @@ export class ClientQueries {
 }
 
 /**
- * Two short queries must not wait behind reads. The start of a reader of events would miss those of later requests. And by
+ * Two short queries must not wait behind reads. The start of a reader of events would miss or delay later requests. And by
  * the position of session 0, a client measures whether this node is sick.
  */
 function isQueuedRead(query: Query): boolean {

@@ -140,25 +140,36 @@ describe('in a restored cluster whose log has passed the position', () => {
 });
 
 describe('a reader of events whose start is lost with its node', () => {
-  it.each([
-    ['fails if a later call has reached that node', 'EVENTS_LOST', true],
-    ['starts at the next node if only a call about another lock was sent after it', 'granted', false],
-  ])('%s', async (_, expected, isCalledBefore) => {
+  it.each<readonly [string, (world: ProviderWorld, node: string) => void]>([
+    ['only its answers are lost', (world, node) => world.cluster.cutOneWay(node, 'client')],
+    ['it gets no messages', (world, node) => world.cluster.cutOneWay('client', node)],
+    ['it is killed', (world, node) => world.kill(node)],
+  ])('sees a later call of its client, and no earlier one, if %s', async (_, harm) => {
     const { world, client, gateway } = await setUp(['a', 'b', 'c']);
-    await world.settle(client.acquireLock('opens-the-session'));
+    await world.settle(client.createLock('x').use(() => undefined));
     await world.advance(5_000);
-    const former = gateway.server?.nodeId ?? '';
-    world.cluster.cutOneWay(former, 'client');
+    harm(world, gateway.server?.nodeId ?? '');
 
     const events = client.events({ prefix: 'x' });
-    if (!isCalledBefore) void client.acquireLock('unrelated').catch(() => undefined);
-    if (!isCalledBefore) await world.until(() => (gateway.server?.nodeId ?? former) !== former, 10_000);
-    await world.settle(client.acquireLock('x'));
+    const { fencingToken } = await world.settle(client.acquireLock('x'));
 
-    expect(await world.settle(firstOf(events))).toBe(expected);
+    expect((await world.settle(events.next())).value).toMatchObject({ kind: 'granted', token: fencingToken });
   });
 
-  it('fails if the release of another lock has reached that node, because that can complete an acquireAll', async () => {
+  it('delays no call once it has ended', async () => {
+    const { world, client, gateway, node } = await setUp(['a', 'b', 'c']);
+    const handle = await world.settle(client.acquireLock('x'));
+    world.cluster.cutOneWay(gateway.server?.nodeId ?? '', 'client');
+    const events = client.events();
+    void handle.release().catch(() => undefined);
+
+    await events.return();
+    await world.advance(100);
+
+    expect((await world.settle(node().inspect('x'))).holders).toEqual([]);
+  });
+
+  it('sees the acquireAll of another process that a later release of its client completes', async () => {
     const { world, client, gateway, node } = await setUp(['a', 'b', 'c']);
     const other = await world.settle(client.acquireLock('y'));
     const both = node().acquireAll([{ lock: 'x' }, { lock: 'y' }]);
@@ -171,6 +182,6 @@ describe('a reader of events whose start is lost with its node', () => {
     await world.advance(100);
     await world.settle((await world.settle(both)).release());
 
-    expect(await world.settle(firstOf(events))).toBe('EVENTS_LOST');
+    expect(await world.settle(firstOf(events))).toBe('granted');
   });
 });

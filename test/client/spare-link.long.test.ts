@@ -153,18 +153,6 @@ describe('a client', () => {
     expect([client.node(), outcomes]).toEqual([home, []]);
   });
 
-  it('does not move while that would lose the start of a reader of events', () => {
-    const { cluster } = readyCluster();
-    const client = clientOfFollower(cluster);
-    const [home, outcomes] = [client.node() ?? '', [] as unknown[]];
-    vi.spyOn(cluster.runtime(home), 'query').mockImplementationOnce(() => undefined);
-    client.gateway.query({ kind: 'events', prefix: '', after: undefined }, (outcome) => outcomes.push(outcome));
-
-    makePairs(cluster, client, 22);
-
-    expect([client.node(), outcomes]).toEqual([home, []]);
-  });
-
   it('does not leave a node that knows no leader for a spare link that has gone silent', () => {
     const { cluster, leader } = readyCluster();
     const client = fleetAt(cluster, 12).find(({ spare }) => spare() === leader);

@@ -20,11 +20,6 @@ export const exceptions = {
     page: 'administration.md',
     quote: 'the leader refuses the transfer',
   },
-  losesStart: {
-    page: 'events.md',
-    quote:
-      'If a client loses its node before that has named the start, and has sent it a later request that concerns the reader, the iterator fails with an `EventsLostError`.',
-  },
   ownsAgain: {
     page: 'partitions.md',
     quote: 'both signals abort with a `LockLostError`, and the worker joins again by itself.',

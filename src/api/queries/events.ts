@@ -158,11 +158,8 @@ const ofOtherCluster = (finding: string, firstIndex: number): EventsLostError =>
     { firstIndex },
   );
 
-function lost({ firstIndex, isStartLost }: EventsGap): EventsLostError {
-  const why = isStartLost
-    ? 'may be missing, because the node was lost before it named the start'
-    : 'are no longer kept';
-  const text = `events before log index ${firstIndex} ${why}: see what is held with list(), and start again`;
+function lost({ firstIndex }: EventsGap): EventsLostError {
+  const text = `events before log index ${firstIndex} are no longer kept: see what is held with list(), and start again`;
   return new EventsLostError(text, { firstIndex });
 }
 
@@ -233,7 +230,7 @@ const clusterEvent = z.discriminatedUnion('kind', [
 
 const eventsAnswer = z.union([
   z.object({ events: z.array(clusterEvent), next: z.object(position) }),
-  z.object({ firstIndex: z.number(), isStartLost: z.boolean().optional() }),
+  z.object({ firstIndex: z.number() }),
 ]);
 
 /** The events and the next position name the cluster that has answered. */

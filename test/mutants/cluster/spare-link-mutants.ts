@@ -92,14 +92,6 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: spare,
   },
   {
-    id: 'spare-move-fails-reader',
-    guard: 'a client does not move while that would lose the start of a reader of events',
-    in: 'RemoteGateway',
-    find: ' && this.#queries.mayMove',
-    plant: '',
-    killer: spare,
-  },
-  {
     id: 'spare-move-fails-calls',
     guard: 'a client does not move while that would fail the request of an administrator',
     in: 'RemoteGateway',

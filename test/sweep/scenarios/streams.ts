@@ -90,7 +90,6 @@ export const streams: readonly Scenario[] = [
           );
         },
         rival: () => rival.createLock('jobs/0').use(() => undefined),
-        exceptions: ['losesStart'],
         wrongResult: (texts: readonly string[]) =>
           wrongEvents(
             world,
