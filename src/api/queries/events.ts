@@ -181,8 +181,11 @@ const checkPosition = (after: EventPosition | number): EventPosition => {
     throw wrongType('after must be a log index, or have an index and a place as events have');
   }
   const position = { index: checkWhole(after.index, 'after.index'), place: checkWhole(after.place, 'after.place') };
-  return typeof after.clusterId === 'string' ? { ...position, clusterId: after.clusterId } : position;
+  return isClusterId(after.clusterId) ? { ...position, clusterId: after.clusterId } : position;
 };
+
+/** An application may store a `clusterId` of its own with a position, such as `production`. */
+const isClusterId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
 
 const position = { index: z.number(), place: z.number() };
 const happened = { ...position, time: z.number() };

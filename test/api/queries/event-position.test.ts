@@ -26,6 +26,20 @@ describe.each<readonly [string, () => LockProvider]>([
     expect(seen.map(({ value }) => value)).toContainEqual(expect.objectContaining({ token: handle.fencingToken }));
     await handle.release();
   });
+
+  it.each(['production', '', '6f1c2b0e-3d4a-4b5c-8d9e-0a1b2c3d4e5f'])(
+    "ignores the application's own clusterId %j in a position",
+    async (clusterId) => {
+      const provider = providerOf();
+      const { appliedIndex } = await provider.list();
+      const events = provider.events({ prefix: 'own', after: { index: appliedIndex + 1, place: 0, clusterId } });
+      await cluster.settle(provider.createLock('filler').use(() => undefined));
+      await cluster.settle(provider.createLock('own').use(() => undefined));
+
+      expect((await cluster.settle(events.next())).value).toMatchObject({ kind: 'granted', name: 'own' });
+      await events.return();
+    },
+  );
 });
 
 it('a reader at a lagging node continues once that node has caught up', async () => {
