@@ -46,7 +46,7 @@ export async function closeSession(session: number, flags: OperatorFlags): Promi
   if (flags.json === true) printJson({ session, closed: isClosed });
   else if (isClosed) print(`session ${session} is closed`);
   else printError(`there is no session ${session}`);
-  if (isClosed) printError(furtherSessions);
+  if (isClosed && flags.json !== true) printError(furtherSessions);
   return isClosed ? 0 : exitCodes.nothingDone;
 }
 

@@ -86,6 +86,17 @@ describe('holdfast sessions --close', () => {
     expect(await lossOf(held.signal)).toMatchObject({ reason: 'forced', by: { actor: 'ann', reason: '' } });
     expect(again.stderr).toContain(`no session ${session}`);
   });
+
+  it('prints nothing on standard error with --json', async () => {
+    await using other = await serving.connect();
+    const held = await other.acquireLock('theirs');
+    const session = (await client.inspect('theirs')).holders[0]?.session;
+
+    const { out, stderr } = await run(['sessions', '--close', `${session}`, '--json'], environment());
+
+    expect([JSON.parse(out), stderr]).toEqual([{ session, closed: true }, '']);
+    await lossOf(held.signal);
+  });
 });
 
 it('holdfast locks --waiting shows the longest wait first, with the holder', async () => {
