@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Injectable, type ModuleMetadata, Scope } from '@nestjs/common';
-import { NestFactory } from '@nestjs/core';
+import { HttpAdapterHost, NestFactory } from '@nestjs/core';
 import { Cron, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { CronTime } from 'cron';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
@@ -167,4 +167,18 @@ it('after setTime, a job with a name follows its new times, and one without is t
   expect(await app.get(Jobs).named()).toBe('written');
   await expect(app.get(Jobs).unnamed()).rejects.toThrow('if setTime changes its times, give it a name');
   await app.close();
+});
+
+it.each([
+  ['only reply', { reply: () => undefined }],
+  ['no use', { getType: () => 'express' }],
+  ['no instance', { getType: () => 'fastify', getInstance: () => undefined }],
+  ['no adapter', undefined],
+])('an application starts whose HttpAdapterHost is a stub with %s', async (_, httpAdapter) => {
+  using directory = temporaryDirectory();
+  const root = moduleOf({ imports: [HoldfastModule.forRoot({ ...quick, dataDir: directory.path })] });
+  const app = await NestFactory.create(root, { logger: false, abortOnError: false });
+  Object.defineProperty(app.get(HttpAdapterHost), 'httpAdapter', { value: httpAdapter });
+
+  await expect(app.init().finally(() => app.close())).resolves.toBeDefined();
 });

@@ -27,16 +27,19 @@ export class HttpCallersModule implements NestModule {
     this.#host = host;
   }
 
-  /** Nest calls it after it has added the body parsers, and before it adds the routes. */
+  /**
+   * Nest calls it after it has added the body parsers, and before it adds the routes. It cannot depend on `isTracking`, because
+   * a module can be loaded later. A test may have replaced the adapter by a stub that lacks any of these methods.
+   */
   configure(): void {
-    const { httpAdapter } = this.#host;
-    const platform = httpAdapter.getType();
-    if (platform === 'express') httpAdapter.use(runFor);
+    const adapter: Partial<HttpAdapterHost['httpAdapter']> | undefined = this.#host.httpAdapter;
+    const platform = adapter?.getType?.();
+    if (platform === 'express') adapter?.use?.(runFor);
     if (platform !== 'fastify') return;
     // Fastify's middleware runs before the body is read, which can lose the context.
-    httpAdapter
-      .getInstance()
-      .addHook('preHandler', (request: Raw<'request'>, reply: Raw<'response'>, next: () => void) =>
+    adapter
+      ?.getInstance?.()
+      ?.addHook?.('preHandler', (request: Raw<'request'>, reply: Raw<'response'>, next: () => void) =>
         runFor(request.raw, reply.raw, next),
       );
   }
