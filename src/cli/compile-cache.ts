@@ -1,4 +1,4 @@
-import { lstatSync, mkdirSync, readdirSync, realpathSync, rmSync } from 'node:fs';
+import { lstatSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import modules from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
@@ -15,21 +15,38 @@ const sticky = 0o1000;
 
 /**
  * Lets Node.js keep the compiled code of the command for its next start. Child programs do not inherit that. Where there
- * is no safe folder, or Node.js has no such cache, the command only starts more slowly.
+ * is no safe folder, or Node.js has no such cache, the command only starts more slowly. `entry`: the command's main file.
  */
-export function useCompileCache(): void {
+export function useCompileCache(entry: string | URL): void {
   const { enableCompileCache, getCompileCacheDir } = modules as CompileCache;
   const { NODE_COMPILE_CACHE, NODE_DISABLE_COMPILE_CACHE, XDG_CACHE_HOME = '' } = process.env;
   if (enableCompileCache === undefined || NODE_COMPILE_CACHE || NODE_DISABLE_COMPILE_CACHE !== undefined) return;
   try {
     const folder = privateFolderIn(isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : join(homedir(), '.cache'));
     if (folder === undefined) return;
-    enableCompileCache(folder);
+    enableCompileCache(folderOfInstallation(folder, entry));
     const inUse = getCompileCacheDir?.();
     if (inUse !== undefined) removeUnfinished(inUse);
   } catch {
     // The user may have no home, or one that is read-only.
   }
+}
+
+/**
+ * Node.js names its entries after the paths of the modules, and never removes any. So each installation gets a folder of its
+ * own in `cache`, and a new one removes the others. Only the latest of those stays, because it may run during a rollout.
+ */
+export function folderOfInstallation(cache: string, entry: string | URL): string {
+  // npm gives all files the same time of modification.
+  const { ino, ctimeMs } = statSync(entry);
+  const own = join(cache, `${ino}-${Math.floor(ctimeMs)}`);
+  if (mkdirSync(own, { recursive: true }) === undefined) return own;
+  const others = readdirSync(cache)
+    .map((name) => join(cache, name))
+    .filter((path) => path !== own)
+    .sort((one, other) => lstatSync(other).mtimeMs - lstatSync(one).mtimeMs);
+  for (const path of others.slice(1)) rmSync(path, { recursive: true, force: true });
+  return own;
 }
 
 /**

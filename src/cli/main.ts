@@ -3,6 +3,6 @@
 
 import { useCompileCache } from './compile-cache.ts';
 
-useCompileCache();
+useCompileCache(new URL(import.meta.url));
 const { runProcess } = await import('./process.ts');
 await runProcess();

@@ -1,7 +1,17 @@
-import { chmodSync, existsSync, mkdirSync, realpathSync, statSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { privateFolderIn } from '../../src/cli/compile-cache.ts';
+import { folderOfInstallation, privateFolderIn } from '../../src/cli/compile-cache.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
 describe.skipIf(process.platform === 'win32')('the folder of the compile cache', () => {
@@ -19,6 +29,22 @@ describe.skipIf(process.platform === 'win32')('the folder of the compile cache',
     expect(privateFolderIn(caches)).toBe(folder);
     expect(statSync(folder).mode & 0o777).toBe(0o700);
     expect(privateFolderIn(caches)).toBe(folder);
+  });
+
+  it('keeps the code of the two latest installations, and nothing else', () => {
+    mkdirSync(join(folder, 'v22.8.0-x64-of-an-earlier-release'), { recursive: true });
+    utimesSync(join(folder, 'v22.8.0-x64-of-an-earlier-release'), 0, 0);
+    const entries = [1, 2, 3, 4].map((deployment) => join(home, `main-${deployment}.js`));
+
+    const made = entries.map((entry, at) => {
+      writeFileSync(entry, '');
+      const own = folderOfInstallation(folder, entry);
+      utimesSync(own, at + 1, at + 1);
+      return own;
+    });
+
+    expect(entries.slice(2).map((entry) => folderOfInstallation(folder, entry))).toEqual(made.slice(2));
+    expect(new Set(readdirSync(folder))).toEqual(new Set(made.slice(2).map((own) => basename(own))));
   });
 
   it('is not made in the home of another user', () => {

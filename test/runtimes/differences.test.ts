@@ -115,8 +115,9 @@ it('the command keeps its compiled code among the caches of its user, and its pr
   expect(readdirSync(join(directory.path, 'holdfast'), { recursive: true }).length).toBeGreaterThan(50);
 
   // What Node.js leaves behind on a full disk.
-  const [version = ''] = readdirSync(join(directory.path, 'holdfast'));
-  const unfinished = join(directory.path, 'holdfast', version, '095e685b.BKsMQU');
+  const [installation = ''] = readdirSync(join(directory.path, 'holdfast'));
+  const [version = ''] = readdirSync(join(directory.path, 'holdfast', installation));
+  const unfinished = join(directory.path, 'holdfast', installation, version, '095e685b.BKsMQU');
   writeFileSync(unfinished, '');
   await run(directory.path);
   expect(existsSync(unfinished)).toBe(false);
