@@ -5,7 +5,7 @@ import { cancellable, cancelledError } from '../arguments.ts';
 
 export interface LevelRequestsDeps {
   readonly clock: Clock;
-  readonly pool: OutageSource;
+  readonly pool: OutageSource & { readonly clusterId: string | undefined };
   /** The feature level that the cluster is known to have. */
   readonly level: () => number;
   readonly needLevel: (level: number, signal: AbortSignal) => Promise<void>;
@@ -38,6 +38,8 @@ export class LevelRequests {
   readonly #deps: LevelRequestsDeps;
   readonly #open = new Map<number, OpenRequest>();
   #last: Promise<void> = Promise.resolve();
+  /** What the leader has confirmed last. The node that serves this process may learn of it later. */
+  #confirmed: { readonly level: number; readonly clusterId: string | undefined } | undefined;
 
   constructor(deps: LevelRequestsDeps) {
     this.#deps = deps;
@@ -48,7 +50,9 @@ export class LevelRequests {
   }
 
   has(level: number): boolean {
-    return this.#deps.level() >= level;
+    const confirmed = this.#confirmed;
+    if (this.#deps.level() >= level) return true;
+    return confirmed !== undefined && confirmed.level >= level && confirmed.clusterId === this.#deps.pool.clusterId;
   }
 
   /** Resolves when the cluster has the level. The call itself was not sent yet, so each error is `not-applied`. */
@@ -81,7 +85,11 @@ export class LevelRequests {
 
   #ask(level: number): OpenRequest {
     const withdrawal = new AbortController();
-    const reached = this.#last.then(() => this.#deps.needLevel(level, withdrawal.signal));
+    const reached = this.#last.then(async () => {
+      const { clusterId } = this.#deps.pool;
+      await this.#deps.needLevel(level, withdrawal.signal);
+      if (!this.has(level)) this.#confirmed = { level, clusterId: clusterId ?? this.#deps.pool.clusterId };
+    });
     this.#last = reached.catch(() => undefined);
     const request = { reached, withdrawal, callers: 0 };
     this.#open.set(level, request);
