@@ -123,4 +123,5 @@ export { defaultPageLimits, type PageLimits } from './page-limits.ts';
 export { quotaShortageOf } from './quotas.ts';
 export { type Continuation, continuationOf, positionOfPages, type ReadPosition } from './read-position.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
+export { type MemberBelow, upgradePending } from './upgrade-pending.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

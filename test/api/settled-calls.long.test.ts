@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { HoldfastProvider } from '../../src/index.ts';
-import { TestCluster } from '../../src/testing/test-cluster.ts';
-import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import type { TestCluster } from '../../src/testing/test-cluster.ts';
 import { start } from '../testing/start.ts';
 import { outcomeOf } from './pair.ts';
 
@@ -158,18 +157,6 @@ describe('the outcome is unknown, and not not-applied,', () => {
     const call = app.oncePerTick('k', slot, () => cluster.isolate('app'), { at: 'end' });
 
     await expect(cluster.settle(call)).rejects.toMatchObject({ code: 'LOCK_LOST', outcome: 'unknown' });
-  });
-
-  it('if raiseLevel is refused after it has lifted the hold on the level', async () => {
-    await using cluster = await TestCluster.start({ ...checkTestClusterOptions({}), level: 5 });
-    const leader = cluster.node(cluster.leader ?? '');
-    await cluster.settle(leader.holdLevel());
-    cluster.kill(cluster.nodeIds.find((id) => id !== cluster.leader) ?? '');
-
-    await expect(cluster.settle(leader.raiseLevel())).rejects.toMatchObject({
-      code: 'UPGRADE_PENDING',
-      outcome: 'unknown',
-    });
   });
 });
 

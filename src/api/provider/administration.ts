@@ -16,6 +16,7 @@ import {
   type MemberRole,
   membersMax,
   type NodeStatus,
+  upgradePending,
   withOutage,
 } from '../../gateway/index.ts';
 import { type Clock, sleep } from '../../platform/index.ts';
@@ -78,6 +79,16 @@ export function membersIn({ leader, members }: NodeStatus): readonly ClusterMemb
     behind: matchIndex === undefined ? undefined : newest - matchIndex,
     silentMs,
   }));
+}
+
+/** Throws if the members support different levels. A leader of an earlier release would report success at its own highest one. */
+export function assertSameLevels({ members }: NodeStatus): void {
+  const highest = Math.max(...members.map(({ levels }) => levels?.max ?? 0));
+  const below = members
+    .filter(({ levels }) => levels === undefined || levels.max < highest)
+    .map(({ id, levels }) => ({ nodeId: id, isConnected: levels !== undefined }));
+  if (!below.some(({ isConnected }) => isConnected)) return;
+  throw errorFor(upgradePending(highest, below), { outcome: 'not-applied' });
 }
 
 /** How long a request is repeated that finds no leader, and how often, in milliseconds. */

@@ -293,14 +293,15 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   holdLevel(options?: SignalOptions): Promise<void>;
 
   /**
-   * Raises the feature level of the cluster to that of the leader's version. Nodes of earlier versions cannot return
-   * after that. The first call that needs a level also raises it, but no call needs level 4.
+   * Raises the feature level of the cluster to the highest that its members support, and then ends a freeze. Nodes of earlier
+   * versions cannot return after that. The first call that needs a level also raises it, but no call needs level 4.
    *
    * @example
    * ```ts
    * await holdfast.raiseLevel();
    * ```
-   * @throws Rejects with {@link UpgradePendingError} while a node is not connected or runs an earlier version.
+   * @throws Rejects with {@link UpgradePendingError} while a node is not connected or runs an earlier version than
+   * another. The level and its freeze then stay as they are.
    * @throws Rejects with {@link ConnectionError} if the cluster has no quorum.
    */
   raiseLevel(options?: SignalOptions): Promise<void>;

@@ -85,6 +85,7 @@ import { Flights, type SingleFlightOptions, type SingleFlightResult } from '../s
 import {
   type AddMemberOptions,
   type Administration,
+  assertSameLevels,
   type ClusterMember,
   type MemberPolicy,
   membersIn,
@@ -411,8 +412,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   async members(options?: SignalOptions): Promise<readonly ClusterMember[]> {
-    const { value } = await this.#calls.ask({ kind: 'status', prefersLeader: true }, signalIn(options, 'members'));
-    return membersIn(decodeStatus(value));
+    return membersIn(await this.#statusOfLeader(signalIn(options, 'members')));
   }
 
   addMember(nodeId: string | readonly string[], options: AddMemberOptions = {}): Promise<void> {
@@ -440,11 +440,13 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   async raiseLevel(options?: SignalOptions): Promise<void> {
     const signal = signalIn(options, 'raiseLevel');
     const isHeld = isLevelHeld(await this.inspect(levelHold.name, { signal }));
-    if (isHeld) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
+    assertSameLevels(await this.#statusOfLeader(signal));
+    // The freeze does not hold this request back. It ends last, so that a refusal leaves it in place.
+    await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
     try {
-      await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
+      if (isHeld) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
     } catch (error) {
-      throw isHeld ? afterEffect(error) : error;
+      throw afterEffect(error);
     }
   }
 
@@ -560,6 +562,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    */
   protected async askStatus(options?: SignalOptions): Promise<NodeStatus> {
     return decodeStatus((await this.#calls.ask({ kind: 'status' }, signalIn(options, 'status'))).value);
+  }
+
+  /** A node, and a client that cannot reach the leader, get the status of their own node. */
+  async #statusOfLeader(signal: AbortSignal | undefined): Promise<NodeStatus> {
+    return decodeStatus((await this.#calls.ask({ kind: 'status', prefersLeader: true }, signal)).value);
   }
 
   /** The host can serve no locks any more: ends all calls, and tells the application. */

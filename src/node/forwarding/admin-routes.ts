@@ -1,9 +1,9 @@
 import type { Core, MemberId } from '../../../raft/index.ts';
 import { firstLevel, levelOfMessage } from '../../commands/index.ts';
-import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
+import { type AdminOutcome, type AdminRequest, type Failure, upgradePending } from '../../gateway/index.ts';
 import type { Driver, RequestSource } from '../driver/driver.ts';
 import type { LeadershipServices } from '../leader/leadership-services.ts';
-import { levelsOf, membersBelow, upgradePending } from '../levels/level-support.ts';
+import { levelsOf, membersBelow } from '../levels/level-support.ts';
 import type { RuntimeOptions } from '../options.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';

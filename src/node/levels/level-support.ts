@@ -1,6 +1,6 @@
 import { type Configuration, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
 import { firstLevel, type LevelRange } from '../../commands/index.ts';
-import type { Failure } from '../../gateway/index.ts';
+import type { MemberBelow } from '../../gateway/index.ts';
 import type { Hello, Refused } from '../../transport/index.ts';
 
 /** What a node announces that does not know of levels: release 0.1.0. */
@@ -13,12 +13,6 @@ export const levelsOf = ({ levels = unannounced }: Pick<Hello, 'levels'>): Level
 export interface Introductions {
   readonly self: MemberId;
   introductionOf(member: MemberId): Hello | undefined;
-}
-
-/** A member that may not know a level. */
-export interface MemberBelow {
-  readonly nodeId: string;
-  readonly isConnected: boolean;
 }
 
 /**
@@ -36,16 +30,6 @@ export function membersBelow(
     if (hello !== undefined && levelsOf(hello).max >= level) return [];
     return [{ nodeId: nodeIdOf(id), isConnected: hello !== undefined }];
   });
-}
-
-/** The failure of a request that needs a higher level than the cluster can have at the moment. Nothing was changed. */
-export function upgradePending(level: number, below: readonly MemberBelow[]): Failure {
-  const reasons = below.map(
-    ({ nodeId, isConnected }) =>
-      `${nodeId} ${isConnected ? 'runs an earlier version of holdfast' : 'is not connected'}`,
-  );
-  const text = `this needs feature level ${level} on every member, but ${reasons.join(', and ')}`;
-  return { code: 'UPGRADE_PENDING', text: `${text}: upgrade and start all nodes, then try again` };
 }
 
 /** Why a node cannot be in a cluster of this level; undefined if it can. */

@@ -11,11 +11,18 @@ import {
   type RestorePart,
   tokenFloor,
 } from '../../commands/index.ts';
-import type { AdminOutcome, Failure, RaiseRequest, SealRequest } from '../../gateway/index.ts';
+import {
+  type AdminOutcome,
+  type Failure,
+  type MemberBelow,
+  type RaiseRequest,
+  type SealRequest,
+  upgradePending,
+} from '../../gateway/index.ts';
 import type { Table } from '../../table/index.ts';
 import { type Duty, type DutyDeps, failureAtEnd, type LeadershipEnd } from '../duty.ts';
 import { connectMsMax } from '../health/thresholds.ts';
-import { type Introductions, type MemberBelow, membersBelow, upgradePending } from './level-support.ts';
+import { type Introductions, membersBelow } from './level-support.ts';
 
 interface LevelledChangesDeps extends DutyDeps {
   readonly members: Introductions;

@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest';
+import { isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
+import type { HoldfastProvider } from '../../../src/index.ts';
+import { TestCluster } from '../../../src/testing/test-cluster.ts';
+import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
+import { start } from '../../testing/start.ts';
+
+const earlier = { min: knownLevels.min, max: knownLevels.max - 1 };
+
+/** A cluster whose level is frozen. The nodes in `old` do not know the highest level. */
+async function frozenAt(level: number, old: readonly string[], leader: string): Promise<TestCluster> {
+  const cluster = await TestCluster.start({
+    ...checkTestClusterOptions({ level }),
+    prepare: ({ levelsOf }) => {
+      for (const id of old) levelsOf.set(id, earlier);
+    },
+  });
+  await cluster.settle(cluster.node('a').holdLevel());
+  await cluster.settle(cluster.node('a').transferLeader(leader));
+  await cluster.advance(2_000);
+  return cluster;
+}
+
+async function stateOf(cluster: TestCluster) {
+  await cluster.advance(1_000);
+  const node = cluster.node('a');
+  return { isFrozen: isLevelHeld(await cluster.settle(node.inspect(levelHold.name))), level: node.status().level };
+}
+
+const refusalWith = (text: string) => ({
+  code: 'UPGRADE_PENDING',
+  outcome: 'not-applied',
+  message: expect.stringContaining(text),
+});
+
+describe.each<readonly [string, (cluster: TestCluster) => HoldfastProvider]>([
+  ['a node', (cluster) => cluster.node('b')],
+  ['a client', (cluster) => cluster.client('operator')],
+])('raiseLevel of %s', (_, providerOf) => {
+  it('changes nothing while a member is down', async () => {
+    await using cluster = await frozenAt(5, [], 'a');
+    cluster.kill('c');
+
+    const raise = cluster.settle(providerOf(cluster).raiseLevel());
+
+    await expect(raise).rejects.toMatchObject(refusalWith('c is not connected'));
+    expect(await stateOf(cluster)).toEqual({ isFrozen: true, level: 5 });
+  });
+
+  it.each([
+    ['a', earlier.max],
+    ['c', earlier.max],
+    ['c', earlier.max - 1],
+  ])('changes nothing while c runs an earlier release, if %s leads at level %i', async (leader, level) => {
+    await using cluster = await frozenAt(level, ['c'], leader);
+
+    const raise = cluster.settle(providerOf(cluster).raiseLevel());
+
+    await expect(raise).rejects.toMatchObject(refusalWith('c runs an earlier version'));
+    expect(await stateOf(cluster)).toEqual({ isFrozen: true, level });
+  });
+
+  it('ends the freeze, and raises the level as far as it goes, if all members run an earlier release', async () => {
+    await using cluster = await frozenAt(earlier.max - 1, ['a', 'b', 'c'], 'c');
+
+    await cluster.settle(providerOf(cluster).raiseLevel());
+
+    expect(await stateOf(cluster)).toEqual({ isFrozen: false, level: earlier.max });
+  });
+});
+
+it.each([15, 16, 17, 18, 19, 20, 21, 22])(
+  'a release stays behind the first acquire of a lease, which raises the level (seed %i)',
+  async (seed) => {
+    const cluster = await start({ networkDelay: 5, level: 5, seed });
+    const client = cluster.client('shop');
+    await cluster.settle(client.acquireLock('opens-the-session'));
+    await cluster.advance(500);
+    const lease = client.createLease('cart/7', 'visitor');
+
+    const [, wasHeld] = await cluster.settle(Promise.all([lease.tryAcquire({ ttl: 600_000 }), lease.release()]));
+
+    expect([wasHeld, (await cluster.settle(client.status())).level]).toEqual([true, 6]);
+  },
+);
