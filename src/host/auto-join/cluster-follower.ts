@@ -76,7 +76,7 @@ export class ClusterFollower {
     );
   }
 
-  /** The node of this process has stopped, so the next search begins at once. If it served, the cluster may be another one. */
+  /** The next search begins at once, as when the node of this process has stopped. If that has served, the cluster may be another one. */
   searchAgain(hasServed: boolean): void {
     if (hasServed) this.#cluster = undefined;
     this.#lastSearch = undefined;

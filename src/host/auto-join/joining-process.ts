@@ -249,13 +249,22 @@ export class JoiningProcess {
   /**
    * A cluster that serves this process does not depend on its files. The process then looks for them only while it cannot start a
    * blank node: it still waits, or other data are in the way.
+   *
+   * A process that has found no data looks too, because it may have started before its volume was mounted.
    */
   #lookForFiles(): void {
-    const isNeeded = this.#files.areAwaited || this.#data !== 'none' || !this.#follower.isServed;
+    const { isServed } = this.#follower;
+    const isBlank = this.#data === 'none';
+    const isNeeded = this.#files.areMissing
+      ? this.#files.areAwaited || !isBlank || !isServed
+      : isBlank && !isServed && !this.#isDamaged;
     if (!isNeeded || this.#data === undefined || !this.#files.beginLook()) return;
     this.#deps.readData((data, lacksOwnFiles) => {
-      // Otherwise the process has begun to change the directory, and reads it again afterwards.
-      if (this.#hosting === undefined && this.#data !== undefined) this.#found(data, lacksOwnFiles);
+      // The process has begun to change the directory, and reads it again afterwards.
+      if (this.#hosting !== undefined || this.#data === undefined) return;
+      // As at a start, only a new search can tell whether another cluster has taken the place of these data.
+      if (isBlank && data !== 'none') this.#follower.searchAgain(false);
+      this.#found(data, lacksOwnFiles);
     });
   }
 

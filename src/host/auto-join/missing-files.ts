@@ -41,9 +41,9 @@ export class MissingFiles {
     this.#lookAt = now + lookMs;
   }
 
-  /** Whether the process should look now. If so, it must report the result to `looked`. */
+  /** Whether the next look is due. If so, it must report the result to `looked`. */
   beginLook(): boolean {
-    if (!this.areMissing || this.#clock.now() < this.#lookAt) return false;
+    if (this.#clock.now() < this.#lookAt) return false;
     this.#lookAt = Number.POSITIVE_INFINITY;
     return true;
   }

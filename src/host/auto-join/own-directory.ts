@@ -91,7 +91,7 @@ export class OwnDirectory {
 
   /** Undefined if the directory has changed since it was read. */
   async #start(how: StartNode, failed: (failure: Failure) => void): Promise<NodeHost | undefined> {
-    const mustBeBlank = this.#files !== undefined && this.#wasBlank;
+    const mustBeBlank = this.#wasBlank;
     const previous = mustBeBlank ? undefined : this.#files;
     // Locking would make a new directory in place of one that is away.
     if (previous !== undefined && (await this.#lacksOwnFiles())) return undefined;

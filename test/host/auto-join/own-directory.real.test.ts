@@ -41,7 +41,7 @@ async function formerMember() {
   const nodes = await Promise.all([directory, directoryOf('b'), directoryOf('c')].map(start));
   await until('all are members', () => nodes.every((each) => each.ok && each.node.status().clusterId !== undefined));
   await Promise.all(nodes.map(stop));
-  return { directory, dataDir: join(path, 'a') };
+  return { directory, dataDir: join(path, 'a'), ofNextProcess: () => directoryOf('a') };
 }
 
 const test = it.skipIf(process.platform === 'win32');
@@ -55,6 +55,21 @@ test('no node starts, and no directory is made, if the files leave after the pro
 
   expect(await start(directory)).toMatchObject(changed);
   expect(existsSync(dataDir)).toBe(false);
+});
+
+test('no node starts on data that are mounted after a new process has found none, until it has read them', async () => {
+  const { dataDir, ofNextProcess } = await formerMember();
+  renameSync(dataDir, `${dataDir}.away`);
+  const directory = ofNextProcess();
+  expect(await read(directory)).toEqual({ data: 'none', lacksOwnFiles: false });
+
+  renameSync(`${dataDir}.away`, dataDir);
+
+  expect(await start(directory)).toMatchObject(changed);
+  await read(directory);
+  const started = await start(directory);
+  await stop(started);
+  expect(started.ok).toBe(true);
 });
 
 test('no node starts if a copy appears after the process has found no data', async () => {

@@ -70,4 +70,12 @@ export const ownFilesMutants: readonly Mutant[] = [
     plant: "mustBeBlank && (await this.#data()) === 'unreadable'",
     killer: fleet,
   },
+  {
+    id: 'late-data-started-unread',
+    guard: 'a process that was never a member starts no node on data that it has not read',
+    in: 'OwnDirectory',
+    find: 'const mustBeBlank = this.#wasBlank;',
+    plant: 'const mustBeBlank = this.#files !== undefined && this.#wasBlank;',
+    killer: { tests: ['test/host/auto-join/own-directory.real.test.ts'] },
+  },
 ];

@@ -69,6 +69,7 @@ export const expectedFleetEvents = [
   'files returned in time',
   'files returned late',
   'whole fleets returned',
+  'data mounted after the start',
   'copies refused',
   'copies set aside',
   'stalls of voters',

@@ -37,6 +37,15 @@ export class FolderFaults {
     });
   }
 
+  /** As after a power failure, the processes start before their volumes are mounted. */
+  restart(folders: readonly AwayFolder[]): void {
+    const fleet = this.#fleet;
+    for (const { name } of folders.filter((folder) => fleet.isUp(folder.name))) {
+      fleet.kill(name);
+      fleet.start(name);
+    }
+  }
+
   /** The folder covers whatever is at its path, as a mount does. */
   bringBack({ name, disk, takenAt }: AwayFolder): void {
     const fleet = this.#fleet;
@@ -70,6 +79,7 @@ export class FolderFaults {
     const awayMs = stream.chance(0.6) ? stream.logUniform(200, filesWaitMs) : stream.between(10_000, 40_000);
     const spreadMs = stream.pick([0, 0, 3_000]);
     const folders = this.takeAway(names);
+    if (fleet.isFounded && !hasCopies && stream.chance(0.5)) this.restart(folders);
     const whenFree = (ms: number, name: string, act: () => void): void =>
       fleet.faults.after(ms, () => fleet.names.includes(name) && fleet.mayLose(name) && act());
     for (const folder of folders) {

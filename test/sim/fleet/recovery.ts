@@ -22,15 +22,14 @@ const serveMs = 150_000;
 
 /**
  * Ends the faults of one process and its disk. One whose disk hangs is restarted, as `/livez` asks. So is one that refuses data
- * which are no copy, as its log asks, and one whose data were mounted only after it had found none.
+ * which are no copy, as its log asks.
  */
 export function repair(fleet: FleetSimulation, name: string): void {
   fleet.cluster.acceptMs.delete(name);
   const hangs = fleet.faults.stallMsOf(name) > 0;
   fleet.faults.stall(name, 0);
-  const directory = fleet.processes.get(name)?.directory;
-  const ignoresData = directory !== undefined && (directory.refusesOriginal || directory.hasUnreadData);
-  if (fleet.isUp(name) && !hangs && !ignoresData) return fleet.faults.resume(fleet.clocksOf(name));
+  const refusesData = fleet.processes.get(name)?.directory.refusesOriginal === true;
+  if (fleet.isUp(name) && !hangs && !refusesData) return fleet.faults.resume(fleet.clocksOf(name));
   fleet.kill(name);
   fleet.start(name);
 }

@@ -24,7 +24,8 @@ export class SimulatedDirectory {
   #opened: MemoryDisk | undefined;
   /** Those of the last node that was a member, and has stopped. */
   #files: OwnFiles | undefined;
-  #hasRead = false;
+  /** The last read has found no data, and no node has started since. */
+  #isIdleAndBlank = false;
   #lastRead = { isBlank: true, lacksOwnFiles: false };
   /** The files that the last read has not found. A later node of this process has other ones. */
   #missed: OwnFiles | undefined;
@@ -47,12 +48,6 @@ export class SimulatedDirectory {
     return this.#lacksOwnFiles && this.#data !== 'none' && !(this.#disk instanceof EarlierCopy);
   }
 
-  /** Whether data have appeared for which the process does not look: it has found none, was never a member, and runs no node. */
-  get hasUnreadData(): boolean {
-    const isIdle = !this.knowsOwnFiles && !this.#cluster.isAlive(this.#name);
-    return isIdle && this.#hasRead && this.#lastRead.isBlank && this.#data !== 'none';
-  }
-
   get hasDataFiles(): boolean {
     const image = this.#disk?.image;
     return (image?.log ?? image?.table ?? image?.watermark) !== undefined;
@@ -60,7 +55,9 @@ export class SimulatedDirectory {
 
   read(done: Parameters<JoiningProcessDeps['readData']>[0]): void {
     const [data, lacksOwnFiles] = [this.#data, this.#lacksOwnFiles];
-    this.#hasRead = true;
+    if (this.#isIdleAndBlank && !this.knowsOwnFiles && data !== 'none')
+      this.#journal.count('data mounted after the start', this.#name);
+    this.#isIdleAndBlank = data === 'none';
     this.#lastRead = { isBlank: data === 'none', lacksOwnFiles };
     this.#missed = lacksOwnFiles ? this.#ownFiles : undefined;
     this.#awaitedUntil = lacksOwnFiles ? (this.#awaitedUntil ?? this.#cluster.time.now + filesWaitMs) : undefined;
@@ -82,11 +79,12 @@ export class SimulatedDirectory {
     const { isBlank, lacksOwnFiles } = this.#lastRead;
     if (lacksOwnFiles && !isBlank) this.#fail('J11', 'tries to start a node on other data than its own');
     if (cluster.time.now < (this.#awaitedUntil ?? 0)) this.#fail('J12', 'does not wait for its files');
-    if (this.knowsOwnFiles && (isBlank ? this.#data !== 'none' : this.#lacksOwnFiles)) {
+    if (isBlank ? this.#data !== 'none' : this.#lacksOwnFiles) {
       this.#journal.count('starts in a changed directory', this.#name);
       return false;
     }
     if (this.#disk instanceof EarlierCopy) this.#fail('J11', 'starts a node on a copy');
+    this.#isIdleAndBlank = false;
     const { wrapStore } = cluster;
     cluster.wrapStore = (nodeId, store) => wrapStore(nodeId, this.#watched(store));
     cluster.start(this.#name);

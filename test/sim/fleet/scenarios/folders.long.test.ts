@@ -141,3 +141,52 @@ describe('a fleet whose folders go away while its processes run', () => {
     expect(fleet.historyOf('p0')).toBe(fleet.histories[1]);
   });
 });
+
+describe('a fleet with the option founded that starts before its folders are mounted', () => {
+  it.each([2_000, 120_000])('serves with the same members once they are there, after %i ms', (lateMs) => {
+    const { fleet, folders } = started(3, true);
+    const members = membersOf(fleet);
+    const away = folders.takeAway(fleet.names);
+    folders.restart(away);
+    fleet.run(lateMs);
+
+    for (const folder of away) folders.bringBack(folder);
+
+    expectService(fleet);
+    expect([membersOf(fleet), fleet.histories.length]).toEqual([members, 1]);
+    expect(fleet.journal.countOf('data mounted after the start')).toBe(3);
+  });
+
+  it('refuses copies of those folders afterwards', () => {
+    const { fleet, folders } = started(3, true);
+    const late = folders.takeAway(fleet.names);
+    folders.restart(late);
+    fleet.run(2_000);
+    for (const folder of late) folders.bringBack(folder);
+    expectService(fleet);
+
+    for (const folder of folders.takeAway(fleet.names)) folders.putCopy(folder);
+    fleet.run(30_000);
+
+    expect([hostsOf(fleet), fleet.journal.countOf('copies refused')]).toEqual([[], 3]);
+  });
+
+  // The times let the next look at the directory come before or after the next search.
+  it.each([30_000, 31_500, 33_000])('starts no node on late data whose cluster was just replaced (%i ms)', (downMs) => {
+    const { fleet, folders } = started(4, true);
+    expect(fleet.run(60_000, () => fleet.disks.clusterOf('p3') !== undefined)).toBe(true);
+    const away = folders.takeAway(fleet.names);
+    folders.restart(away.slice(3));
+    fleet.isFounded = false;
+    for (const name of ['p0', 'p1', 'p2']) fleet.kill(name);
+    fleet.run(downMs);
+    for (const name of ['p0', 'p1', 'p2']) fleet.start(name);
+    expect(fleet.run(60_000, () => fleet.leader() !== undefined, 1)).toBe(true);
+    // Until it has chosen its first token, a new cluster gives way to a former one.
+    fleet.run(100);
+
+    for (const folder of away.slice(3)) folders.bringBack(folder);
+
+    expect(fleet.run(3_000, () => hostsOf(fleet).includes('p3'), 1)).toBe(false);
+  });
+});
