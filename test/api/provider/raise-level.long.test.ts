@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { LevelRequests } from '../../../src/api/locks/level-requests.ts';
 import { isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
 import { start } from '../../testing/start.ts';
+import { VirtualClock } from '../virtual-clock.ts';
 
 const earlier = { min: knownLevels.min, max: knownLevels.max - 1 };
 
@@ -83,3 +85,19 @@ it.each([15, 16, 17, 18, 19, 20, 21, 22])(
     expect([wasHeld, (await cluster.settle(client.status())).level]).toEqual([true, 6]);
   },
 );
+
+it('a level that the leader has confirmed counts only in its cluster', async () => {
+  const pool = { outage: undefined, clusterId: 'first' };
+  const levels = new LevelRequests({
+    clock: new VirtualClock(),
+    pool,
+    level: () => 5,
+    needLevel: async () => undefined,
+  });
+  await levels.reach(6, { what: 'a lease', signal: undefined });
+  expect([levels.has(6), levels.has(7)]).toEqual([true, false]);
+
+  pool.clusterId = 'second';
+
+  expect(levels.has(6)).toBe(false);
+});

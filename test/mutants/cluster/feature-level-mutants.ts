@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const levels = { tests: ['test/node/levels/levels.test.ts'] };
+const raising = { tests: ['test/api/provider/raise-level.long.test.ts'] };
 const abandoning = { tests: ['test/node/requests/abandon.long.test.ts'] };
 
 /** Bugs of feature levels: something new is written or sent to somebody who does not know it. */
@@ -132,5 +133,39 @@ export const featureLevelMutants: readonly Mutant[] = [
     find: "kind === 'losses' ? lossesLevel : ",
     plant: '',
     killer: { tests: ['test/node/levels/initial-level.test.ts'] },
+  },
+  {
+    id: 'raise-with-different-levels',
+    guard: 'raiseLevel fails if the members support different levels, also under a leader of an earlier release',
+    in: 'assertSameLevels',
+    find: 'levels.max < highest',
+    plant: 'levels.max < 0',
+    killer: raising,
+  },
+  {
+    id: 'freeze-ended-before-raise',
+    guard: 'a raise that is refused leaves the freeze in place',
+    in: 'Provider',
+    find: '    assertSameLevels(await this.#statusOfLeader(signal));\n',
+    plant:
+      '    assertSameLevels(await this.#statusOfLeader(signal));\n    await this.changeSemaphoreLimit(levelHold.name, levelHold.free);\n',
+    killer: raising,
+  },
+  {
+    id: 'confirmed-level-forgotten',
+    guard:
+      'a process knows a level that the leader has confirmed, so a release stays behind the first acquire of a lease',
+    in: 'LevelRequests',
+    find: 'confirmed.level >= level',
+    plant: 'confirmed.level > level',
+    killer: raising,
+  },
+  {
+    id: 'confirmed-level-of-other-cluster',
+    guard: 'a confirmed level says nothing about the next cluster',
+    in: 'LevelRequests',
+    find: ' && confirmed.clusterId === this.#deps.pool.clusterId',
+    plant: '',
+    killer: raising,
   },
 ];
