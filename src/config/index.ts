@@ -11,7 +11,15 @@ export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.t
 export { asFlag, flagName, logLevels, variableName } from './setting-names.ts';
 export { isSettingKey, type SettingKey, settingKeys, settingOf } from './setting-table.ts';
 export { settingWarnings } from './setting-warnings.ts';
-export { configFileOf, givenAs, givenText, type Settings, settingsWithDefaults } from './sources.ts';
+export {
+  configFileOf,
+  givenAs,
+  givenText,
+  overriddenDataDir,
+  type Settings,
+  type Sources,
+  settingsWithDefaults,
+} from './sources.ts';
 export { type TlsSettings, tlsFiles } from './tls-files.ts';
 export { quoted, quotedAddress, switchIn } from './typed-text.ts';
 export { unknownVariables } from './unknown-variables.ts';

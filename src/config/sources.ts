@@ -45,6 +45,14 @@ export function givenText(key: SettingKey, sources: Sources): string | undefined
   return typeof value === 'string' ? value : undefined;
 }
 
+/** The `dataDir` of the file, if the variable wins over it. Such a value was never checked, so one that is no path is left out. */
+export function overriddenDataDir(sources: Sources): { readonly path: string; readonly where: string } | undefined {
+  if (givenAs('dataDir', sources) !== variableName('dataDir')) return undefined;
+  const { value, where } = layerOf('dataDir', { ...sources, environment: {} });
+  const path = settingKinds.path.check.safeParse(value).data;
+  return path === undefined ? undefined : { path, where };
+}
+
 /** Reads the configuration file, if one is named. It may be a pipe, which can be read only once. */
 export function configFileOf(
   flags: { readonly config?: string | boolean },

@@ -1,7 +1,8 @@
 import { crc32 } from 'node:zlib';
 import { corrupt, StorageError } from '../errors.ts';
 import type { Identity } from '../store.ts';
-import { exists, type Layout, layoutOf, readText, replaceFile, tableNumbers } from './layout.ts';
+import { codeOf } from '../translate-error.ts';
+import { exists, isMissing, type Layout, layoutOf, readText, replaceFile, tableNumbers } from './layout.ts';
 
 const identityFormat = 1;
 /** The format of unreleased builds with another kind of segment files. It must not be reused. */
@@ -143,7 +144,18 @@ export async function memberDataIn(dataDir: string): Promise<MemberData> {
   return memberDataOf(await readText(layoutOf(dataDir).identity));
 }
 
-/** The same for the text of an identity, which is undefined if there is no such file. */
+/** Whether the directory has the data of this node as a member of a cluster. Rejects if they may be there, but cannot be read. */
+export async function hasDataOfMember(dataDir: string, nodeId: string): Promise<boolean> {
+  try {
+    const identity = await readIdentity(layoutOf(dataDir), { nodeId, levelMax: Number.POSITIVE_INFINITY });
+    return identity?.clusterId !== undefined;
+  } catch (error) {
+    if (isMissing(error) || codeOf(error) === 'ENOTDIR' || codeOf(error) === 'WRONG_NODE') return false;
+    throw error;
+  }
+}
+
+/** Like `memberDataIn`, for the text of an identity, which is undefined if there is no such file. */
 export function memberDataOf(text: string | undefined): MemberData {
   if (text === undefined) return 'none';
   try {

@@ -4,9 +4,11 @@ import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
 import { SystemdNotifier } from '../../src/cli/serve/systemd-notifier.ts';
+import { Holdfast } from '../../src/index.ts';
 import { Cli } from '../support/cli.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { quick } from '../support/quick.ts';
 import { until } from '../support/waiting.ts';
 import { isLinux } from '../systems.ts';
 
@@ -64,6 +66,19 @@ describe.runIf(isLinux)('holdfast.service', () => {
     expect(await node.kill('SIGTERM')).toBe(0);
 
     await until('the last message', () => messages().includes('STOPPING=1'));
+  });
+
+  it('refuses for good to begin a new cluster while the directory of the file has the data of the node', async () => {
+    standIn();
+    const dataDir = join(folder, 'fast-disk');
+    await (await Holdfast.open({ ...quick, nodeId: 'a', dataDir })).close();
+
+    await using node = await start({ nodeId: 'a', dataDir });
+
+    const code = await node.end();
+    expect(setting('RestartPreventExitStatus').split(' ')).toContain(`${code}`);
+    expect(node.stderr).toContain(`${dataDir} has its data`);
+    expect([existsSync(join(folder, 'node')), messages()]).toEqual([false, []]);
   });
 
   it('is not ready while the node waits for the others', async () => {

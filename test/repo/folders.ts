@@ -155,7 +155,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
+      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded host/auto-join holdfast.ts dashboard',
     types: 'options.ts',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],

@@ -83,7 +83,11 @@ async function run(flags: ServeFlags): Promise<number> {
   Object.assign(process.env, recoveredForServe(flags, process.env));
   const file = configFileOf(flags, process.env);
   const settings = namingMisspeltVariables(() => serveSettings(flags, process.env, file));
-  const warnings = serveWarnings(settings, file, process.env, flags);
+  const { checkOverriddenDirectory } = await import('./overridden-directory.ts');
+  const warnings = [
+    ...serveWarnings(settings, file, process.env, flags),
+    ...(await checkOverriddenDirectory(settings, { flags, environment: process.env, file })),
+  ];
   const { serve } = await import('./serve.ts');
   return await serve(settings, { json: flags.json === true, nameOf: typedNames(flags, process.env, file), warnings });
 }

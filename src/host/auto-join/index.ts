@@ -7,7 +7,7 @@ export { ClusterSearch, type SearchResult } from './cluster-search.ts';
 export { discovererOf } from './discovery.ts';
 export { JoiningHost } from './joining-host.ts';
 export { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
-export { checkJoiningOptions, type JoiningSettings } from './joining-settings.ts';
+export { checkJoiningOptions, expandFounders, type JoiningSettings } from './joining-settings.ts';
 export type { LocalNode, StartNode } from './local-node.ts';
 export { directoryChanged, type OwnData, otherData } from './own-data.ts';
 export { StatusProbes } from './status-probes.ts';

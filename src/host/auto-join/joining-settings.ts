@@ -68,7 +68,7 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
   checkDiscover(discover);
   if (typeof founded !== 'boolean') throw wrongType('founded must be true or false');
   if (typeof onlyFoundersVote !== 'boolean') throw wrongType('onlyFoundersVote must be true or false');
-  const founders = typeof given === 'string' ? expand(given) : given;
+  const founders = typeof given === 'string' ? expandFounders(given) : given;
   const count = Object.keys(founders).length;
   if (count < foundersMin || count > foundersMax) {
     const why = 'fewer cannot replace a lost one. For a single node, leave join and founders out';
@@ -109,7 +109,7 @@ function checkDiscover(discover: unknown): void {
 }
 
 /** Expands a template such as `holdfast-{0..2}.holdfast:7400` to node ids and addresses. */
-function expand(template: string): Readonly<Record<string, string>> {
+export function expandFounders(template: string): Readonly<Record<string, string>> {
   const [, before, first, last, after] = /^([^{}]*)\{(\d{1,4})\.\.(\d{1,4})\}([^{}]*)$/.exec(template) ?? [];
   const expected = 'expected one range of numbers, such as holdfast-{0..2}.holdfast:7400, or node ids with addresses';
   if (before === undefined || after === undefined || Number(last) < Number(first)) {

@@ -81,4 +81,20 @@ export const cliMutants: readonly Mutant[] = [
     plant: 'await Promise.allSettled(this.parts.slice(1).map((part) => part.release()));',
     killer: { tests: ['test/api/locks/composite.test.ts'] },
   },
+  {
+    id: 'overridden-data-passed-over',
+    guard: 'serve begins no cluster while the directory that a variable overrides has the data of its node',
+    in: 'checkOverriddenDirectory',
+    find: 'if (finding === undefined) return',
+    plant: "if (finding !== '') return",
+    killer: { tests: ['test/cli/overridden-directory.real.test.ts'] },
+  },
+  {
+    id: 'overridden-unreadable-data-passed-over',
+    guard: 'an overridden directory that cannot be read may have the data of the node',
+    in: 'hasDataOfMember',
+    find: "codeOf(error) === 'WRONG_NODE'",
+    plant: "codeOf(error) !== ''",
+    killer: { tests: ['test/cli/overridden-directory.real.test.ts'] },
+  },
 ];

@@ -1,0 +1,55 @@
+import { stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { hasDataOfMember, memberDataIn, realPathOf } from '../../../storage/index.ts';
+import { overriddenDataDir, type Sources } from '../../config/index.ts';
+import { messageOf } from '../../platform/index.ts';
+import { usageFailure } from '../output/exit-codes.ts';
+import type { ServeSettings } from './settings.ts';
+
+/**
+ * Returns a warning if `HOLDFAST_DATA_DIR` wins over another `dataDir` in the configuration file, as it does under the systemd unit.
+ * Throws if the node could then begin a new cluster, although its data may be in the directory of the file. That cluster would
+ * grant the leases and sticky holds of the former one again.
+ */
+export async function checkOverriddenDirectory(settings: ServeSettings, sources: Sources): Promise<readonly string[]> {
+  const overridden = overriddenDataDir(sources);
+  if (overridden === undefined) return [];
+  const [used, ignored] = [resolve(settings.dataDir), resolve(overridden.path)];
+  if ((await identityOf(used)) === (await identityOf(ignored))) return [];
+  const conflict = `HOLDFAST_DATA_DIR names ${used}, and overrides ${ignored} (${overridden.where})`;
+  const finding = (await mayBeginCluster(settings)) ? await findingIn(ignored, settings.nodeId) : undefined;
+  if (finding === undefined) return [`${conflict}: remove dataDir from the file, or give both the same path`];
+  throw usageFailure(
+    `${conflict}. Node ${settings.nodeId} has no data in ${used} and could begin a new cluster, but ${finding}. ` +
+      `To keep those data, move them to ${used}, or set HOLDFAST_DATA_DIR to ${ignored}. ` +
+      'If they are out of date, remove dataDir from the file',
+  );
+}
+
+/** Is the same for all names of a directory, also of one that does not exist yet. */
+const identityOf = (path: string): Promise<string> =>
+  stat(path, { bigint: true }).then(
+    ({ dev, ino }) => `${dev} ${ino}`,
+    () => realPathOf(path),
+  );
+
+/** A sealed cluster does not count. It grants nothing until an operator restores or unseals it. */
+async function mayBeginCluster(settings: ServeSettings): Promise<boolean> {
+  const { nodeId, dataDir, join, founders, founded, sealed } = settings;
+  if (join === true || founded === true || sealed === true) return false;
+  if (join === 'auto' && !(await isFounder(nodeId, founders))) return false;
+  // The store reports a directory that cannot be read.
+  return (await memberDataIn(dataDir).catch(() => 'unreadable')) === 'none';
+}
+
+async function isFounder(nodeId: string, founders: ServeSettings['founders'] = {}): Promise<boolean> {
+  const { expandFounders } = await import('../../host/auto-join/index.ts');
+  return Object.hasOwn(typeof founders === 'string' ? expandFounders(founders) : founders, nodeId);
+}
+
+/** Undefined if the directory is known to have no data of this node. */
+const findingIn = (path: string, nodeId: string): Promise<string | undefined> =>
+  hasDataOfMember(path, nodeId).then(
+    (hasData) => (hasData ? `${path} has its data` : undefined),
+    (error: unknown) => `${path} may have its data, and cannot be read (${messageOf(error)})`,
+  );

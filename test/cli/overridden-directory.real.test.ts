@@ -1,0 +1,106 @@
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { exitCodes } from '../../src/cli/output/exit-codes.ts';
+import { checkOverriddenDirectory } from '../../src/cli/serve/overridden-directory.ts';
+import { configFileOf, type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
+import { resetDataDir } from '../../src/host/embedded/index.ts';
+import { Holdfast } from '../../src/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
+import { quick } from '../support/quick.ts';
+
+let [folder, ofFile, ofVariable] = ['', '', ''];
+beforeEach(() => {
+  folder = temporaryDirectory({ removedBy: onTestFinished }).path;
+  [ofFile, ofVariable] = [join(folder, 'of-file'), join(folder, 'of-variable')];
+});
+
+async function makeData(dataDir: string, nodeId = 'a'): Promise<void> {
+  await (await Holdfast.open({ ...quick, dataDir, nodeId })).close();
+}
+
+function check(values: object = {}, more: ServeFlags = {}): Promise<readonly string[]> {
+  const flags = { ...more, config: join(folder, 'holdfast.json') };
+  const environment = { HOLDFAST_DATA_DIR: ofVariable };
+  writeFileSync(flags.config, JSON.stringify({ nodeId: 'a', dataDir: ofFile, ...values }));
+  const sources = { flags, environment, file: configFileOf(flags, environment) };
+  return checkOverriddenDirectory(serveSettings(flags, environment), sources);
+}
+
+const bothPaths = (): unknown => expect.stringContaining(`names ${ofVariable}, and overrides ${ofFile} (`);
+const fleet = { join: 'auto', founders: 'a=127.0.0.1:1,b=127.0.0.1:2,c=127.0.0.1:3' };
+
+describe('if HOLDFAST_DATA_DIR names an empty directory, and that of the file has the data of the node', () => {
+  beforeEach(() => makeData(ofFile));
+
+  it.each([
+    ['a single node', {}],
+    ['a first member', { members: fleet.founders }],
+    ['a founder', fleet],
+  ])('%s refuses to start', async (_, values) => {
+    await expect(check(values)).rejects.toMatchObject({ exitCode: exitCodes.usage, message: bothPaths() });
+  });
+
+  it.each([
+    ['join', { join: true, members: fleet.founders }],
+    ['founded', { ...fleet, founded: true }],
+    ['sealed', { sealed: true }],
+  ])('a node with %s gets a warning, because a recovery starts it so', async (_, values) => {
+    expect(await check(values)).toEqual([bothPaths()]);
+  });
+
+  it.each(['b=h:1,c=h:2,d=h:3', 'h-{0..2}:7400'])(
+    'a process that is not among the founders %s gets a warning',
+    async (founders) => {
+      expect(await check({ ...fleet, founders })).toEqual([bothPaths()]);
+    },
+  );
+
+  it.each([
+    ['damaged', (identity: string) => writeFileSync(identity, '{')],
+    ['gone', (identity: string) => rmSync(identity)],
+    [
+      'not readable',
+      (identity: string) => {
+        rmSync(identity);
+        mkdirSync(identity);
+      },
+    ],
+  ])('it also refuses if their identity is %s', async (_, harm) => {
+    harm(join(ofFile, 'identity.json'));
+
+    await expect(check()).rejects.toThrow(`${ofFile} may have its data, and cannot be read`);
+  });
+
+  it('a flag wins over both without a word', async () => {
+    expect(await check({}, { dataDir: join(folder, 'of-flag') })).toEqual([]);
+  });
+});
+
+it.each<readonly [string, () => unknown]>([
+  ['is missing', () => undefined],
+  ['is empty', () => mkdirSync(ofFile)],
+  ['is a file', () => writeFileSync(ofFile, '')],
+  ["has another node's data", () => makeData(ofFile, 'b')],
+  ['was wiped', () => makeData(ofFile).then(() => resetDataDir(ofFile))],
+  ['has data, and so has the one in use', () => makeData(ofFile).then(() => makeData(ofVariable))],
+])('a node starts with a warning if the overridden directory %s', async (_, prepare) => {
+  await prepare();
+
+  expect(await check()).toEqual([bothPaths()]);
+});
+
+it('another spelling of the same path gets no warning, before and after the first start', async () => {
+  symlinkSync(folder, join(folder, 'parent'), 'junction');
+  const spellings = [ofVariable, `${ofVariable}/`, relative('.', ofVariable), join(folder, 'parent', 'of-variable')];
+  for (const dataDir of spellings) expect(await check({ dataDir }), dataDir).toEqual([]);
+
+  await makeData(ofVariable);
+  symlinkSync(ofVariable, ofFile, 'junction');
+
+  for (const dataDir of [...spellings, ofFile]) expect(await check({ dataDir }), dataDir).toEqual([]);
+});
+
+it.each([undefined, '', 7])('the value %j in the file is no path, and stays ignored', async (dataDir) => {
+  expect(await check({ dataDir })).toEqual([]);
+});
