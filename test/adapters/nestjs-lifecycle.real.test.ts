@@ -171,8 +171,8 @@ it('after setTime, a job with a name follows its new times, and one without is t
 
 it.each([
   ['only reply', { reply: () => undefined }],
-  ['no use', { getType: () => 'express' }],
-  ['no instance', { getType: () => 'fastify', getInstance: () => undefined }],
+  ['no use', { getType: (): string => 'express' }],
+  ['no instance', { getType: (): string => 'fastify', getInstance: (): void => undefined }],
   ['no adapter', undefined],
 ])('an application starts whose HttpAdapterHost is a stub with %s', async (_, httpAdapter) => {
   using directory = temporaryDirectory();

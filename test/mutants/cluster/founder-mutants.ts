@@ -175,8 +175,8 @@ export const founderMutants: readonly Mutant[] = [
     id: 'other-data-are-not-watched',
     guard: 'a process that is served notices when other data leave its directory',
     in: 'JoiningProcess',
-    find: "this.#data !== 'none' || !this.#follower.isServed",
-    plant: '!this.#follower.isServed',
+    find: '!isBlank || !isServed',
+    plant: '!isServed',
     killer: { tests: ['test/sim/fleet/scenarios/folders.long.test.ts'] },
   },
   {

@@ -172,21 +172,21 @@ describe('a fleet with the option founded that starts before its folders are mou
   });
 
   // The times let the next look at the directory come before or after the next search.
-  it.each([30_000, 31_500, 33_000])('starts no node on late data whose cluster was just replaced (%i ms)', (downMs) => {
+  it.each([0, 1_500, 3_000, 4_500])('starts no node on late data of a cluster that was replaced (%i ms)', (ms) => {
     const { fleet, folders } = started(4, true);
     expect(fleet.run(60_000, () => fleet.disks.clusterOf('p3') !== undefined)).toBe(true);
     const away = folders.takeAway(fleet.names);
+    fleet.faults.isolate('p3', 600_000);
     folders.restart(away.slice(3));
     fleet.isFounded = false;
-    for (const name of ['p0', 'p1', 'p2']) fleet.kill(name);
-    fleet.run(downMs);
-    for (const name of ['p0', 'p1', 'p2']) fleet.start(name);
-    expect(fleet.run(60_000, () => fleet.leader() !== undefined, 1)).toBe(true);
-    // Until it has chosen its first token, a new cluster gives way to a former one.
-    fleet.run(100);
+    folders.restart(away.slice(0, 3));
+    expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
+    fleet.run(ms);
 
+    fleet.faults.heal();
     for (const folder of away.slice(3)) folders.bringBack(folder);
 
-    expect(fleet.run(3_000, () => hostsOf(fleet).includes('p3'), 1)).toBe(false);
+    expect(fleet.run(20_000, () => hostsOf(fleet).includes('p3'), 1)).toBe(false);
+    expect(fleet.processes.get('p3')?.hasFormerData).toBe(true);
   });
 });
