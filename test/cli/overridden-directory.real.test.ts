@@ -46,7 +46,7 @@ describe('if HOLDFAST_DATA_DIR names an empty directory, and that of the file ha
     ['founded', { ...fleet, founded: true }],
     ['sealed', { sealed: true }],
   ])('a node with %s gets a warning, because a recovery starts it so', async (_, values) => {
-    expect(await check(values)).toEqual([bothPaths()]);
+    expect(await check(values)).toEqual([expect.stringContaining(`in ${ofVariable}, but ${ofFile} has its data`)]);
   });
 
   it.each(['b=h:1,c=h:2,d=h:3', 'h-{0..2}:7400'])(

@@ -17,13 +17,16 @@ export async function checkOverriddenDirectory(settings: ServeSettings, sources:
   const [used, ignored] = [resolve(settings.dataDir), resolve(overridden.path)];
   if ((await identityOf(used)) === (await identityOf(ignored))) return [];
   const conflict = `HOLDFAST_DATA_DIR names ${used}, and overrides ${ignored} (${overridden.where})`;
-  const finding = (await mayBeginCluster(settings)) ? await findingIn(ignored, settings.nodeId) : undefined;
+  // The store reports a directory in use that cannot be read.
+  const isBlank = (await memberDataIn(used).catch(() => 'unreadable')) === 'none';
+  const finding = isBlank ? await findingIn(ignored, settings.nodeId) : undefined;
   if (finding === undefined) return [`${conflict}: remove dataDir from the file, or give both the same path`];
-  throw usageFailure(
-    `${conflict}. Node ${settings.nodeId} has no data in ${used} and could begin a new cluster, but ${finding}. ` +
-      `To keep those data, move them to ${used}, or set HOLDFAST_DATA_DIR to ${ignored}. ` +
-      'If they are out of date, remove dataDir from the file',
-  );
+  const text =
+    `${conflict}. Node ${settings.nodeId} has no data in ${used}, but ${finding}. ` +
+    `To keep those data, move them to ${used}, or set HOLDFAST_DATA_DIR to ${ignored}. ` +
+    'If they are out of date, remove dataDir from the file';
+  if (await mayBeginCluster(settings)) throw usageFailure(`this node must not begin a new cluster: ${text}`);
+  return [text];
 }
 
 /** Is the same for all names of a directory, also of one that does not exist yet. */
@@ -34,15 +37,9 @@ const identityOf = (path: string): Promise<string> =>
   );
 
 /** A sealed cluster does not count. It grants nothing until an operator restores or unseals it. */
-async function mayBeginCluster(settings: ServeSettings): Promise<boolean> {
-  const { nodeId, dataDir, join, founders, founded, sealed } = settings;
+async function mayBeginCluster({ nodeId, join, founders = {}, founded, sealed }: ServeSettings): Promise<boolean> {
   if (join === true || founded === true || sealed === true) return false;
-  if (join === 'auto' && !(await isFounder(nodeId, founders))) return false;
-  // The store reports a directory that cannot be read.
-  return (await memberDataIn(dataDir).catch(() => 'unreadable')) === 'none';
-}
-
-async function isFounder(nodeId: string, founders: ServeSettings['founders'] = {}): Promise<boolean> {
+  if (join !== 'auto') return true;
   const { expandFounders } = await import('../../host/auto-join/index.ts');
   return Object.hasOwn(typeof founders === 'string' ? expandFounders(founders) : founders, nodeId);
 }
