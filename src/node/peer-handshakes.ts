@@ -52,7 +52,7 @@ export class PeerHandshakes implements PeerHandlers {
     return this.#blankWait.reason;
   }
 
-  /** Whether a peer has just said that this member is none any more. It may be too early to stop for that; see `#isRemoved`. */
+  /** Whether a peer has just said that this node is no longer a member. It may be too early to stop; see `#isRemoved`. */
   get isRefusedAsRemoved(): boolean {
     return this.#unknownSince.size > 0 && this.#deps.now() - this.#unknownAt < this.#deps.graceMs;
   }
