@@ -23,7 +23,7 @@ export async function checkOverriddenDirectory(settings: ServeSettings, sources:
   if (finding === undefined) return [`${conflict}: remove dataDir from the file, or give both the same path`];
   const text =
     `${conflict}. Node ${settings.nodeId} has no data in ${used}, but ${finding}. ` +
-    `To keep those data, move them to ${used}, or set HOLDFAST_DATA_DIR to ${ignored}. ` +
+    `If those are its latest data, move them to ${used}, or set HOLDFAST_DATA_DIR to ${ignored}. ` +
     'If they are out of date, remove dataDir from the file';
   if (await mayBeginCluster(settings)) throw usageFailure(`this node must not begin a new cluster: ${text}`);
   return [text];
