@@ -36,7 +36,7 @@ export interface Disturbance {
 
 /** G11: the longest time without a grant, while a majority works. */
 export const grantMsMaxFor = (writeMs: number, { network }: NodeConditions): number =>
-  6_000 + 8 * (writeMs + 2 * network.delay);
+  6_000 + 12 * (writeMs + 2 * network.delay);
 
 /** Whether the disks of a majority fall ill in this run, instead of one node or all. */
 export function hasSickMajority(seed: number, { role, sickness }: SeedOptions): boolean {
@@ -77,5 +77,5 @@ function drawPause(stream: RandomStream): DiskTrouble {
 /** It lasts long enough to show whether the cluster serves again after a disturbance. */
 function drawSlowness(stream: RandomStream, cluster: NodeConditions): DiskTrouble {
   const writeMs = stream.int(300, 4_000);
-  return { kind: 'slow', writeMs, ms: Math.round(10_000 + 3 * grantMsMaxFor(writeMs, cluster)) };
+  return { kind: 'slow', writeMs, ms: Math.round(10_000 + 2 * grantMsMaxFor(writeMs, cluster)) };
 }

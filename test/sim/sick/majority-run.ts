@@ -116,7 +116,8 @@ export class MajorityRun {
       simulation.journal.note(nodeId, `GETS A SLOW DISK with writes of ${writeMs} ms`);
       simulation.faults.sickMachines.infect(nodeId, { kind: 'slow-disk', writeMs, share: 1 }, ms);
     }
-    this.#progress.expectGrant(disturbance === undefined ? resumeMs + 3 * writeMs : grantMs, { repeats: !isIdle });
+    // Between two grants, a process waits for a release and an acquire, of three writes each.
+    this.#progress.expectGrant(disturbance === undefined ? resumeMs + 6 * writeMs : grantMs, { repeats: !isIdle });
     if (isIdle) {
       this.#probes.at(-1)?.startPair();
       // For the grant, and for the release.
@@ -140,6 +141,7 @@ export class MajorityRun {
     const briefMs = this.#stream.logUniform(200, 3_000);
     const awayMs = (): number => (isBrief ? briefMs : Math.max(0, this.#endsAt - simulation.now));
     this.#victims.add(victim);
+    this.#progress.disturbed();
     if (kind === 'kills') return faults.crash(victim, awayMs);
     if (kind === 'stops') return simulation.cluster.clock(victim).deliver(() => faults.stop(victim, awayMs));
     simulation.count('partitions', victim);

@@ -18,6 +18,11 @@ export class ProgressOracle {
     this.#grant = { since: this.#time.now, withinMs, repeats };
   }
 
+  /** The leader may have failed, so the time for the next grant begins anew. */
+  disturbed(): void {
+    this.#grant &&= { ...this.#grant, since: this.#time.now };
+  }
+
   granted(): void {
     if (this.#grant === undefined) return;
     this.#checkGrant();

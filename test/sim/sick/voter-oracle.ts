@@ -69,7 +69,10 @@ export class VoterOracle {
     const isWell = (id: string): boolean =>
       cluster.isAlive(id) && !away.has(id) && machines.sicknessOf(id) === undefined;
     const leader = cluster.leader();
-    const isWellLed = leader !== undefined && leader === this.#leader && isWell(leader);
+    // In a transfer, a follower can hear of the election a moment before the leader does.
+    const termOf = (id: string): number => cluster.runtime(id).status().term;
+    const isDeposed = leader !== undefined && nodeIds.some((id) => isWell(id) && termOf(id) > termOf(leader));
+    const isWellLed = leader !== undefined && leader === this.#leader && isWell(leader) && !isDeposed;
     this.#leader = leader;
     for (const id of nodeIds) if (!isWellLed || !isWell(id)) this.#troubledAt.set(id, cluster.time.now);
   }
