@@ -33,6 +33,11 @@ interface NodeSearchDeps {
 }
 
 export const noLeader: LinkFailure = { kind: 'leaderless', text: 'it knows no leader', code: 'NOT_READY' };
+const unreadyFollower: LinkFailure = { ...noLeader, text: 'it follows a leader, but is not ready' };
+const unreadyLeader: LinkFailure = {
+  text: 'it leads, but is not ready, as when its disk hangs: see "holdfast doctor"',
+  code: 'NOT_READY',
+};
 const noResponse: LinkFailure = { kind: 'timeout', text: 'it does not respond', code: 'NOT_READY' };
 
 /** Each step of a connection may take this many times `crowdWaitMs`. */
@@ -75,14 +80,14 @@ export class NodeSearch {
     const { links } = this.#attempts;
     const failures = new Map(this.#endpoints.failures);
     for (const link of [...links, ...this.#deps.links()]) {
-      if (link !== undefined && isLeaderless(link)) failures.set(link.endpoint, noLeader);
+      if (link !== undefined && isLeaderless(link)) failures.set(link.endpoint, failureOfUnready(link));
     }
     return unreachable(failures, [...new Set(links.map(({ endpoint }) => endpoint))], this.#endpoints.current);
   }
 
   /** A spare link is closed when it fails a read. Its node must not count as unreachable while it is dialled again. */
   rememberIfLeaderless(link: Link): void {
-    if (isLeaderless(link)) this.#endpoints.recordReason(link.endpoint, noLeader);
+    if (isLeaderless(link)) this.#endpoints.recordReason(link.endpoint, failureOfUnready(link));
   }
 
   /** Stops, and dials others from now on. `serving`: the link in use, whose node has reported the members. */
@@ -316,9 +321,14 @@ export class NodeSearch {
   }
 }
 
-function failureOfLate({ view, clusterId }: Link, limitMs: number): LinkFailure {
-  if (view !== undefined) return noLeader;
-  if (clusterId !== undefined) return noResponse;
+function failureOfUnready({ view }: Link): LinkFailure {
+  if (view === undefined || !isUnreadyDespiteLeader(view)) return noLeader;
+  return view.leader === view.nodeId ? unreadyLeader : unreadyFollower;
+}
+
+function failureOfLate(link: Link, limitMs: number): LinkFailure {
+  if (link.view !== undefined) return failureOfUnready(link);
+  if (link.clusterId !== undefined) return noResponse;
   return { kind: 'timeout', text: `no answer within ${limitMs} ms`, code: undefined };
 }
 
@@ -348,8 +358,9 @@ function unreachable(
   return { code: failureCodeOf(known), kind: failureKindOf(known, untried.length > 0), text, endpoints };
 }
 
-/** Undefined if nodes answer, but refuse this client. */
+/** Undefined if nodes answer, but refuse this client, or if the leader itself is not ready. */
 function failureKindOf(failures: readonly LinkFailure[], hasUntried: boolean): Failure['kind'] {
+  if (failures.includes(unreadyLeader)) return undefined;
   if (failures.some(({ kind }) => kind === 'leaderless')) return 'leaderless';
   if (failureCodeOf(failures) !== 'CONNECTION' && !failures.includes(noResponse)) return undefined;
   return hasUntried ? 'silent' : 'unreachable';

@@ -109,7 +109,8 @@ function majorityRemedy({ voters, missing, needed }: Votes, state: ClusterState)
   const isLed = state.replies.some(({ status }) => status.leader !== undefined);
   if (isLed || voters.length - lost.length >= needed) {
     const steps = `${stepsToReturn(missing, state)}${state.isFleet ? `. ${unseenFounders}` : ''}`;
-    return `${steps}. Keep all disks, and see "Most nodes are down" in docs/troubleshooting.md`;
+    const section = missing.every(isStalled) ? 'Most disks are slow or paused' : 'Most nodes are down';
+    return `${steps}. Keep all disks, and see "${section}" in docs/troubleshooting.md`;
   }
   const search = findData(idsOf(lost));
   const steps = state.isFleet ? `${stopFleet}. Then ${search}` : `${search}. "holdfast replace" needs a majority`;

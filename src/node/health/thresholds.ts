@@ -39,7 +39,7 @@ export interface Thresholds {
   /** A round trip is slow. Smaller moves leadership for jitter, larger keeps a leader that delays every call. */
   readonly slowLinkMs: number;
   /**
-   * The leader is told that it can stop only if the others store an entry within this time. An election and the first commit take five
+   * The leader is told that it can stop only if the others store an entry within this time. An election and the first commit take about six
    * syncs in a row. A smaller value refuses harmless stops, and with a larger one those syncs outlast the sessions.
    */
   readonly electionWriteMs: number;
@@ -72,7 +72,7 @@ export function thresholdsFor(electionTimeoutMs: number): Thresholds {
     oneWayMs: Math.max(2_000, electionTimeoutMs),
     cutOffMs: electionTimeoutMs,
     slowLinkMs: 0.15 * scaleMs,
-    electionWriteMs: 1.25 * scaleMs,
+    electionWriteMs: scaleMs,
     snapshotSilentMs: 5 * electionTimeoutMs,
   };
 }

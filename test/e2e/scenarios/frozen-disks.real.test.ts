@@ -45,6 +45,7 @@ describe
       expect(await patient).toBe('served');
       await expect.poll(holds).toEqual(before);
       expect(handle.isHeld).toBe(true);
+      expect(out).toContain('see "Most disks are slow or paused"');
       for (const id of ids) expect(out).toContain(`${id} waits for its disk`);
     });
   });

@@ -53,6 +53,16 @@ describe('a pause of the disks', () => {
     expect(held()).toEqual(all);
   });
 
+  it('is not reported as a missing leader to a new client', async () => {
+    const { cluster } = await paused(3, 3, 29_000);
+    await cluster.advance(3_000);
+
+    const error = await cluster.settle(cluster.client().list()).catch((failure: Error) => failure);
+
+    expect(error).toMatchObject({ message: expect.stringContaining('it leads, but is not ready') });
+    expect(error).not.toMatchObject({ message: expect.stringContaining('no leader') });
+  });
+
   it('costs no lock if the only node with a working disk is killed', async () => {
     const { cluster, others, waiting, held } = await paused(3, 2, 29_000);
     await cluster.advance(8_000);

@@ -191,8 +191,8 @@ describe('the question whether a node can stop', () => {
         return canStop(cluster, asked);
       });
 
-    expect(answersAt(900)).toEqual(['yes', 'yes']);
-    expect(answersAt(1_400)).toEqual([expect.stringContaining('b does not store new entries in time'), 'yes']);
+    expect(answersAt(700)).toEqual(['yes', 'yes']);
+    expect(answersAt(1_100)).toEqual([expect.stringContaining('b does not store new entries in time'), 'yes']);
   });
 
   it('gets a yes for the voter that does not work', () => {
