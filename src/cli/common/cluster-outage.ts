@@ -20,4 +20,4 @@ export async function clusterOutage(client: HoldfastClient): Promise<string | un
  */
 export const withoutLeader = (message: string): string => `${withoutAdmissionCommands(message)}; ${withoutMajority}`;
 
-const withoutMajority = 'the cluster has no leader: "holdfast status" says why, and what to do';
+const withoutMajority = 'the cluster has no leader that is ready: "holdfast status" says why, and what to do';
