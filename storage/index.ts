@@ -36,3 +36,4 @@ export {
 export { MemoryStore, type MemoryStoreOptions } from './memory/memory-store.ts';
 export type { OwnFiles, Reopening } from './own-files.ts';
 export * from './store.ts';
+export { WholeDataCheck } from './whole-data.ts';

@@ -68,7 +68,7 @@ async function lockIfWritable({ layout, lock }: StoppedDirectory): Promise<Direc
  * Without the lock, a node may be running after all: this process may see its directory through a read-only mount in
  * another container. So the copy counts only if no file has changed meanwhile. It then is what a crash would have left.
  */
-async function copyUnchanged(directory: StoppedDirectory, to: string): Promise<void> {
+export async function copyUnchanged(directory: StoppedDirectory, to: string): Promise<void> {
   const { layout } = directory;
   const before = await dataOf(directory);
   const copying = copyAll(before, { from: layout.root, to });
@@ -79,6 +79,10 @@ async function copyUnchanged(directory: StoppedDirectory, to: string): Promise<v
   }
   await copying;
 }
+
+/** Differs after each change of the data. */
+export const versionOfData = async (directory: StoppedDirectory): Promise<string> =>
+  JSON.stringify(await dataOf(directory));
 
 /** A file or directory of a node. */
 interface Item {

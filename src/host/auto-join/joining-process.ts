@@ -14,7 +14,7 @@ import { ClusterFollower } from './cluster-follower.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { LocalNode, StartNode } from './local-node.ts';
 import { MissingFiles } from './missing-files.ts';
-import { type OwnData, otherData, replacedBy, successorOfData } from './own-data.ts';
+import { type FoundData, incompleteData, type OwnData, otherData, replacedBy, successorOfData } from './own-data.ts';
 import { PlaceRequest } from './place-request.ts';
 import { RivalWatch } from './rival-watch.ts';
 
@@ -29,7 +29,7 @@ export interface JoiningProcessDeps {
   readonly connection: FleetConnection;
   readonly search: ClusterSearch;
   /** `lacksOwnFiles`: an earlier node of this process was a member, and the directory does not hold its files now. */
-  readonly readData: (done: (data: OwnData, lacksOwnFiles?: boolean) => void) => void;
+  readonly readData: (done: (data: FoundData, lacksOwnFiles?: boolean) => void) => void;
   /** Whether the directory has any part of a log or a lock table. That is possible without the identity of a member. */
   readonly hasDataFiles: (done: (hasFiles: boolean) => void) => void;
   /** `failed` is called if the node stops by itself later. */
@@ -107,7 +107,7 @@ export class JoiningProcess {
   /** The number of members when this process was refused. */
   #membersThen = 0;
   /** Undefined until the data directory was looked at. */
-  #data: OwnData | undefined;
+  #data: FoundData | undefined;
   /** The store has refused the data, because they are damaged. */
   #isDamaged = false;
   /** The last failure of a node of this process, since one has served. */
@@ -255,21 +255,24 @@ export class JoiningProcess {
   #lookForFiles(): void {
     const { isServed } = this.#follower;
     const isBlank = this.#data === 'none';
+    const isIncomplete = this.#data === 'incomplete';
     const isNeeded = this.#files.areMissing
       ? this.#files.areAwaited || !isBlank || !isServed
-      : isBlank && !isServed && !this.#isDamaged;
+      : isIncomplete || (isBlank && !isServed && !this.#isDamaged);
     if (!isNeeded || this.#data === undefined || !this.#files.beginLook()) return;
     this.#deps.readData((data, lacksOwnFiles) => {
       // The process has begun to change the directory, and reads it again afterwards.
       if (this.#hosting !== undefined || this.#data === undefined) return;
       // As at a start, only a new search can tell whether another cluster has taken the place of these data.
-      if (isBlank && data !== 'none') this.#follower.searchAgain(false);
+      if ((isBlank || isIncomplete) && data !== 'none' && data !== 'incomplete') this.#follower.searchAgain(false);
       this.#found(data, lacksOwnFiles);
     });
   }
 
-  #found(data: OwnData, lacksOwnFiles = false): void {
+  #found(data: FoundData, lacksOwnFiles = false): void {
     this.#data = data;
+    if (data === 'incomplete') this.#report(incompleteData);
+    else if (this.#failure === incompleteData) this.#failure = undefined;
     // What was found damaged lay in place of the files that have returned.
     if (this.#files.areMissing && !lacksOwnFiles) this.#isDamaged = false;
     this.#files.looked(lacksOwnFiles);
@@ -336,7 +339,7 @@ export class JoiningProcess {
     const { clock, random } = this.#deps;
     const { cluster, lastSearch, members } = this.#follower;
     this.#lookForFiles();
-    if (this.#data === undefined || clock.now() < this.#hostAt) return;
+    if (this.#data === undefined || this.#data === 'incomplete' || clock.now() < this.#hostAt) return;
     if (this.#data !== 'none') return this.#considerReturning(this.#data);
     if (this.#files.areAwaited) return;
     // A blank directory is quarantined, too, if it is an old copy.

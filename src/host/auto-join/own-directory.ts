@@ -1,3 +1,4 @@
+import { knownLevels } from '../../commands/index.ts';
 import type { Failure } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
 import {
@@ -8,17 +9,20 @@ import {
   type OwnFiles,
   realPathOf,
   resetDataDir,
+  WholeDataCheck,
 } from '../embedded/index.ts';
 import type { JoiningProcessDeps } from './joining-process.ts';
 import type { JoiningSettings } from './joining-settings.ts';
 import type { StartNode } from './local-node.ts';
-import { directoryChanged, type OwnData } from './own-data.ts';
+import { directoryChanged, type FoundData, type OwnData } from './own-data.ts';
 
 /**
  * The data directory of a process in a fleet, and the nodes that start in it.
  *
  * Once a node has been a member, each later one starts either on the same files or blank. On an earlier copy, it would have
  * forgotten votes and entries. The process chooses between the two by `read`, and `start` fails if that is out of date.
+ *
+ * Data that appear while the process has none may be a copy in progress. Nothing is written there until they are whole.
  */
 export class OwnDirectory {
   readonly #settings: JoiningSettings;
@@ -28,6 +32,8 @@ export class OwnDirectory {
   #wasBlank = true;
   /** The files that the last read has not found. */
   #missed: OwnFiles | undefined;
+  /** From a read that finds no data until they are whole, or a node starts. `hadFiles`: parts of data were there even then. */
+  #waiting: { readonly hadFiles: boolean; readonly check: WholeDataCheck } | undefined;
 
   constructor(settings: JoiningSettings) {
     this.#settings = settings;
@@ -74,10 +80,37 @@ export class OwnDirectory {
   }
 
   /** Reads again if the files have left or returned meanwhile. */
-  async #read(): Promise<{ readonly data: OwnData; readonly lacksOwnFiles: boolean }> {
+  async #read(): Promise<{ readonly data: FoundData; readonly lacksOwnFiles: boolean }> {
     const lacksOwnFiles = await this.#lacksOwnFiles();
-    const data = await this.#data();
+    const data = this.#files === undefined ? await this.#dataOfNewProcess() : await this.#data();
     return lacksOwnFiles === (await this.#lacksOwnFiles()) ? { data, lacksOwnFiles } : await this.#read();
+  }
+
+  async #dataOfNewProcess(): Promise<FoundData> {
+    const { nodeId, logger } = this.#settings.own;
+    if (this.#waiting === undefined) {
+      const hadFiles = await this.#path.then(hasDataFiles).catch(() => false);
+      const data = await this.#data();
+      const options = { dataDir: await this.#path, nodeId, levelMax: knownLevels.max };
+      if (data === 'none') this.#waiting = { hadFiles, check: new WholeDataCheck(options) };
+      return data;
+    }
+    const { check } = this.#waiting;
+    if (!(await this.#haveFilesAppeared())) return 'none';
+    const isWhole = await check.passes().catch((err: unknown) => {
+      logger.debug({ err }, 'the data that have appeared could not be checked');
+      return false;
+    });
+    if (!isWhole) return 'incomplete';
+    this.#waiting = undefined;
+    return await this.#data();
+  }
+
+  async #haveFilesAppeared(): Promise<boolean> {
+    if (this.#waiting === undefined) return false;
+    const { hadFiles } = this.#waiting;
+    if ((await this.#data()) !== 'none') return true;
+    return !hadFiles && (await this.#path.then(hasDataFiles).catch(() => false));
   }
 
   async #data(): Promise<OwnData> {
@@ -95,6 +128,7 @@ export class OwnDirectory {
     const previous = mustBeBlank ? undefined : this.#files;
     // Locking would make a new directory in place of one that is away.
     if (previous !== undefined && (await this.#lacksOwnFiles())) return undefined;
+    if (await this.#haveFilesAppeared()) return undefined;
     const founds = how.kind === 'found';
     const members = founds ? this.#settings.founders : { ...this.#settings.founders, ...how.members };
     // The health port belongs to the process, and outlives its nodes.
@@ -108,6 +142,7 @@ export class OwnDirectory {
       await lock.close();
       return undefined;
     }
+    this.#waiting = undefined;
     const opened = (files: OwnFiles): void => {
       if (files.isMember) this.#files = files;
     };

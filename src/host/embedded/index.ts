@@ -8,6 +8,7 @@ export {
   type OwnFiles,
   type Reopening,
   realPathOf,
+  WholeDataCheck,
 } from '../../../storage/index.ts';
 export type { AutoJoinNode, ControlledNode } from './controlled-node.ts';
 export { type CheckedNode, type Health, healthOf } from './health.ts';

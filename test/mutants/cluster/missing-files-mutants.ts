@@ -40,8 +40,8 @@ export const missingFilesMutants: readonly Mutant[] = [
     id: 'late-data-judged-by-old-search',
     guard: 'data that appear later are compared with the clusters that run now',
     in: 'JoiningProcess',
-    find: "if (isBlank && data !== 'none') this.#follower.searchAgain(false);",
-    plant: '',
+    find: "(isBlank || isIncomplete) && data !== 'none'",
+    plant: "false && data !== 'none'",
     killer,
   },
   {

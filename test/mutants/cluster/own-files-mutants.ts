@@ -78,4 +78,28 @@ export const ownFilesMutants: readonly Mutant[] = [
     plant: 'const mustBeBlank = this.#files !== undefined && this.#wasBlank;',
     killer: { tests: ['test/host/auto-join/own-directory.real.test.ts'] },
   },
+  {
+    id: 'half-copied-data-opened',
+    guard: 'no node starts on late data until a store has accepted a copy of them',
+    in: 'opensAsMember',
+    find: "outcome.ok && outcome.value.kind === 'member'",
+    plant: 'outcome.ok',
+    killer: { tests: ['test/host/auto-join/late-data.real.test.ts'] },
+  },
+  {
+    id: 'half-copied-directory-locked',
+    guard: 'a blank node writes nothing into a directory in which files have appeared',
+    in: 'OwnDirectory',
+    find: '    if (await this.#haveFilesAppeared()) return undefined;\n',
+    plant: '',
+    killer: { tests: ['test/host/auto-join/late-data.real.test.ts'] },
+  },
+  {
+    id: 'half-copied-data-not-sought',
+    guard: 'a process goes on looking at data that are incomplete',
+    in: 'JoiningProcess',
+    find: 'isIncomplete || (isBlank',
+    plant: 'false || (isBlank',
+    killer: { tests: ['test/host/auto-join/late-data.real.test.ts'] },
+  },
 ];
