@@ -6,7 +6,7 @@ export { syncDirectory, syncFile } from './descriptor-sync.ts';
 export { copyDataDir } from './directory/copy.ts';
 export type { DirectoryLock } from './directory/directory-lock.ts';
 export { type FileAccess, HeldFiles } from './directory/held-files.ts';
-export { hasDataFiles, hasDataOfMember, type MemberData, memberDataIn } from './directory/identity.ts';
+export { hasDataFiles, type MemberData, memberDataIn, memberIdIn } from './directory/identity.ts';
 export { DirectoryLoss } from './directory/known-files.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';
 export { resetDataDir } from './directory/quarantine.ts';

@@ -144,13 +144,16 @@ export async function memberDataIn(dataDir: string): Promise<MemberData> {
   return memberDataOf(await readText(layoutOf(dataDir).identity));
 }
 
-/** Whether the directory has the data of this node as a member of a cluster. Rejects if they may be there, but cannot be read. */
-export async function hasDataOfMember(dataDir: string, nodeId: string): Promise<boolean> {
+/** The id of the member whose data the directory has, if any. Rejects if data may be there, but cannot be read. */
+export async function memberIdIn(dataDir: string): Promise<string | undefined> {
+  const layout = layoutOf(dataDir);
   try {
-    const identity = await readIdentity(layoutOf(dataDir), { nodeId, levelMax: Number.POSITIVE_INFINITY });
-    return identity?.clusterId !== undefined;
+    const text = await readText(layout.identity);
+    if (text === undefined) return void (await refuseOrphans(layout));
+    const { clusterId, nodeId } = parseIdentity(layout.identity, text);
+    return clusterId === undefined ? undefined : nodeId;
   } catch (error) {
-    if (isMissing(error) || codeOf(error) === 'ENOTDIR' || codeOf(error) === 'WRONG_NODE') return false;
+    if (isMissing(error) || codeOf(error) === 'ENOTDIR') return undefined;
     throw error;
   }
 }

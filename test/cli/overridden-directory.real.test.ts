@@ -70,6 +70,9 @@ describe('if HOLDFAST_DATA_DIR names an empty directory, and that of the file ha
     harm(join(ofFile, 'identity.json'));
 
     await expect(check()).rejects.toThrow(`${ofFile} may have its data, and cannot be read`);
+    await expect(check()).rejects.toThrow(
+      'If it has none there, or they are out of date, remove dataDir from the file',
+    );
   });
 
   it('a flag wins over both without a word', async () => {
@@ -83,11 +86,26 @@ it.each<readonly [string, () => unknown]>([
   ['is a file', () => writeFileSync(ofFile, '')],
   ["has another node's data", () => makeData(ofFile, 'b')],
   ['was wiped', () => makeData(ofFile).then(() => resetDataDir(ofFile))],
-  ['has data, and so has the one in use', () => makeData(ofFile).then(() => makeData(ofVariable))],
 ])('a node starts with a warning if the overridden directory %s', async (_, prepare) => {
   await prepare();
 
   expect(await check()).toEqual([bothPaths()]);
+});
+
+it('a node without a given id refuses to start beside the data of any node, and names that one', async () => {
+  await makeData(ofFile, 'node');
+
+  await expect(check({ nodeId: undefined })).rejects.toThrow(`${ofFile} has the data of node "node"`);
+});
+
+it('the warning says so if both directories have data of the node, and does not advise the same path', async () => {
+  await makeData(ofFile);
+  await makeData(ofVariable);
+
+  const warnings = await check();
+
+  expect(warnings).toEqual([expect.stringContaining(`uses its data in ${ofVariable}, but ${ofFile} has its data`)]);
+  expect(warnings.join()).not.toContain('same path');
 });
 
 it('another spelling of the same path gets no warning, before and after the first start', async () => {

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { hasDataOfMember, memberDataIn, realPathOf } from '../../../storage/index.ts';
-import { overriddenDataDir, type Sources } from '../../config/index.ts';
+import { memberDataIn, memberIdIn, realPathOf } from '../../../storage/index.ts';
+import { givenAs, overriddenDataDir, type Sources } from '../../config/index.ts';
 import { messageOf } from '../../platform/index.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 import type { ServeSettings } from './settings.ts';
@@ -19,12 +19,16 @@ export async function checkOverriddenDirectory(settings: ServeSettings, sources:
   const conflict = `HOLDFAST_DATA_DIR names ${used}, and overrides ${ignored} (${overridden.where})`;
   // The store reports a directory in use that cannot be read.
   const isBlank = (await memberDataIn(used).catch(() => 'unreadable')) === 'none';
-  const finding = isBlank ? await findingIn(ignored, settings.nodeId) : undefined;
+  const finding = await findingIn(ignored, settings.nodeId, givenAs('nodeId', sources) !== undefined);
   if (finding === undefined) return [`${conflict}: remove dataDir from the file, or give both the same path`];
+  if (!isBlank) {
+    const advice = 'Remove dataDir from the file: a start on older data could bring a former cluster back';
+    return [`${conflict}. Node ${settings.nodeId} uses its data in ${used}, but ${finding}. ${advice}`];
+  }
   const text =
     `${conflict}. Node ${settings.nodeId} has no data in ${used}, but ${finding}. ` +
-    `If those are its latest data, move them to ${used}, or set HOLDFAST_DATA_DIR to ${ignored}. ` +
-    'If they are out of date, remove dataDir from the file';
+    `If those are its latest data, stop this process first, and then move them to ${used} or set HOLDFAST_DATA_DIR to ${ignored}. ` +
+    'If it has none there, or they are out of date, remove dataDir from the file';
   if (await mayBeginCluster(settings)) throw usageFailure(`this node must not begin a new cluster: ${text}`);
   return [text];
 }
@@ -44,9 +48,14 @@ async function mayBeginCluster({ nodeId, join, founders = {}, founded, sealed }:
   return Object.hasOwn(typeof founders === 'string' ? expandFounders(founders) : founders, nodeId);
 }
 
-/** Undefined if the directory is known to have no data of this node. */
-const findingIn = (path: string, nodeId: string): Promise<string | undefined> =>
-  hasDataOfMember(path, nodeId).then(
-    (hasData) => (hasData ? `${path} has its data` : undefined),
-    (error: unknown) => `${path} may have its data, and cannot be read (${messageOf(error)})`,
-  );
+/** Undefined if the directory is known to have no data of this node. Without a given id, those of any node may be meant. */
+async function findingIn(path: string, nodeId: string, isIdGiven: boolean): Promise<string | undefined> {
+  try {
+    const owner = await memberIdIn(path);
+    if (owner === nodeId) return `${path} has its data`;
+    if (owner === undefined || isIdGiven) return undefined;
+    return `${path} has the data of node "${owner}", which it can use only with --node-id ${owner}`;
+  } catch (error) {
+    return `${path} may have its data, and cannot be read (${messageOf(error)})`;
+  }
+}

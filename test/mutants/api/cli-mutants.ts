@@ -92,9 +92,17 @@ export const cliMutants: readonly Mutant[] = [
   {
     id: 'overridden-unreadable-data-passed-over',
     guard: 'an overridden directory that cannot be read may have the data of the node',
-    in: 'hasDataOfMember',
-    find: "codeOf(error) === 'WRONG_NODE'",
+    in: 'memberIdIn',
+    find: "codeOf(error) === 'ENOTDIR'",
     plant: "codeOf(error) !== ''",
+    killer: { tests: ['test/cli/overridden-directory.real.test.ts'] },
+  },
+  {
+    id: 'overridden-data-of-default-id-passed-over',
+    guard: 'without a given id, the data of any node in an overridden directory count',
+    in: 'findingIn',
+    find: 'owner === undefined || isIdGiven',
+    plant: 'owner !== nodeId || isIdGiven',
     killer: { tests: ['test/cli/overridden-directory.real.test.ts'] },
   },
 ];
