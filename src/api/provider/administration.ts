@@ -1,4 +1,4 @@
-import { isNodeId, type RestorePart, raisedTokenMax } from '../../commands/index.ts';
+import { isNodeId, knownLevels, type RestorePart, raisedTokenMax } from '../../commands/index.ts';
 import { ConnectionError, OverloadedError, outOfRange, WrongClusterError, wrongType } from '../../errors.ts';
 import {
   type AdminOutcome,
@@ -81,14 +81,20 @@ export function membersIn({ leader, members }: NodeStatus): readonly ClusterMemb
   }));
 }
 
-/** Throws if the members support different levels. A leader of an earlier release would report success at its own highest one. */
-export function assertSameLevels({ members }: NodeStatus): void {
+/**
+ * Throws if the members support different levels, or if that is unknown and the leader would not find out. A leader of an earlier
+ * release reports success at its own highest level, without a look at the members.
+ */
+export function assertSameLevels({ members, leader, level = 0 }: NodeStatus): void {
   const highest = Math.max(...members.map(({ levels }) => levels?.max ?? 0));
   const below = members
     .filter(({ levels }) => levels === undefined || levels.max < highest)
     .map(({ id, levels }) => ({ nodeId: id, isConnected: levels !== undefined }));
-  if (!below.some(({ isConnected }) => isConnected)) return;
-  throw errorFor(upgradePending(highest, below), { outcome: 'not-applied' });
+  if (below.some(({ isConnected }) => isConnected))
+    throw errorFor(upgradePending(highest, below), { outcome: 'not-applied' });
+  const reachable = members.find(({ id }) => id === leader)?.levels?.max ?? level;
+  if (below.length === 0 || reachable >= knownLevels.max) return;
+  throw errorFor(upgradePending(knownLevels.max, below), { outcome: 'not-applied' });
 }
 
 /** How long a request is repeated that finds no leader, and how often, in milliseconds. */

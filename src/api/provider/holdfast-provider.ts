@@ -295,6 +295,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   /**
    * Raises the feature level of the cluster to the highest that its members support, and then ends a freeze. Nodes of earlier
    * versions cannot return after that. The first call that needs a level also raises it, but no call needs level 4.
+   * After any error other than a refusal, the level may have risen while the freeze remains: call it again.
    *
    * @example
    * ```ts

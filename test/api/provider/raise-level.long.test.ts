@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { LevelRequests } from '../../../src/api/locks/level-requests.ts';
+import { assertSameLevels } from '../../../src/api/provider/administration.ts';
 import { isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
@@ -62,6 +63,44 @@ describe.each<readonly [string, (cluster: TestCluster) => HoldfastProvider]>([
     expect(await stateOf(cluster)).toEqual({ isFrozen: true, level });
   });
 
+  it('keeps the freeze if the only upgraded member is down, and the others are at their highest level', async () => {
+    await using cluster = await frozenAt(earlier.max, ['a', 'b'], 'a');
+    cluster.kill('c');
+    await cluster.advance(5_000);
+
+    const raise = cluster.settle(providerOf(cluster).raiseLevel());
+
+    await expect(raise).rejects.toMatchObject(refusalWith('c is not connected'));
+    expect(await stateOf(cluster)).toEqual({ isFrozen: true, level: earlier.max });
+  });
+
+  it('ends the freeze while a member is down, if the level is the highest already', async () => {
+    await using cluster = await frozenAt(knownLevels.max, [], 'a');
+    cluster.kill('c');
+    await cluster.advance(5_000);
+
+    await cluster.settle(providerOf(cluster).raiseLevel());
+
+    expect(await stateOf(cluster)).toEqual({ isFrozen: false, level: knownLevels.max });
+  });
+
+  it('has an unknown outcome if it is cancelled after the raise, and a second call ends the freeze', async () => {
+    await using cluster = await frozenAt(earlier.max, [], 'a');
+    const [provider, cancel] = [providerOf(cluster), new AbortController()];
+    const change = provider.changeSemaphoreLimit.bind(provider);
+    vi.spyOn(provider, 'changeSemaphoreLimit').mockImplementationOnce((...given) => {
+      cancel.abort();
+      return change(...given);
+    });
+
+    const raise = cluster.settle(provider.raiseLevel({ signal: cancel.signal }));
+
+    await expect(raise).rejects.toMatchObject({ code: 'CANCELLED', outcome: 'unknown' });
+    expect(await stateOf(cluster)).toEqual({ isFrozen: true, level: knownLevels.max });
+    await cluster.settle(provider.raiseLevel());
+    expect(await stateOf(cluster)).toEqual({ isFrozen: false, level: knownLevels.max });
+  });
+
   it('ends the freeze, and raises the level as far as it goes, if all members run an earlier release', async () => {
     await using cluster = await frozenAt(earlier.max - 1, ['a', 'b', 'c'], 'c');
 
@@ -69,6 +108,21 @@ describe.each<readonly [string, (cluster: TestCluster) => HoldfastProvider]>([
 
     expect(await stateOf(cluster)).toEqual({ isFrozen: false, level: earlier.max });
   });
+});
+
+it.each([
+  ['another follower, under a leader of this release', [], 'c', false],
+  ['another follower, under a leader of an earlier release', ['a', 'b'], 'c', true],
+  ['the leader, which may run an earlier release', [], 'a', true],
+])("a follower's status lacks the levels of %s", async (_, old, unknown, isRefused) => {
+  await using cluster = await frozenAt(earlier.max, old, 'a');
+  const status = cluster.node('b').status();
+  const members = status.members.map((member) => (member.id === unknown ? { ...member, levels: undefined } : member));
+
+  const check = expect(() => assertSameLevels({ ...status, members }));
+
+  if (isRefused) check.toThrow(`${unknown} is not connected`);
+  else check.not.toThrow();
 });
 
 it.each([15, 16, 17, 18, 19, 20, 21, 22])(

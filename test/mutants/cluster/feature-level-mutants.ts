@@ -168,4 +168,20 @@ export const featureLevelMutants: readonly Mutant[] = [
     plant: '',
     killer: raising,
   },
+  {
+    id: 'raise-with-unknown-levels',
+    guard: 'raiseLevel fails under a leader of an earlier release while the levels of a member are unknown',
+    in: 'assertSameLevels',
+    find: 'reachable >= knownLevels.max',
+    plant: 'reachable >= 0',
+    killer: { tests: ['test/api/provider/raise-level.long.test.ts'] },
+  },
+  {
+    id: 'raise-with-freeze-left-not-applied',
+    guard: 'an error after the raise does not claim that nothing has changed',
+    in: 'Provider',
+    find: 'levelHold.free, { signal });\n    } catch (error) {\n      throw afterEffect(error);',
+    plant: 'levelHold.free, { signal });\n    } catch (error) {\n      throw error;',
+    killer: { tests: ['test/api/provider/raise-level.long.test.ts'] },
+  },
 ];
