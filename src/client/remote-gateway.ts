@@ -99,6 +99,8 @@ export class RemoteGateway implements Gateway {
   #submissions = 0;
   /** From a change of node until all sessions are attached there. Requests and closes wait for that. */
   #isAttaching = false;
+  /** The starts of readers that a node has named meanwhile. Only the attachments tell whether a session had ended before. */
+  readonly #earlyStarts: (ServerMessage & { readonly kind: 'result' })[] = [];
   #isClosed = false;
   #whenConnected: (() => void) | undefined;
 
@@ -296,6 +298,7 @@ export class RemoteGateway implements Gateway {
     if (known === undefined) return;
     known.unacknowledgedBeat = undefined;
     known.closesWith ??= isLost ? 'abandon' : 'end';
+    known.closedAfter ??= this.#ids;
     if (!this.#isAttaching) this.#sendEnd(known);
   }
 
@@ -370,7 +373,8 @@ export class RemoteGateway implements Gateway {
   #connected(isOtherCluster: boolean, attaching: ReadonlySet<SessionId> | undefined): void {
     this.#administration.connected();
     const ended = isOtherCluster ? [...this.#sessions.values()] : [];
-    for (const { id } of ended) this.#sessions.delete(id);
+    for (const session of ended) this.#remove(session);
+    this.#earlyStarts.length = 0;
     this.#isAttaching = this.#sessions.size > 0;
     // Attach existing sessions before new ones are opened: the node closes the connection if it has no room to attach
     // one.
@@ -411,7 +415,7 @@ export class RemoteGateway implements Gateway {
         return this.#sessions.get(message.session)?.listener.contended(message.hold);
       case 'ended': {
         const session = this.#sessions.get(message.session);
-        this.#sessions.delete(message.session);
+        if (session !== undefined) this.#remove(session);
         this.#repeats.settled(message.session);
         this.#resumeIfAttached();
         // If the answer to the close was lost with its connection, the next node does not know the session.
@@ -425,6 +429,7 @@ export class RemoteGateway implements Gateway {
         this.#blockage = { failure: message.failure, until: this.#clock.now() + blockageMs };
         return this.#reviewRoute();
       case 'result':
+        if (this.#isAttaching && this.#queries.isStart(message.id)) return void this.#earlyStarts.push(message);
         return this.#queries.answered(message);
       case 'replaced':
         return this.#administration.answered(message.id, { ok: true });
@@ -434,6 +439,11 @@ export class RemoteGateway implements Gateway {
       default:
         message satisfies never;
     }
+  }
+
+  #remove({ id, closedAfter }: RemoteSession): void {
+    this.#sessions.delete(id);
+    this.#queries.sessionEnded(closedAfter);
   }
 
   #opened(id: number, sessionId: SessionId): void {
@@ -468,6 +478,7 @@ export class RemoteGateway implements Gateway {
       else this.#clock.soon(() => this.#answered({ kind: 'answer', session, sequence, answer }));
     }
     for (const session of this.#sessions.values()) this.#sendEnd(session);
+    for (const start of this.#earlyStarts.splice(0)) this.#queries.answered(start);
   }
 
   #acknowledged(id: SessionId, counter: number): void {
@@ -570,6 +581,8 @@ class RemoteSession {
   unacknowledgedBeat: number | undefined = undefined;
   /** The kind of message that closes the session, once that was requested. */
   closesWith: 'end' | 'abandon' | undefined = undefined;
+  /** The id of the client's last message before that. */
+  closedAfter: number | undefined = undefined;
   /** Whether that message may have reached a node. */
   isEndSent: boolean = false;
 

@@ -117,6 +117,16 @@ export class RemoteQueries {
     return isConnected;
   }
 
+  /** Whether a reader of events waits for the answer to this query to know where it starts. */
+  isStart(id: number): boolean {
+    return this.#starts.isAwaited(id);
+  }
+
+  /** See `EventStarts.sessionEnded`. */
+  sessionEnded(closedAfter: number | undefined): void {
+    this.#starts.sessionEnded(closedAfter);
+  }
+
   /** Another node serves this client, and has received nothing yet. */
   connected(): void {
     this.#starts.dropHeld();
@@ -138,9 +148,10 @@ export class RemoteQueries {
     if (pending?.query.kind === 'events' && pending.polledAt !== undefined && !isEmptyPage(outcome)) {
       this.#pages.answered(pending.query.prefix, json, pending.polledAt);
     }
-    const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
-    this.#take(id)?.(outcome);
-    for (const done of sharers) done(outcome);
+    const own = this.#outcomeFor(id, outcome);
+    const sharers = outcome.ok ? this.#removeStartsBehind(id, outcome) : [];
+    this.#take(id)?.(own);
+    for (const answer of sharers) answer();
   }
 
   /** Returns false if `id` does not belong to a query. */
@@ -260,11 +271,21 @@ export class RemoteQueries {
   }
 
   /** The answer to a start is only a position, whatever the prefix. So it also serves the starts that wait behind it. */
-  #removeStartsBehind(answeredId: number): readonly Done[] {
+  #removeStartsBehind(answeredId: number, outcome: QueryOutcome): readonly (() => void)[] {
     const { starts } = this.#windows;
     if (this.#open.get(answeredId)?.window !== starts) return [];
     const behind = [...this.#open.keys()].filter((id) => starts.isUnsent(id));
-    return behind.flatMap((id) => this.#remove(id)?.done ?? []);
+    return behind.map((id) => {
+      const own = this.#outcomeFor(id, outcome);
+      const pending = this.#remove(id);
+      return () => pending?.done(own);
+    });
+  }
+
+  /** A late start is answered with a gap. */
+  #outcomeFor(id: number, outcome: QueryOutcome): QueryOutcome {
+    if (!outcome.ok || !this.#starts.isLate(id)) return outcome;
+    return { ...outcome, value: { firstIndex: outcome.appliedIndex + 1, isStartLate: true } };
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
@@ -298,8 +319,10 @@ export class RemoteQueries {
     const limit = answerBytesMax === undefined ? undefined : { answerBytesMax };
     const query = queuesReads(this.#deps.connection.levels) ? this.#withFairWait(item) : withoutUrgency(item);
     const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
-    if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query, ...limit });
-    else this.#deps.clock.soon(() => this.failed(id, refusal));
+    if (refusal !== undefined) return this.#deps.clock.soon(() => this.failed(id, refusal));
+    const message = { kind: 'query', id, query, ...limit } as const;
+    if (needsQuorum(query)) this.#starts.sendInOrder(message);
+    else this.#deps.connection.send(message);
   }
 
   /**

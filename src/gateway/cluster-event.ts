@@ -97,6 +97,8 @@ export interface EventsPage {
 export interface EventsGap {
   /** Events are available from this log index on. */
   readonly firstIndex: number;
+  /** Set by a client whose session has ended before the start of the reader was known; see `EventStarts`. */
+  readonly isStartLate?: boolean | undefined;
 }
 
 export const isBefore = (a: EventPosition, b: EventPosition): boolean =>

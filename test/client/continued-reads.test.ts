@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterEvents } from '../../src/api/queries/index.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
 import { defaultPageLimits, type Query } from '../../src/gateway/index.ts';
@@ -156,6 +156,40 @@ describe('a reader of events whose start is lost with its node', () => {
     expect((await world.settle(events.next())).value).toMatchObject({ kind: 'granted', token: fencingToken });
   });
 
+  it.each([
+    ['has expired', 30_000],
+    ['was closed by another provider', 0],
+  ])('fails if a session of its client %s meanwhile', async (_, awayMs) => {
+    const { world, client, gateway, node } = await setUp(['a', 'b', 'c']);
+    const handle = await world.settle(client.acquireLock('x'));
+    const session = (await world.settle(node().inspect('x'))).holders[0]?.session ?? 0;
+    for (const id of ['a', 'b', 'c']) world.cluster.cutOneWay('client', id);
+
+    const events = client.events({ prefix: 'x' });
+    void handle.release().catch(() => undefined);
+    if (awayMs === 0) await world.settle(node().closeSession(session, { actor: 'operator', reason: 'stuck' }));
+    await world.advance(awayMs);
+    await world.until(() => !gateway.isConnected, 30_000);
+    world.cluster.heal();
+    await world.until(() => gateway.isConnected, 30_000);
+
+    expect(await world.settle(firstOf(events))).toBe('EVENTS_LOST');
+  });
+
+  it('goes on if its client had lost the session before the reader began', async () => {
+    const { world, client, gateway } = await setUp(['a', 'b', 'c']);
+    await world.settle(client.acquireLock('x'));
+    for (const id of ['a', 'b', 'c']) world.cluster.cutOneWay('client', id);
+    await world.advance(30_000);
+
+    const events = client.events({ prefix: 'y' });
+    world.cluster.heal();
+    await world.until(() => gateway.isConnected, 30_000);
+    await world.settle(client.acquireLock('y'));
+
+    expect(await world.settle(firstOf(events))).toBe('granted');
+  });
+
   it('delays no call once it has ended', async () => {
     const { world, client, gateway, node } = await setUp(['a', 'b', 'c']);
     const handle = await world.settle(client.acquireLock('x'));
@@ -184,4 +218,18 @@ describe('a reader of events whose start is lost with its node', () => {
 
     expect(await world.settle(firstOf(events))).toBe('granted');
   });
+});
+
+it('a read stays behind an earlier write that waits for the start of a reader', async () => {
+  const { world, client } = await setUp();
+  const guard = await world.settle(client.acquireLock('x'));
+  const register = client.createRegister('cursor');
+  const runtime = world.cluster.runtime('a');
+  const [submit, query] = [vi.spyOn(runtime, 'submit'), vi.spyOn(runtime, 'query')];
+
+  client.events();
+  await world.settle(Promise.all([register.set('1', { guard }), register.get()]));
+
+  const readAt = query.mock.invocationCallOrder[query.mock.calls.findIndex(([{ kind }]) => kind === 'register')];
+  expect(submit.mock.invocationCallOrder[0]).toBeLessThan(readAt ?? 0);
 });

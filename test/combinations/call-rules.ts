@@ -144,7 +144,6 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   if (
     !isMissed &&
     !isLimited &&
-    !hasLostItsStart(world, call, failure) &&
     !hasReason(world, call, code, isTimeUp || isUnconfirmed || mayStay) &&
     !world.calls.some(isShared)
   ) {
@@ -196,6 +195,8 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
       return call.process.closingSince !== undefined && !needsLoss;
     case 'SESSION_EXPIRED':
       return world.mayLoseSession(call.process) && !needsLoss;
+    case 'EVENTS_LOST':
+      return call.kind === 'read events' && world.mayLoseSession(call.process);
     case 'CONNECTION':
     case 'NOT_READY':
     case 'UPGRADE_PENDING':
@@ -215,30 +216,6 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
     default:
       return false;
   }
-}
-
-/**
- * Whether a reader of events may have missed a request of its own client:
- *
- *   1. The reader asks a node where the log ends, and another call of its client sends a request.
- *   2. The client loses its node before it has the answer, so the next node can only name a later start.
- */
-function hasLostItsStart(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
-  if (code !== 'EVENTS_LOST' || !message.includes('before it named the start')) return false;
-  const reconnected = world.reconnected.get(call);
-  if (call.kind !== 'read events' || reconnected === undefined) return false;
-  // Whatever frees a lock concerns every reader. An acquire that only waits concerns those of its names.
-  const concernsReader = ({ kind, names, isPending, signal }: Call): boolean =>
-    kind === 'acquire' && isPending && !signal.aborted
-      ? names.some((name) => `events of ${name}`.startsWith(call.names[0] ?? ''))
-      : kind !== 'query' && kind !== 'read events';
-  return world.calls.some(
-    (other) =>
-      other.process === call.process &&
-      other.began < reconnected &&
-      other.mayActAfter(call.began) &&
-      concernsReader(other),
-  );
 }
 
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */

@@ -41,8 +41,6 @@ export class ScenarioWorld extends ProviderWorld {
   readonly calls: Call[] = [];
   /** The calls that were open and not at work when their client completed a planned move, after it asked to close its session. */
   readonly movedWhileClosing: Set<Call> = new Set();
-  /** For each call, the last moment while it was open at which its client connected to a node, other than in a planned move. */
-  readonly reconnected: Map<Call, number> = new Map();
   readonly holds: Hold[] = [];
   readonly grants: Grant[] = [];
   readonly tickets: Ticket[] = [];
@@ -121,7 +119,6 @@ export class ScenarioWorld extends ProviderWorld {
       const process = this.#processes.get(host);
       if (text !== 'a node serves this client') return;
       const open = this.calls.filter((call) => call.process === process && call.isPending);
-      if (!wasPlanned) for (const call of open) this.reconnected.set(call, this.journal.moment());
       if (!wasPlanned || process?.closingSince === undefined) return;
       if (!this.probe.closingSessionsAt.has(host)) return;
       for (const call of open) if (!call.isWorking) this.movedWhileClosing.add(call);

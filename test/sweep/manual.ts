@@ -20,6 +20,10 @@ export const exceptions = {
     page: 'administration.md',
     quote: 'the leader refuses the transfer',
   },
+  startsLate: {
+    page: 'events.md',
+    quote: 'It fails with an `EventsLostError` if a session of its client ends before that',
+  },
   ownsAgain: {
     page: 'partitions.md',
     quote: 'both signals abort with a `LockLostError`, and the worker joins again by itself.',

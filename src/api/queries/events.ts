@@ -158,8 +158,11 @@ const ofOtherCluster = (finding: string, firstIndex: number): EventsLostError =>
     { firstIndex },
   );
 
-function lost({ firstIndex }: EventsGap): EventsLostError {
-  const text = `events before log index ${firstIndex} are no longer kept: see what is held with list(), and start again`;
+function lost({ firstIndex, isStartLate }: EventsGap): EventsLostError {
+  const why = isStartLate
+    ? 'may be missing, because a session of this client ended before a node named the start'
+    : 'are no longer kept';
+  const text = `events before log index ${firstIndex} ${why}: see what is held with list(), and start again`;
   return new EventsLostError(text, { firstIndex });
 }
 
@@ -233,7 +236,7 @@ const clusterEvent = z.discriminatedUnion('kind', [
 
 const eventsAnswer = z.union([
   z.object({ events: z.array(clusterEvent), next: z.object(position) }),
-  z.object({ firstIndex: z.number() }),
+  z.object({ firstIndex: z.number(), isStartLate: z.boolean().optional() }),
 ]);
 
 /** The events and the next position name the cluster that has answered. */

@@ -266,4 +266,20 @@ export const eventMutants: readonly Mutant[] = [
     plant: 'pageBytes',
     killer: polls,
   },
+  {
+    id: 'start-after-session-end-believed',
+    guard: 'a reader fails if a session of its client ends before its start is known',
+    in: 'EventStarts',
+    find: 'id <= this.#lateUpTo',
+    plant: 'id < 0',
+    killer: { tests: ['test/client/continued-reads.test.ts'] },
+  },
+  {
+    id: 'read-overtakes-held-change',
+    guard: 'a read stays behind the changes that wait for the start of a reader',
+    in: 'EventStarts',
+    find: 'if (last === undefined) this.#send(message);',
+    plant: 'if (last === undefined || last.behind > 0) this.#send(message);',
+    killer: { tests: ['test/client/continued-reads.test.ts'] },
+  },
 ];

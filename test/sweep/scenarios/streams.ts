@@ -90,6 +90,7 @@ export const streams: readonly Scenario[] = [
           );
         },
         rival: () => rival.createLock('jobs/0').use(() => undefined),
+        exceptions: ['startsLate'],
         wrongResult: (texts: readonly string[]) =>
           wrongEvents(
             world,
