@@ -282,4 +282,12 @@ export const eventMutants: readonly Mutant[] = [
     plant: 'if (last === undefined || last.behind > 0) this.#send(message);',
     killer: { tests: ['test/client/continued-reads.test.ts'] },
   },
+  {
+    id: 'start-believed-before-attach',
+    guard: 'a start counts only when the new node has told which sessions have ended',
+    in: 'RemoteGateway',
+    find: 'this.#isAttaching && this.#queries.isStart(message.id)',
+    plant: 'false',
+    killer: { tests: ['test/client/continued-reads.test.ts'] },
+  },
 ];
