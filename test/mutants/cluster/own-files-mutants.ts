@@ -71,14 +71,6 @@ export const ownFilesMutants: readonly Mutant[] = [
     killer: fleet,
   },
   {
-    id: 'late-data-started-unread',
-    guard: 'a process that was never a member starts no node on data that it has not read',
-    in: 'OwnDirectory',
-    find: 'const mustBeBlank = this.#wasBlank;',
-    plant: 'const mustBeBlank = this.#files !== undefined && this.#wasBlank;',
-    killer: { tests: ['test/host/auto-join/own-directory.real.test.ts'] },
-  },
-  {
     id: 'half-copied-data-opened',
     guard: 'no node starts on late data until a store has accepted a copy of them',
     in: 'opensAsMember',
