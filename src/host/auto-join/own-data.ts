@@ -4,13 +4,13 @@ import { type FleetCluster, precedes } from './fleet-cluster.ts';
 /** The cluster whose data this process has. `unreadable`: it has data, but their cluster is unknown. */
 export type OwnData = { readonly clusterId: string } | 'unreadable' | 'none';
 
-/** What a look at the directory finds. `incomplete`: files have appeared since it had no data, and a node would not accept them. */
+/** What a look at the directory finds. `incomplete`: files have appeared since it had no data, and may still be arriving. */
 export type FoundData = OwnData | 'incomplete';
 
 /** Why a process hosts no node while its data may still be arriving. */
 export const incompleteData: Failure = {
   code: 'NOT_READY',
-  text: 'the data that have appeared in the data directory are incomplete, or could not be checked. This process leaves them untouched, and waits. If nothing is being copied there any more, restart it',
+  text: 'data have appeared in the data directory, and this process leaves them untouched until they are complete. If it still waits after they have all arrived, restart it to learn what is wrong with them',
 };
 
 /** Why a process hosts no node while other data lie in place of its own files. */

@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { JoiningProcessDeps } from '../../../src/host/auto-join/joining-process.ts';
 import { checkJoiningOptions } from '../../../src/host/auto-join/joining-settings.ts';
 import { OwnDirectory } from '../../../src/host/auto-join/own-directory.ts';
@@ -110,6 +110,7 @@ test.each<readonly [string, (files: string[]) => string[]]>([
   for (const step of stepsOf(order(files))) {
     step();
     const before = stateOf(dataDir);
+    await read(directory);
     const data = await read(directory);
     expect(stateOf(dataDir)).toEqual(before);
     if (data !== 'none' && data !== 'incomplete') break;
@@ -118,6 +119,18 @@ test.each<readonly [string, (files: string[]) => string[]]>([
   const started = await start(directory);
   onTestFinished(() => stop(started));
   expect(started.ok && started.node.status()).toMatchObject({ clusterId: expect.any(String), reason: undefined });
+});
+
+test('whole data are accepted at the second look, also without a temporary directory', async () => {
+  const { dataDir, files, stepsOf, ofNextProcess } = await stoppedFleet();
+  const directory = ofNextProcess();
+  await read(directory);
+  vi.stubEnv('TMPDIR', join(dataDir, 'missing'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+
+  for (const step of stepsOf(files)) step();
+
+  expect([await read(directory), await read(directory)]).toEqual(['incomplete', { clusterId: expect.any(String) }]);
 });
 
 test('a blank node leaves a directory untouched into which a copy has begun since the last look', async () => {
@@ -150,5 +163,5 @@ test('a process says once that its late data are incomplete, and serves when the
   const { clusterId } = JSON.parse(readFileSync(join(dataDir, 'identity.json'), 'utf8'));
   for (const each of [a, b])
     await expect.poll(async () => await each.status()).toMatchObject({ clusterId, leader: expect.any(String) });
-  expect(reasons).toEqual([expect.stringContaining('are incomplete')]);
+  expect(reasons).toEqual([expect.stringContaining('until they are complete')]);
 });

@@ -72,10 +72,10 @@ export const ownFilesMutants: readonly Mutant[] = [
   },
   {
     id: 'half-copied-data-opened',
-    guard: 'no node starts on late data until a store has accepted a copy of them',
-    in: 'opensAsMember',
-    find: "outcome.ok && outcome.value.kind === 'member'",
-    plant: 'outcome.ok',
+    guard: 'no node starts on late data whose copy a store finds incomplete',
+    in: 'opensAsIncomplete',
+    find: "outcome.value.kind !== 'member'",
+    plant: 'false',
     killer: { tests: ['test/host/auto-join/late-data.real.test.ts'] },
   },
   {
