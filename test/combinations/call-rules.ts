@@ -144,6 +144,7 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   if (
     !isMissed &&
     !isLimited &&
+    !hasStartedLate(world, call, failure) &&
     !hasReason(world, call, code, isTimeUp || isUnconfirmed || mayStay) &&
     !world.calls.some(isShared)
   ) {
@@ -195,8 +196,6 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
       return call.process.closingSince !== undefined && !needsLoss;
     case 'SESSION_EXPIRED':
       return world.mayLoseSession(call.process) && !needsLoss;
-    case 'EVENTS_LOST':
-      return call.kind === 'read events' && world.mayLoseSession(call.process);
     case 'CONNECTION':
     case 'NOT_READY':
     case 'UPGRADE_PENDING':
@@ -216,6 +215,12 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
     default:
       return false;
   }
+}
+
+/** Whether a reader of events has failed because a session of its client has ended before a node named its start. */
+function hasStartedLate(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
+  const isLate = code === 'EVENTS_LOST' && message.includes('before a node named the start');
+  return isLate && call.kind === 'read events' && world.mayLoseSession(call.process);
 }
 
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */

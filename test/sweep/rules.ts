@@ -54,7 +54,8 @@ function checkCode(world: SweepWorld, made: Made, failure: Failure, interruption
   const { stoppedWith = [] } = attempt;
   const isStopped = made.metRival === true && (stoppedWith === 'any code' || stoppedWith.includes(code));
   const isDisconnected = interruption !== undefined && code === 'CONNECTION' && allows(made, 'failsWhenDisconnected');
-  if (code === 'EVENTS_LOST' && interruption === 'outage' && allows(made, 'startsLate')) return;
+  const isLate = code === 'EVENTS_LOST' && failure.message.includes('before a node named the start');
+  if (isLate && interruption === 'outage' && allows(made, 'startsLate')) return;
   if (allows(made, 'refusesTransfer') && missesSuccessor(world, made, failure, interruption)) return;
   // Work passes on the error of a call that it makes, and that call is judged by itself.
   const isPassedOn = world.made.some((inner) => inner.call.began > call.began && inner.call.failure?.code === code);

@@ -1,3 +1,4 @@
+import type { Runtime } from '../../../src/node/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { NodeSimulation } from '../nodes/node-simulation.ts';
 import type { DisturbanceKind } from './sick-conditions.ts';
@@ -14,6 +15,8 @@ export class Disturbances {
   readonly away: Set<string> = new Set();
   readonly #simulation: NodeSimulation;
   readonly #stream: RandomStream;
+  /** The runs of nodes that were told to stop. */
+  readonly #stopped = new Set<Runtime>();
   #favourite: string | undefined;
 
   constructor(simulation: NodeSimulation) {
@@ -31,6 +34,11 @@ export class Disturbances {
   /** Whether healthy nodes are kept from campaigning. */
   get isRigged(): boolean {
     return this.#favourite !== undefined;
+  }
+
+  /** Unlike `away`, this ends if a crash loop starts the node again in the middle of its stop. */
+  isStopping(nodeId: string): boolean {
+    return this.#stopped.has(this.#simulation.cluster.runtime(nodeId));
   }
 
   cause(kind: DisturbanceKind, sick: string): void {
@@ -54,6 +62,7 @@ export class Disturbances {
     const { cluster, faults } = this.#simulation;
     cluster.clock(nodeId).deliver(() => {
       this.away.add(nodeId);
+      this.#stopped.add(cluster.runtime(nodeId));
       faults.stop(nodeId, () => this.#planReturn(nodeId));
     });
   }

@@ -117,11 +117,11 @@ export class MajorityRun {
       simulation.faults.sickMachines.infect(nodeId, { kind: 'slow-disk', writeMs, share: 1 }, ms);
     }
     // Between two grants, a process waits for a release and an acquire, of three writes each.
-    this.#progress.expectGrant(disturbance === undefined ? resumeMs + 6 * writeMs : grantMs, { repeats: !isIdle });
+    this.#progress.expectGrant(resumeMs + (isIdle ? 3 : 6) * writeMs, { repeats: !isIdle });
     if (isIdle) {
       this.#probes.at(-1)?.startPair();
       // For the grant, and for the release.
-      this.#watchFor(2 * grantMs);
+      this.#watchFor(grantMs);
       this.#progress.limitLog(this.#lastIndex(), 0);
       simulation.count('idle clusters with slow disks');
     }
@@ -134,6 +134,9 @@ export class MajorityRun {
     const { faults } = simulation;
     const anybody = this.#stream.pick(this.#voters);
     const leader = simulation.leader() ?? anybody;
+    const { trouble, cluster } = this.#conditions;
+    const mayElect = kind === 'transfers' || removesNode({ kind, hitsLeader, isBrief });
+    if (mayElect && trouble.kind === 'slow') this.#progress.allowOnce(grantMsMaxFor(trouble.writeMs, cluster));
     if (kind === 'transfers') return faults.transfer(leader, anybody === leader ? undefined : anybody);
     if (kind === 'forced-releases') return this.#forceRelease();
     if (kind === 'members') return this.#changeMembers(leader, anybody);
@@ -141,7 +144,6 @@ export class MajorityRun {
     const briefMs = this.#stream.logUniform(200, 3_000);
     const awayMs = (): number => (isBrief ? briefMs : Math.max(0, this.#endsAt - simulation.now));
     this.#victims.add(victim);
-    this.#progress.disturbed();
     if (kind === 'kills') return faults.crash(victim, awayMs);
     if (kind === 'stops') return simulation.cluster.clock(victim).deliver(() => faults.stop(victim, awayMs));
     simulation.count('partitions', victim);
@@ -201,7 +203,7 @@ export class MajorityRun {
 }
 
 /** A voter that is silent or restarts counts as able to elect another leader, so the present one may make way. */
-function removesNode(disturbance: Disturbance | undefined): boolean {
+function removesNode(disturbance: Omit<Disturbance, 'afterMs'> | undefined): boolean {
   if (disturbance === undefined) return false;
   const { kind, hitsLeader, isBrief } = disturbance;
   return kind === 'cuts' || ((kind === 'kills' || kind === 'stops') && (hitsLeader || isBrief));

@@ -6,6 +6,7 @@ export class ProgressOracle {
   readonly #time: VirtualTime;
   readonly #journal: Journal;
   #grant: { readonly since: number; readonly withinMs: number; readonly repeats: boolean } | undefined;
+  #excusedUntil = 0;
   #log: { readonly indexMax: number; readonly text: string } | undefined;
 
   constructor(time: VirtualTime, journal: Journal) {
@@ -18,9 +19,9 @@ export class ProgressOracle {
     this.#grant = { since: this.#time.now, withinMs, repeats };
   }
 
-  /** The leader may have failed, so the time for the next grant begins anew. */
-  disturbed(): void {
-    this.#grant &&= { ...this.#grant, since: this.#time.now };
+  /** The leader may change. No grant is due before this time has passed. */
+  allowOnce(ms: number): void {
+    this.#excusedUntil = this.#time.now + ms;
   }
 
   granted(): void {
@@ -50,7 +51,7 @@ export class ProgressOracle {
   #checkGrant(): void {
     if (this.#grant === undefined) return;
     const { since, withinMs } = this.#grant;
-    if (this.#time.now > since + withinMs)
+    if (this.#time.now > Math.max(since + withinMs, this.#excusedUntil))
       this.#journal.violate('H6', `no lock is granted within ${withinMs.toFixed(0)} ms from ${since.toFixed(0)}`);
   }
 }

@@ -58,6 +58,7 @@ export class SickRun {
       count,
       machines: this.#machines,
       away: this.#disturbances.away,
+      isStopping: (nodeId) => this.#disturbances.isStopping(nodeId),
     });
     simulation.onDial = (client, endpoint) => journal.note(client, `dials ${endpoint}`);
   }

@@ -10,6 +10,7 @@ interface VoterOracleDeps {
   readonly machines: SickMachines;
   /** Nodes that are stopping or down. */
   readonly away: ReadonlySet<string>;
+  readonly isStopping: (nodeId: string) => boolean;
   readonly count: (event: string) => void;
 }
 
@@ -104,9 +105,9 @@ export class VoterOracle {
   }
 
   #isUnable(nodeId: string): boolean {
-    const { simulation, machines, away } = this.#deps;
+    const { simulation, machines, isStopping } = this.#deps;
     return (
-      !simulation.cluster.isAlive(nodeId) || away.has(nodeId) || machines.sicknessOf(nodeId)?.kind === 'hanging-disk'
+      !simulation.cluster.isAlive(nodeId) || isStopping(nodeId) || machines.sicknessOf(nodeId)?.kind === 'hanging-disk'
     );
   }
 
