@@ -1,3 +1,4 @@
+import type { Query } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import { type ClientMessage, hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
 import type { LateResult } from './choice/measurements.ts';
@@ -43,9 +44,7 @@ export class ResultWatch {
     else if (message.kind === 'open') this.#expect(this.#sessions, noSession, message.id);
     else if (message.kind === 'attach') this.#expect(this.#sessions, message.session, 0);
     else if (message.kind === 'forget') this.#requests.settle(message.session, message.sequence);
-    else if (message.kind === 'query' && message.query.kind !== 'events' && !hasLongAnswer(message.query)) {
-      this.#expect(this.#queries, noSession, message.id);
-    }
+    else if (message.kind === 'query' && isPrompt(message.query)) this.#expect(this.#queries, noSession, message.id);
   }
 
   received(message: ServerMessage): void {
@@ -99,6 +98,10 @@ export class ResultWatch {
 }
 
 const noSession = 0;
+
+/** A poll for events stays open until there is one. But the start of a reader is named at once, and other calls wait for it. */
+const isPrompt = (query: Query): boolean =>
+  query.kind === 'events' ? query.after === undefined : !hasLongAnswer(query);
 
 /** The unanswered messages of one kind. A node answers them in order, so the first and the last one stand for all. */
 class Wait {
