@@ -78,6 +78,8 @@ export class LogWriter {
     }
     if (this.#isStalled) this.#context.hear({ kind: 'disk-stalled', stalled: false });
     this.#isStalled = false;
+    // Without group commit, another write may be under way already, and is the oldest now.
+    if (this.#underway.length > 0) this.#watchForStall();
     if (table !== undefined) {
       this.#isInstalling = false;
       this.#received = undefined;
