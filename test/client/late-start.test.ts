@@ -3,7 +3,7 @@ import { createTestCluster } from '../../src/testing/public.ts';
 
 // A heartbeat that happens to be due would reveal the pause too.
 it.each([2_200, 2_900, 3_600])(
-  'a call behind the start of a reader leaves a node that pauses after %i ms within a second',
+  'a call behind the start of a reader leaves a node that pauses after %i ms without waiting for a heartbeat',
   async (ms) => {
     const cluster = await createTestCluster({ seed: 1, networkDelay: 1 });
     onTestFinished(() => cluster.close());
@@ -16,7 +16,7 @@ it.each([2_200, 2_900, 3_600])(
     cluster.pause((await cluster.settle(client.status())).nodeId);
 
     const first = client.events()[Symbol.asyncIterator]().next();
-    await cluster.settle(client.acquireLock('second'), 1_000);
+    await cluster.settle(client.acquireLock('second'), 300);
 
     expect((await cluster.settle(first)).value).toMatchObject({ name: 'second' });
   },
