@@ -7,63 +7,71 @@ import { layoutOf } from './directory/layout.ts';
 import { inStoppedDirectory, type StoppedDirectory } from './directory/stopped-directory.ts';
 import { StorageError } from './errors.ts';
 import { LevelDbStore, type LevelDbStoreOptions } from './leveldb-store.ts';
+import type { Opened, Outcome } from './store.ts';
 
 type CheckOptions = Pick<LevelDbStoreOptions, 'dataDir' | 'nodeId' | 'levelMax'>;
+
+/** The data that the last looks have found. */
+interface Sighting {
+  readonly version: string;
+  /** How many looks have found them again. */
+  looks: number;
+  /** The look at which a store tries them next. It doubles after each error, and is infinite once they are known to be incomplete. */
+  trialAt: number;
+}
 
 /**
  * Tells whether files that have appeared in a directory are still arriving, and writes nothing there. A store would quarantine
  * such data for good. So they must be the same at two looks in a row, and then a store tries a temporary copy of them.
  *
- * If there is no room for a copy, as in a read-only container, data that are at rest pass. So do those that a store refuses for another
- * reason, such as the name of their node, so that the real store can report it.
+ * Without a temporary directory, as in a read-only container, data that are at rest pass. So do those of another node or of a
+ * newer release, so that the real store can refuse them and say why.
  */
 export class WholeDataCheck {
   readonly #options: CheckOptions;
-  /** The data of the last look. `isIncomplete`: a store has tried them, so they are not copied again. */
-  #last: { readonly version: string; readonly isIncomplete: boolean } | undefined;
+  #last: Sighting | undefined;
 
   constructor(options: CheckOptions) {
     this.#options = options;
   }
 
-  /** Rejects if the directory cannot be read. */
+  /** Rejects if the data could not be tried, for example because the temporary directory is full. */
   passes(): Promise<boolean> {
     return inStoppedDirectory(layoutOf(this.#options.dataDir), async (directory) => {
       const version = await versionOfData(directory);
-      if (version !== this.#last?.version) {
-        this.#last = { version, isIncomplete: false };
+      const last = this.#last;
+      if (version !== last?.version) {
+        this.#last = { version, looks: 0, trialAt: 1 };
         return false;
       }
-      if (this.#last.isIncomplete) return false;
-      const isIncomplete = await this.#isCopyIncomplete(directory).catch(() => false);
-      this.#last = { version, isIncomplete };
-      return !isIncomplete && version === (await versionOfData(directory));
+      last.looks += 1;
+      if (last.looks < last.trialAt) return false;
+      last.trialAt *= 2;
+      if (!(await this.#isCopyIncomplete(directory))) return version === (await versionOfData(directory));
+      last.trialAt = Number.POSITIVE_INFINITY;
+      return false;
     });
   }
 
   async #isCopyIncomplete(directory: StoppedDirectory): Promise<boolean> {
-    const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-copy-'));
+    const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-copy-')).catch(() => undefined);
+    if (dataDir === undefined) return false;
     try {
       await copyUnchanged(directory, dataDir);
       return await opensAsIncomplete({ ...this.#options, dataDir });
     } finally {
-      await removePath(dataDir).catch(() => undefined);
+      await removePath(dataDir);
     }
   }
 }
 
-function opensAsIncomplete(options: CheckOptions): Promise<boolean> {
+async function opensAsIncomplete(options: CheckOptions): Promise<boolean> {
   const store = new LevelDbStore(options);
-  return new Promise((resolve) =>
-    store.open(
-      () => undefined,
-      (outcome) => {
-        const isIncomplete = outcome.ok ? outcome.value.kind !== 'member' : lacksParts(outcome.error);
-        store.close(() => resolve(isIncomplete));
-      },
-    ),
-  );
+  const outcome = await new Promise<Outcome<Opened>>((resolve) => store.open(() => undefined, resolve));
+  await new Promise((resolve) => store.close(resolve));
+  if (outcome.ok) return outcome.value.kind !== 'member';
+  const code = outcome.error instanceof StorageError ? outcome.error.code : undefined;
+  if (code === 'IDENTITY_LOST' || code === 'CORRUPT_STORAGE') return true;
+  if (code === 'WRONG_NODE' || code === 'NEWER_FORMAT') return false;
+  throw outcome.error;
 }
-
-const lacksParts = (error: Error): boolean =>
-  error instanceof StorageError && (error.code === 'IDENTITY_LOST' || error.code === 'CORRUPT_STORAGE');

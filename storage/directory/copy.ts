@@ -82,7 +82,10 @@ export async function copyUnchanged(directory: StoppedDirectory, to: string): Pr
 
 /** Differs after each change of the data. */
 export const versionOfData = async (directory: StoppedDirectory): Promise<string> =>
-  JSON.stringify(await dataOf(directory));
+  // The path of the root can differ each time, because it may lead through a descriptor.
+  JSON.stringify(
+    (await dataOf(directory)).map(({ path, version }) => [relative(directory.layout.root, path), version]),
+  );
 
 /** A file or directory of a node. */
 interface Item {

@@ -98,7 +98,7 @@ export class OwnDirectory {
     const { check } = this.#waiting;
     if (!(await this.#haveFilesAppeared())) return 'none';
     const isWhole = await check.passes().catch((err: unknown) => {
-      logger.debug({ err }, 'the data that have appeared could not be checked');
+      logger.warn({ err }, 'the data that have appeared could not be checked, so this process waits and tries again');
       return false;
     });
     if (!isWhole) return 'incomplete';

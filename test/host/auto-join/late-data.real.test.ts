@@ -133,6 +133,27 @@ test('whole data are accepted at the second look, also without a temporary direc
   expect([await read(directory), await read(directory)]).toEqual(['incomplete', { clusterId: expect.any(String) }]);
 });
 
+test('data whose copy fails stay untouched, and are tried again', async () => {
+  const { dataDir, files, stepsOf, ofNextProcess } = await stoppedFleet();
+  const directory = ofNextProcess();
+  await read(directory);
+  for (const step of stepsOf(files)) step();
+  // The path of this directory is so long that those of the copied files exceed the limit of Linux and macOS.
+  const pathBytesMax = process.platform === 'linux' ? 4_096 : 1_024;
+  let deep = join(temporary.path, 'deep');
+  while (deep.length < pathBytesMax - 30) deep = join(deep, 'x'.repeat(Math.min(200, pathBytesMax - 30 - deep.length)));
+  mkdirSync(deep, { recursive: true });
+  vi.stubEnv('TMPDIR', deep);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const before = stateOf(dataDir);
+
+  const failed = [await read(directory), await read(directory)];
+  vi.unstubAllEnvs();
+
+  expect([failed, stateOf(dataDir)]).toEqual([['incomplete', 'incomplete'], before]);
+  expect(await read(directory)).toEqual({ clusterId: expect.any(String) });
+});
+
 test('a blank node leaves a directory untouched into which a copy has begun since the last look', async () => {
   const { dataDir, stepsOf, ofNextProcess } = await stoppedFleet();
   const directory = ofNextProcess();

@@ -66,6 +66,7 @@ test('no node starts on data that are mounted after a new process has found none
   renameSync(`${dataDir}.away`, dataDir);
 
   expect(await start(directory)).toMatchObject(changed);
+  expect(await read(directory)).toMatchObject({ data: 'incomplete' });
   await read(directory);
   const started = await start(directory);
   await stop(started);
