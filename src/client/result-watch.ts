@@ -18,8 +18,10 @@ export class ResultWatch {
   readonly #requests = new Wait('request');
   readonly #sessions = new Wait('session');
   readonly #queries = new Wait('query');
+  /** The starts of readers of events. They overtake other queries, and other calls wait for them. */
+  readonly #starts = new Wait('query');
   readonly #heldBack = new Wait('request');
-  readonly #waits = [this.#beats, this.#requests, this.#sessions, this.#queries, this.#heldBack];
+  readonly #waits = [this.#beats, this.#requests, this.#sessions, this.#queries, this.#starts, this.#heldBack];
   /** Answers do not cancel it, so a busy client starts a few timers a second, and not one for each request. */
   #timer: Timer | undefined;
 
@@ -44,7 +46,13 @@ export class ResultWatch {
     else if (message.kind === 'open') this.#expect(this.#sessions, noSession, message.id);
     else if (message.kind === 'attach') this.#expect(this.#sessions, message.session, 0);
     else if (message.kind === 'forget') this.#requests.settle(message.session, message.sequence);
-    else if (message.kind === 'query' && isPrompt(message.query)) this.#expect(this.#queries, noSession, message.id);
+    else if (message.kind === 'query') this.#asked(message.id, message.query);
+  }
+
+  /** A poll for events stays open until there is one. */
+  #asked(id: number, query: Query): void {
+    if (query.kind === 'events' && query.after === undefined) this.#expect(this.#starts, noSession, id);
+    else if (query.kind !== 'events' && !hasLongAnswer(query)) this.#expect(this.#queries, noSession, id);
   }
 
   received(message: ServerMessage): void {
@@ -52,7 +60,8 @@ export class ResultWatch {
     else if (message.kind === 'beat') this.#beats.settle(message.session, message.counter);
     else if (message.kind === 'attached') this.#sessions.settle(message.session, 0);
     else if (message.kind === 'ended') for (const wait of this.#waits) wait.settleSession(message.session);
-    else if ('id' in message) for (const wait of [this.#sessions, this.#queries]) wait.settle(noSession, message.id);
+    else if ('id' in message)
+      for (const wait of [this.#sessions, this.#queries, this.#starts]) wait.settle(noSession, message.id);
   }
 
   /** A request is not sent because the node is not ready. Its caller waits just as for one that was sent. */
@@ -98,10 +107,6 @@ export class ResultWatch {
 }
 
 const noSession = 0;
-
-/** A poll for events stays open until there is one. But the start of a reader is named at once, and other calls wait for it. */
-const isPrompt = (query: Query): boolean =>
-  query.kind === 'events' ? query.after === undefined : !hasLongAnswer(query);
 
 /** The unanswered messages of one kind. A node answers them in order, so the first and the last one stand for all. */
 class Wait {
