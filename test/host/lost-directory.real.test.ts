@@ -100,7 +100,7 @@ test('a shared node that has lost its directory leaves the socket and record of 
     shared: true as const,
     logger: recordingLogger().logger,
   };
-  await using former = await Holdfast.open(options);
+  await using former = await open(options.dataDir, options);
   move(options.dataDir);
   await using next = await Holdfast.open(options);
   await next.acquireLock('job');

@@ -136,7 +136,7 @@ export class MajorityRun {
     const leader = simulation.leader() ?? anybody;
     const { trouble, cluster } = this.#conditions;
     const mayElect = kind === 'transfers' || removesNode({ kind, hitsLeader, isBrief });
-    if (mayElect && trouble.kind === 'slow') this.#progress.allowOnce(grantMsMaxFor(trouble.writeMs, cluster));
+    if (mayElect && trouble.kind === 'slow') this.#progress.excuseFor(grantMsMaxFor(trouble.writeMs, cluster));
     if (kind === 'transfers') return faults.transfer(leader, anybody === leader ? undefined : anybody);
     if (kind === 'forced-releases') return this.#forceRelease();
     if (kind === 'members') return this.#changeMembers(leader, anybody);

@@ -20,7 +20,7 @@ export class ProgressOracle {
   }
 
   /** The leader may change. No grant is due before this time has passed. */
-  allowOnce(ms: number): void {
+  excuseFor(ms: number): void {
     this.#excusedUntil = this.#time.now + ms;
   }
 
