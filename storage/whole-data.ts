@@ -8,15 +8,22 @@ import { inStoppedDirectory, type StoppedDirectory } from './directory/stopped-d
 import { StorageError } from './errors.ts';
 import { LevelDbStore, type LevelDbStoreOptions } from './leveldb-store.ts';
 import type { Opened, Outcome } from './store.ts';
+import { codeOf } from './translate-error.ts';
 
 type CheckOptions = Pick<LevelDbStoreOptions, 'dataDir' | 'nodeId' | 'levelMax'>;
+
+/** The longest pause between trials that fail. Each may fill the temporary directory for a moment. */
+const retryLooksMax = 60;
+
+/** These errors say that there is no temporary directory for this process. Others, such as that of a full one, are retried. */
+const noDirectory: readonly unknown[] = ['ENOENT', 'ENOTDIR', 'EROFS', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED'];
 
 /** The data that the last looks have found. */
 interface Sighting {
   readonly version: string;
   /** How many looks have found them again. */
   looks: number;
-  /** The look at which a store tries them next. It doubles after each error, and is infinite once they are known to be incomplete. */
+  /** The look at which a store tries them next. It is infinite once they are known to be incomplete. */
   trialAt: number;
 }
 
@@ -46,7 +53,7 @@ export class WholeDataCheck {
       }
       last.looks += 1;
       if (last.looks < last.trialAt) return false;
-      last.trialAt *= 2;
+      last.trialAt = last.looks + Math.min(last.looks, retryLooksMax);
       if (!(await this.#isCopyIncomplete(directory))) return version === (await versionOfData(directory));
       last.trialAt = Number.POSITIVE_INFINITY;
       return false;
@@ -54,13 +61,16 @@ export class WholeDataCheck {
   }
 
   async #isCopyIncomplete(directory: StoppedDirectory): Promise<boolean> {
-    const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-copy-')).catch(() => undefined);
+    const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-copy-')).catch((error: unknown) => {
+      if (!noDirectory.includes(codeOf(error))) throw error;
+      return undefined;
+    });
     if (dataDir === undefined) return false;
     try {
       await copyUnchanged(directory, dataDir);
       return await opensAsIncomplete({ ...this.#options, dataDir });
     } finally {
-      await removePath(dataDir);
+      await removePath(dataDir).catch(() => undefined);
     }
   }
 }

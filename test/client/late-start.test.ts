@@ -1,4 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { ResultWatch } from '../../src/client/result-watch.ts';
+import { NodeClock, VirtualTime } from '../../src/testing/index.ts';
 import { createTestCluster } from '../../src/testing/public.ts';
 
 // A heartbeat that happens to be due would reveal the pause too.
@@ -21,3 +23,15 @@ it.each([2_200, 2_900, 3_600])(
     expect((await cluster.settle(first)).value).toMatchObject({ name: 'second' });
   },
 );
+
+it('a start that is answered does not hide an earlier read that is late', () => {
+  const time = new VirtualTime();
+  const watch = new ResultWatch({ clock: new NodeClock(time), lateMs: () => 200, late: () => undefined });
+  watch.sent({ kind: 'query', id: 1, query: { kind: 'inspect', name: 'x', consistency: 'linearizable' } });
+  watch.sent({ kind: 'query', id: 2, query: { kind: 'events', prefix: '', after: undefined } });
+
+  watch.received({ kind: 'result', id: 2, json: '{}', appliedIndex: 1 });
+  time.advance(300);
+
+  expect(watch.late).toEqual({ awaited: 'query', waitedMs: 300 });
+});

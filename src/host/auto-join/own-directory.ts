@@ -34,6 +34,8 @@ export class OwnDirectory {
   #missed: OwnFiles | undefined;
   /** From a read that finds no data until they are whole, or a node starts. `hadFiles`: parts of data were there even then. */
   #waiting: { readonly hadFiles: boolean; readonly check: WholeDataCheck } | undefined;
+  /** Whether the log says that a check of late data has failed. */
+  #hasWarned = false;
 
   constructor(settings: JoiningSettings) {
     this.#settings = settings;
@@ -98,7 +100,9 @@ export class OwnDirectory {
     const { check } = this.#waiting;
     if (!(await this.#haveFilesAppeared())) return 'none';
     const isWhole = await check.passes().catch((err: unknown) => {
-      logger.warn({ err }, 'the data that have appeared could not be checked, so this process waits and tries again');
+      const level = this.#hasWarned ? 'debug' : 'warn';
+      this.#hasWarned = true;
+      logger[level]({ err }, 'the data that have appeared could not be checked, so this process waits and tries again');
       return false;
     });
     if (!isWhole) return 'incomplete';

@@ -133,15 +133,19 @@ test('whole data are accepted at the second look, also without a temporary direc
   expect([await read(directory), await read(directory)]).toEqual(['incomplete', { clusterId: expect.any(String) }]);
 });
 
-test('data whose copy fails stay untouched, and are tried again', async () => {
+test.each([
+  ['files', 30],
+  ['directory', 5],
+])('data stay untouched, and are tried again, if the %s of their copy cannot be made', async (_, bytesLeft) => {
   const { dataDir, files, stepsOf, ofNextProcess } = await stoppedFleet();
   const directory = ofNextProcess();
   await read(directory);
   for (const step of stepsOf(files)) step();
-  // The path of this directory is so long that those of the copied files exceed the limit of Linux and macOS.
+  // The path of this directory is so long that those of the copy exceed the limit of Linux and macOS.
   const pathBytesMax = process.platform === 'linux' ? 4_096 : 1_024;
   let deep = join(temporary.path, 'deep');
-  while (deep.length < pathBytesMax - 30) deep = join(deep, 'x'.repeat(Math.min(200, pathBytesMax - 30 - deep.length)));
+  while (deep.length < pathBytesMax - bytesLeft)
+    deep = join(deep, 'x'.repeat(Math.min(200, pathBytesMax - bytesLeft - deep.length)));
   mkdirSync(deep, { recursive: true });
   vi.stubEnv('TMPDIR', deep);
   onTestFinished(() => void vi.unstubAllEnvs());
