@@ -8,7 +8,7 @@ import { inStoppedDirectory, type StoppedDirectory } from './directory/stopped-d
 import { StorageError } from './errors.ts';
 import { LevelDbStore, type LevelDbStoreOptions } from './leveldb-store.ts';
 import type { Opened, Outcome } from './store.ts';
-import { codeOf } from './translate-error.ts';
+import { codeOf, toStorageError } from './translate-error.ts';
 
 type CheckOptions = Pick<LevelDbStoreOptions, 'dataDir' | 'nodeId' | 'levelMax'>;
 
@@ -62,7 +62,7 @@ export class WholeDataCheck {
 
   async #isCopyIncomplete(directory: StoppedDirectory): Promise<boolean> {
     const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-copy-')).catch((error: unknown) => {
-      if (!noDirectory.includes(codeOf(error))) throw error;
+      if (!noDirectory.includes(codeOf(error))) throw toStorageError(error, tmpdir());
       return undefined;
     });
     if (dataDir === undefined) return false;

@@ -1,6 +1,7 @@
 import { knownLevels } from '../../commands/index.ts';
 import type { Failure } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
+import { codeOf } from '../../platform/index.ts';
 import {
   hasDataFiles,
   lockFor,
@@ -34,8 +35,8 @@ export class OwnDirectory {
   #missed: OwnFiles | undefined;
   /** From a read that finds no data until they are whole, or a node starts. `hadFiles`: parts of data were there even then. */
   #waiting: { readonly hadFiles: boolean; readonly check: WholeDataCheck } | undefined;
-  /** Whether the log says that a check of late data has failed. */
-  #hasWarned = false;
+  /** The codes of the errors with which a check of late data has failed. Each causes one warning. */
+  readonly #warned = new Set<string | undefined>();
 
   constructor(settings: JoiningSettings) {
     this.#settings = settings;
@@ -100,8 +101,8 @@ export class OwnDirectory {
     const { check } = this.#waiting;
     if (!(await this.#haveFilesAppeared())) return 'none';
     const isWhole = await check.passes().catch((err: unknown) => {
-      const level = this.#hasWarned ? 'debug' : 'warn';
-      this.#hasWarned = true;
+      const level = this.#warned.has(codeOf(err)) ? 'debug' : 'warn';
+      this.#warned.add(codeOf(err));
       logger[level]({ err }, 'the data that have appeared could not be checked, so this process waits and tries again');
       return false;
     });
