@@ -10,6 +10,11 @@ const env = { NODE_EXTRA_CA_CERTS: '' };
 /** The tests that run the benchmarks. They are a step of a release, and `.ci/run` leaves them out. */
 const benchTests = ['test/bench/**/*.{real,heavy}.test.ts'];
 
+const nightlyStacks = ['test/stacks/**/*.nightly.test.ts'];
+
+/** A file of these tiers installs its project in a hook, and two files must not do that at the same time. */
+const stackTier = { maxWorkers: 1, env, hookTimeout: 600_000 };
+
 /** The tiers beyond `npm test`. test/README.md says which one a new file belongs to. */
 const slowTiers = [
   { name: 'long', include: ['test/**/*.long.test.ts'], maxWorkers: processors },
@@ -24,6 +29,8 @@ const slowTiers = [
     env,
     globalSetup: ['test/runtimes/install.ts'],
   },
+  { ...stackTier, name: 'stacks', include: ['test/stacks/**/*.test.ts'], exclude: nightlyStacks },
+  { ...stackTier, name: 'stacks-nightly', include: nightlyStacks },
 ];
 
 const quickTier = {

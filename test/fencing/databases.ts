@@ -1,10 +1,9 @@
-import { execFileSync } from 'node:child_process';
-import { chownSync, existsSync, readdirSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { SqlDialect, SqlStatement } from '../../src/fencing/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { findProgram, postgresPrograms, postgresServer } from '../support/servers.ts';
 import { Subprocess } from '../support/subprocess.ts';
-import { until } from '../support/waiting.ts';
 
 /** A database of a test, gone after it. */
 export interface Database {
@@ -43,10 +42,7 @@ async function outputOf({ path, args, cwd }: Program, input: string): Promise<re
   return subprocess.out.filter((line) => line !== '');
 }
 
-const sqliteProgram = (process.env['PATH'] ?? '')
-  .split(delimiter)
-  .map((folder) => join(folder, 'sqlite3'))
-  .find((path) => existsSync(path));
+const sqliteProgram = findProgram('sqlite3');
 
 export const sqlite: DatabaseKind =
   sqliteProgram === undefined
@@ -72,54 +68,15 @@ async function openSqlite(path: string): Promise<Database> {
   };
 }
 
-/** Debian keeps PostgreSQL's programs outside of the path. */
-const postgresHome = '/usr/lib/postgresql';
-
-const postgresPrograms = (process.platform === 'linux' && existsSync(postgresHome) ? readdirSync(postgresHome) : [])
-  .toSorted((a, b) => Number(b) - Number(a))
-  .map((version) => join(postgresHome, version, 'bin'))
-  .find((folder) => existsSync(join(folder, 'initdb')));
-
 export const postgresql: DatabaseKind =
-  postgresPrograms === undefined
-    ? { dialect: 'postgresql', missing: `there is no initdb under ${postgresHome}` }
-    : { dialect: 'postgresql', missing: undefined, open: () => openPostgres(postgresPrograms) };
+  postgresServer.missing === undefined
+    ? { dialect: 'postgresql', missing: undefined, open: openPostgres }
+    : { dialect: 'postgresql', missing: postgresServer.missing };
 
-/** PostgreSQL refuses to run as root; then it runs as the user that its package makes. */
-const owner = (): { readonly uid: number; readonly gid: number } | undefined => {
-  if (process.getuid?.() !== 0) return undefined;
-  const id = (flag: string): number => Number(execFileSync('id', [flag, 'postgres'], { encoding: 'utf8' }));
-  return { uid: id('-u'), gid: id('-g') };
-};
-
-/** Makes a database in `folder`, and starts its server. If that fails, no process is left. */
-async function startPostgres(programs: string, folder: string): Promise<Subprocess> {
-  const who = owner();
-  if (who !== undefined) chownSync(folder, who.uid, who.gid);
-  const initdb = ['-D', join(folder, 'data'), '-U', 'postgres', '-A', 'trust', '--no-sync', '--no-instructions'];
-  execFileSync(join(programs, 'initdb'), initdb, { ...who, cwd: folder, stdio: 'ignore' });
-  // No address: a socket in the folder is enough, and no port can be taken.
-  const args = ['-D', join(folder, 'data'), '-h', '', '-k', folder, '-c', 'fsync=off'];
-  const server = new Subprocess(args, { ...who, program: join(programs, 'postgres'), cwd: folder });
-  try {
-    await until('postgres', () => server.stderr.includes('ready to accept connections') || !server.isRunning);
-  } catch (error) {
-    // At SIGQUIT it ends its children at once, and waits for them.
-    await server.kill('SIGQUIT');
-    throw new Error(`postgres was not ready in time: ${server.stderr}`, { cause: error });
-  }
-  if (!server.isRunning) throw new Error(`postgres ended before it was ready: ${server.stderr}`);
-  return server;
-}
-
-async function openPostgres(programs: string): Promise<Database> {
-  const { path: folder, remove } = temporaryDirectory();
-  const server = await startPostgres(programs, folder).catch((error: unknown) => {
-    remove();
-    throw error;
-  });
-  const psql = ['-X', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-U', 'postgres'];
-  const program = { path: join(programs, 'psql'), args: psql, cwd: folder };
+async function openPostgres(): Promise<Database> {
+  const { port, url, close } = await postgresServer.start();
+  const psql = ['-X', '-A', '-t', '-v', 'ON_ERROR_STOP=1', url];
+  const program = { path: join(postgresPrograms ?? '', 'psql'), args: psql, cwd: tmpdir() };
   return {
     dialect: 'postgresql',
     run: async ({ text, values }) => {
@@ -130,10 +87,7 @@ async function openPostgres(programs: string): Promise<Database> {
       return Number(lines.at(-1)?.split(' ').at(-1));
     },
     query: (text) => outputOf(program, `${text};\n`),
-    environment: { PGHOST: folder, PGUSER: 'postgres' },
-    close: async () => {
-      await server.kill('SIGINT');
-      remove();
-    },
+    environment: { PGHOST: '127.0.0.1', PGPORT: String(port), PGUSER: 'postgres' },
+    close,
   };
 }

@@ -12,7 +12,7 @@ const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
 const platform = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`;
 const majors = process.argv.length > 2 ? process.argv.slice(2) : ['20', '22', '24', '26'];
 
-const otherFolders = ['e2e', 'api-surface', 'runtimes', 'repo', 'package', 'bench', 'chaos'];
+const otherFolders = ['e2e', 'api-surface', 'runtimes', 'stacks', 'repo', 'package', 'bench', 'chaos'];
 const unitTestFolders = readdirSync(join(root, 'test'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !otherFolders.includes(entry.name))
   .map(({ name }) => `test/${name}/`);

@@ -1,5 +1,4 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -11,20 +10,14 @@ import { temporaryDirectory } from '../support/directory.ts';
 import { Subprocess } from '../support/subprocess.ts';
 import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
+import { userProject } from './user-project.ts';
 
 const template = fileURLToPath(new URL('tools', import.meta.url));
-const lockHash = createHash('sha256').update(readFileSync(join(template, 'package-lock.json')));
-/** The installed copy of `tools/`. Two versions of Jest cannot share a project. */
-const tools = join(tmpdir(), `holdfast-tools-${lockHash.digest('hex').slice(0, 12)}`);
+/** Two versions of Jest cannot share a project. */
+const { path: tools, installPackages } = userProject('tools', new URL('tools', import.meta.url));
 const env = { ...process.env, NODE_OPTIONS: '' };
 
-beforeAll(() => {
-  const stamp = join(tools, 'node_modules', '.complete');
-  if (existsSync(stamp)) return;
-  cpSync(template, tools, { recursive: true });
-  execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: tools });
-  writeFileSync(stamp, '');
-}, 180_000);
+beforeAll(installPackages);
 
 /** A folder that is removed after the test. Within `project`, programs find the packed package. */
 function folderIn(parent: string): string {

@@ -1,0 +1,30 @@
+# Runs the recipes whose libraries and databases take too long to install or build for each commit.
+name: stacks
+
+on:
+  schedule:
+    - cron: '37 3 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-latest
+    # .ci/install-tools needs root and Debian's packages.
+    container:
+      image: node:24-bookworm
+      options: --init --shm-size=1g
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # The tests install MySQL and MongoDB with it, and would be skipped without it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: mkdir /tmp/tools && .ci/install-tools /tmp/tools && echo /tmp/tools/usr/bin >> "$GITHUB_PATH"
+      - run: npm run test:stacks-nightly
