@@ -17,6 +17,7 @@ import { dieTogether } from './processes/children.ts';
 import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
 import { sickSuite } from './sick/suite.ts';
+import { sidecarSuite } from './sidecar/suite.ts';
 import { soakSuite } from './soak/suite.ts';
 import { type Run, recordFailure, type SharedSettings, type Suite } from './suite.ts';
 import { summarize } from './summary.ts';
@@ -34,6 +35,7 @@ const suites: readonly Suite<object>[] = [
   tableSuite,
   diskSuite,
   sickSuite,
+  sidecarSuite,
   soakSuite,
 ];
 

@@ -8,6 +8,7 @@ const noiseMark = '~';
 /** The subjects whose figures are also divided, if a run has both. */
 const comparedSubjects = [
   ['holdfast', 'other'],
+  ['sidecar', 'holdfast'],
   ['holdfast-thread', 'holdfast'],
   ['etcd-go', 'etcd'],
   ...['holdfast', 'holdfast-thread'].flatMap((ours) =>

@@ -14,7 +14,7 @@ const lastLinesMs = 2_000;
 /** Runs the command, and ends the process. */
 export async function runProcess(): Promise<void> {
   superviseOutput();
-  if (process.argv[2] === 'serve') writeErrorsInBackground();
+  if (process.argv[2] === 'serve' || process.argv[2] === 'sidecar') writeErrorsInBackground();
   process.on('uncaughtException', fail);
   const exitCode = await runProgram();
   await outputFlushed();

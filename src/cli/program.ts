@@ -21,6 +21,7 @@ import { addDemo } from './demo/declarations.ts';
 import { addDoctor, addLocks, addRelease, addSessions, addStatus, addUi, addWatch } from './inspect/declarations.ts';
 import { addElect, addLock } from './run/declarations.ts';
 import { addHealth, addServe } from './serve/declarations.ts';
+import { addSidecar } from './sidecar/declarations.ts';
 
 /**
  * In the order of `--help`. A `declarations.ts` loads the other files of its folder only when a command runs, so that a
@@ -30,6 +31,7 @@ const commands: readonly ((root: Command, end: End) => void)[] = [
   addServe,
   addLock,
   addElect,
+  addSidecar,
   addStatus,
   addDoctor,
   addLocks,

@@ -153,9 +153,15 @@ export const folders: readonly Folder[] = [
     values: 'errors.ts commands platform gateway diagnosis api/arguments.ts api/queries',
     types: 'api/provider',
   }),
+  // A health check needs only the second file.
+  folder('sidecar', {
+    values: 'errors.ts platform',
+    types: 'api/locks api/provider',
+    entries: ['index', 'socket-path'],
+  }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded host/auto-join holdfast.ts dashboard',
+      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded host/auto-join holdfast.ts dashboard sidecar',
     types: 'options.ts',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],

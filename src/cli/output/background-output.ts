@@ -1,4 +1,4 @@
-/** The standard streams of `serve`, which must neither stall nor stay alive because nobody reads them. */
+/** The standard streams of `serve` and `sidecar`, which must neither stall nor stay alive because nobody reads them. */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { BackgroundWriter } from './background-writer.ts';

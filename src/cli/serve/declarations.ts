@@ -38,8 +38,11 @@ export function addServe(root: Command, end: End): void {
 export function addHealth(root: Command): void {
   root
     .command('health')
-    .description("ask a node's health port, for container health checks")
+    .description("ask a node's health port or a sidecar, for container health checks")
     .option('--address <host:port>', 'default: from HOLDFAST_HEALTH_LISTEN or HOLDFAST_LISTEN, else 127.0.0.1:8400')
+    .addOption(
+      new Option('--socket <path>', 'ask the sidecar at this socket instead').conflicts(['address', 'canStop']),
+    )
     .option('--live', 'check that the process is alive, not that it can serve')
     .addOption(
       new Option('--can-stop', 'check that the other working voters are a majority without this node')

@@ -24,12 +24,12 @@ const reachable: ReadonlyMap<string, string> = new Map([
 
 /**
  * Sends the request. Rejects if there is no complete answer in time. `fetch` is not used, because it refuses ports that
- * browsers block, such as 10080.
+ * browsers block, such as 10080. With `socketPath`, the request goes to that Unix socket.
  */
-export const askHealth = (url: string, timeoutMs: number): Promise<HealthReply> =>
+export const askHealth = (url: string, timeoutMs: number, socketPath?: string): Promise<HealthReply> =>
   new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(Math.max(1, timeoutMs));
-    const call = get(url, { agent: false, signal }, (response) => {
+    const call = get(url, { agent: false, signal, socketPath }, (response) => {
       text(response).then((body) => resolve({ code: response.statusCode, body: body.trim() }), fail);
     });
     const fail = (error: Error): void => reject(signal.aborted ? new Error(`no answer within ${timeoutMs} ms`) : error);

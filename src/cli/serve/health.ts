@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ConfigFile, configFileOf, givenText, homePath, quotedAddress, variableIn } from '../../config/index.ts';
 import { type Address, messageOf, parseAddress } from '../../platform/index.ts';
+import { socketPath } from '../../sidecar/socket-path.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError } from '../output/output.ts';
 import { askHealth, type HealthCheck, type HealthReply, healthUrl } from './health-request.ts';
@@ -9,6 +10,8 @@ import { askHealth, type HealthCheck, type HealthReply, healthUrl } from './heal
 export interface HealthFlags {
   /** `host:port` of the health port of a node. */
   readonly address?: string;
+  /** The socket of a sidecar, which is asked instead of a node. */
+  readonly socket?: string;
   /** Checks whether the process is alive (`/livez`) and not whether it can serve (`/readyz`). */
   readonly live?: boolean;
   /** Checks whether the other working voters are a majority without the node (`/can-stop`). */
@@ -22,17 +25,18 @@ export interface HealthFlags {
 /** Time between two questions. */
 const pauseMs = 250;
 
-/** Queries the health port of a node, for container health checks and scripts. Throws unless the answer is 200. */
+/** Queries the health port of a node or a sidecar, for container health checks and scripts. Throws unless the answer is 200. */
 export async function checkHealth(flags: HealthFlags): Promise<void> {
-  const { live = false, canStop = false, timeout, wait = 0 } = flags;
-  const address = healthAddressFrom(flags.address, process.env);
+  const { socket, live = false, canStop = false, timeout, wait = 0 } = flags;
   const check = canStop ? 'can-stop' : live ? 'livez' : 'readyz';
+  const subject =
+    socket === undefined ? nodeAt(healthAddressFrom(flags.address, process.env), check) : sidecarAt(socket, check);
   const giveUpAt = performance.now() + wait;
   for (;;) {
     const leftMs = giveUpAt - performance.now();
     // A refusal to stop can take seconds. If the last one were cut short, it would not name the missing voters.
     const timeoutMs = wait === 0 || canStop ? timeout : Math.max(1, Math.min(timeout, Math.ceil(leftMs)));
-    const answer = await answerOf(address, check, timeoutMs);
+    const answer = await answerOf(subject, timeoutMs);
     if (answer.isHealthy) return print(answer.text);
     if (answer.isFinal || giveUpAt - performance.now() <= pauseMs) {
       throw new CommandFailure(exitCodes.unavailable, answer.text);
@@ -48,6 +52,36 @@ interface Answer {
   readonly text: string;
 }
 
+/** What is asked. */
+interface Subject {
+  /** For messages. */
+  readonly name: string;
+  readonly ask: (timeoutMs: number) => Promise<HealthReply>;
+}
+
+const nodeAt = (address: Address, check: HealthCheck): Subject => ({
+  name: healthUrl(address, check),
+  ask: (timeoutMs) => replyOf(address, check, timeoutMs),
+});
+
+function sidecarAt(socket: string, check: HealthCheck): Subject {
+  const path = socketPath(homePath(socket));
+  const ask = async (timeoutMs: number): Promise<HealthReply> => {
+    const { code, body } = await askHealth(`http://localhost/${check}`, timeoutMs, path);
+    return { code, body: code === 200 ? '' : detailOf(body) };
+  };
+  return { name: `/${check} at ${socket}`, ask };
+}
+
+/** The text of problem details, or else the whole body. */
+function detailOf(body: string): string {
+  try {
+    return String(JSON.parse(body).detail ?? body);
+  } catch {
+    return body;
+  }
+}
+
 async function replyOf(address: Address, check: HealthCheck, timeoutMs: number): Promise<HealthReply> {
   const reply = await askHealth(healthUrl(address, check), timeoutMs);
   if (check !== 'can-stop' || reply.code === 200) return reply;
@@ -56,15 +90,14 @@ async function replyOf(address: Address, check: HealthCheck, timeoutMs: number):
   return await withEarlierReleases(reply, address, timeoutMs);
 }
 
-async function answerOf(address: Address, check: HealthCheck, timeoutMs: number): Promise<Answer> {
-  const url = healthUrl(address, check);
+async function answerOf({ name, ask }: Subject, timeoutMs: number): Promise<Answer> {
   try {
-    const { code, body } = await replyOf(address, check, timeoutMs);
+    const { code, body } = await ask(timeoutMs);
     if (code === 200) return { isHealthy: true, isFinal: true, text: body === '' ? 'ok' : body };
-    return { isHealthy: false, isFinal: code !== 503, text: `${url} answered ${code}: ${body}` };
+    return { isHealthy: false, isFinal: code !== 503, text: `${name} answered ${code}: ${body}` };
   } catch (error) {
     const reason = messageOf(error);
-    return { isHealthy: false, isFinal: false, text: `${url} cannot be reached: ${reason}` };
+    return { isHealthy: false, isFinal: false, text: `${name} cannot be reached: ${reason}` };
   }
 }
 

@@ -1,0 +1,30 @@
+import type { Command } from 'commander';
+import { addClientFlags, durationOption, examples } from '../common/flags.ts';
+import type { SidecarFlags } from './sidecar.ts';
+
+/** With the last promises and the close, a stop ends within the 30 s after which Kubernetes kills a pod by default. */
+const graceDefaultMs = 15_000;
+
+export function addSidecar(root: Command): void {
+  const command = root
+    .command('sidecar')
+    .description('serve locks over HTTP on a Unix socket, for programs in any language')
+    .requiredOption('--socket <path>', 'the socket to create; only this user can connect to it')
+    .option('--allow-group', 'let the group of the socket connect too')
+    .addOption(durationOption('--grace', 'how long holds can still be renewed after a stop signal', graceDefaultMs))
+    .addHelpText(
+      'after',
+      examples(
+        ['Serve the programs of this user', 'holdfast sidecar --socket holdfast.sock'],
+        [
+          'In another terminal, take a lock for 10 seconds',
+          `curl --unix-socket holdfast.sock localhost/v1/holds \\\n    -d '{"locks": [{"lock": "report"}]}'`,
+        ],
+      ),
+    )
+    .action(async (flags: SidecarFlags) => {
+      const { runSidecar } = await import('./sidecar.ts');
+      await runSidecar(flags);
+    });
+  addClientFlags(command);
+}

@@ -1,0 +1,9 @@
+/**
+ * The sidecar: locks over HTTP and JSON on a Unix socket, for programs in other languages. It uses only the public interface
+ * of a client.
+ */
+
+export { createSidecarServer } from './server.ts';
+export { Sidecar } from './sidecar.ts';
+export { listenAt } from './socket-file.ts';
+export { socketPath } from './socket-path.ts';

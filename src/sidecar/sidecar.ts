@@ -1,0 +1,90 @@
+import type { HoldfastProvider } from '../api/provider/index.ts';
+import { type Answer, answerForError, problem } from './answers.ts';
+import { readHoldRequest } from './hold-request.ts';
+import { Holds, type HoldsDeps } from './holds.ts';
+
+export interface SidecarDeps extends HoldsDeps {
+  /** The sidecar closes it when it stops. */
+  readonly provider: Pick<HoldfastProvider, 'acquireAll' | 'createSemaphore' | 'status' | 'close'>;
+}
+
+/** A request that has arrived completely. */
+export interface Call {
+  readonly method: string;
+  /** The path, with its query if there is one. */
+  readonly target: string;
+  readonly body: Uint8Array;
+  /**
+   * Called for a request that may wait for a lock. Returns a controller that is aborted when the caller disconnects, or a refusal
+   * if there is no room for another waiting caller.
+   */
+  readonly beginWait: () => AbortController | Answer;
+}
+
+const paths = /^\/(?:(?<probe>readyz|livez)|v1\/holds(?:\/(?<id>[^/?]+)(?<renew>\/renew)?)?)\/?(?:\?|$)/;
+
+const notFound = problem(404, {
+  code: 'INVALID_ARGUMENT',
+  detail: 'the paths are /v1/holds, /v1/holds/{id}, /v1/holds/{id}/renew, /readyz and /livez',
+});
+
+const wrongMethod = (allow: string): Answer => ({
+  ...problem(405, { code: 'INVALID_ARGUMENT', detail: `this path takes only ${allow}` }),
+  allow,
+});
+
+const ok: Answer = { status: 200, body: { status: 'ok' } };
+
+/** Answers the requests of callers, and knows nothing of sockets. */
+export class Sidecar {
+  readonly #provider: SidecarDeps['provider'];
+  readonly #holds: Holds;
+
+  constructor(deps: SidecarDeps) {
+    this.#provider = deps.provider;
+    this.#holds = new Holds(deps);
+  }
+
+  /** Never rejects. */
+  async answer(call: Call): Promise<Answer> {
+    try {
+      return await this.#route(call);
+    } catch (error) {
+      return answerForError(error);
+    }
+  }
+
+  /** Serves the present holds for `graceMs`, waits out its promises, and closes the client. Call it once. */
+  async stop(graceMs: number): Promise<void> {
+    await this.#holds.stop(graceMs);
+    await this.#provider.close();
+  }
+
+  #route(call: Call): Answer | Promise<Answer> {
+    const { method, target } = call;
+    const found = paths.exec(target)?.groups;
+    if (found === undefined) return notFound;
+    const { probe, id, renew } = found;
+    if (probe !== undefined) {
+      if (method !== 'GET' && method !== 'HEAD') return wrongMethod('GET, HEAD');
+      return probe === 'livez' ? ok : this.#readiness();
+    }
+    if (id === undefined) return method === 'POST' ? this.#acquire(call) : wrongMethod('POST');
+    if (renew !== undefined) return method === 'POST' ? this.#holds.renew(id) : wrongMethod('POST');
+    return method === 'DELETE' ? this.#holds.release(id) : wrongMethod('DELETE');
+  }
+
+  #acquire({ body, beginWait }: Call): Answer | Promise<Answer> {
+    const request = readHoldRequest(body, this.#provider);
+    const wait = beginWait();
+    return wait instanceof AbortController ? this.#holds.acquire(request, wait) : wait;
+  }
+
+  async #readiness(): Promise<Answer> {
+    if (this.#holds.isStopping) return problem(503, { code: 'SHUTTING_DOWN', detail: 'the sidecar stops' });
+    const { nodeId, leader, isSealed } = await this.#provider.status();
+    if (leader !== undefined && isSealed !== true) return ok;
+    const detail = leader === undefined ? `node ${nodeId} knows no leader` : 'the cluster is sealed';
+    return problem(503, { code: 'NOT_READY', retryable: true, detail });
+  }
+}
