@@ -86,7 +86,7 @@ async function serveWaiters({ run, client, sidecar, waiters }: Setup): Promise<v
   const first = await client.acquireLock('popular');
   const served = Promise.all(Array.from({ length: waiters }, async () => await (await sidecar.acquire('popular'))()));
   const areQueued = async (): Promise<boolean> =>
-    (await client.list({ prefix: 'popular' })).locks[0]?.waiters === waiters;
+    (await client.list({ prefix: 'popular' })).locks[0]?.waiting === waiters;
   await Promise.race([until('all callers to wait', areQueued), served]);
   report('heap while they wait', 'MiB', await sidecar.heapMiB());
   const beganAt = nowMs();

@@ -17,13 +17,6 @@ const schemaAt = (reference: string) => {
 export const isValidHoldRequest = (body: unknown): boolean =>
   schemaAt('#/components/schemas/HoldRequest')(body) === true;
 
-/** Each operation with each status that is listed for it, such as `renew 410`. */
-export const documentedAnswers: readonly string[] = Object.values<object>(openapi.paths)
-  .flatMap((path) => Object.values(path))
-  .filter(({ operationId }) => operationId !== undefined)
-  .flatMap(({ operationId, responses }) => Object.keys(responses).map((status) => `${operationId} ${status}`))
-  .filter((answer) => !answer.endsWith('default'));
-
 interface Exchange {
   readonly method: string;
   readonly path: string;
@@ -33,7 +26,7 @@ interface Exchange {
   readonly contentType?: string | undefined;
 }
 
-/** Throws unless the OpenAPI file describes this answer. Returns its name among `documentedAnswers`. */
+/** Throws unless the OpenAPI file describes this answer. Returns its operation and status, such as `renew 410`. */
 export function checkAnswer({ method, path, status, body, contentType }: Exchange): string {
   const template = path.replace(/\/?(\?.*)?$/, '').replace(/^\/v1\/holds\/[^/]+/, '/v1/holds/{id}');
   const operation = openapi.paths[template]?.[method.toLowerCase()];

@@ -89,8 +89,8 @@ async function cause(
     await witness.forceRelease(ms % 2 === 0 ? 'one' : 'rates', operator).catch(() => undefined);
   if (kind === 'closed session') {
     const { sessions } = await witness.sessions().catch(() => ({ sessions: [] }));
-    for (const { id, label } of sessions)
-      if (label === host) await witness.closeSession(id, operator).catch(() => undefined);
+    const { session } = sessions.find(({ label }) => label === host) ?? {};
+    if (session !== undefined && (await witness.closeSession(session, operator).catch(() => false))) scene.count(kind);
   }
 }
 
@@ -133,6 +133,7 @@ it('two sidecars keep each promise, answer each request and leave nothing held, 
     'renew 200',
     'renew 503 NOT_READY',
     'release 204',
+    'closed session',
     ...ends,
   ];
   expect(expected.filter((answer) => !counts.has(answer))).toEqual([]);

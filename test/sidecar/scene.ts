@@ -35,7 +35,7 @@ export class Scene implements AsyncDisposable {
   /** A client that no test disturbs. */
   readonly witness: HoldfastClient;
   /** How often each kind of answer was given, such as `renew 410 expired`. */
-  readonly counts: Map<string, number>;
+  readonly #counts: Map<string, number>;
   readonly #clocks: ReadonlyMap<string, NodeClock>;
   readonly #certainties: Certainty[] = [];
   /** By token: when the hold ended, unless that was by force. */
@@ -45,7 +45,7 @@ export class Scene implements AsyncDisposable {
     this.cluster = cluster;
     this.witness = cluster.client('witness');
     this.#clocks = clocks;
-    this.counts = counts;
+    this.#counts = counts;
   }
 
   static async start(options: TestClusterOptions = {}, counts = new Map<string, number>()): Promise<Scene> {
@@ -72,6 +72,10 @@ export class Scene implements AsyncDisposable {
     await this.cluster.settle(provider.list());
     const clock = this.#clocks.get(name) as NodeClock;
     return new SimulatedSidecar(this, wrap(provider), clock, this.#clocks.size);
+  }
+
+  count(what: string): void {
+    this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
   }
 
   /** A caller has got this answer to a request that it sent at `sentAt`. */
@@ -109,7 +113,7 @@ export class Scene implements AsyncDisposable {
   async #watchEnds(): Promise<void> {
     for await (const event of this.witness.events()) {
       if (event.kind === 'released' || event.kind === 'lost') {
-        const isForced = event.by !== undefined;
+        const isForced = event.kind === 'lost' && event.by !== undefined;
         this.#endedAt.set(event.token, isForced ? Number.POSITIVE_INFINITY : this.cluster.now);
       }
     }
@@ -172,9 +176,7 @@ export class SimulatedSidecar {
     const answer = await this.#sidecar.answer({ method, target: path, body, beginWait: () => connection });
     const reply = { ...answer.body, status: answer.status } as Reply;
     const kind = [checkAnswer({ method, path, status: answer.status, body: answer.body }), reply.reason ?? reply.code];
-    const { counts } = this.#scene;
-    const key = kind.join(' ').trim();
-    counts.set(key, (counts.get(key) ?? 0) + 1);
+    this.#scene.count(kind.join(' ').trim());
     return reply;
   }
 
