@@ -16,10 +16,7 @@ export function addSidecar(root: Command): void {
       'after',
       examples(
         ['Serve the programs of this user', 'holdfast sidecar --socket holdfast.sock'],
-        [
-          'In another terminal, take a lock for 10 seconds',
-          `curl --unix-socket holdfast.sock localhost/v1/holds \\\n    -d '{"locks": [{"lock": "report"}]}'`,
-        ],
+        ['Also serve those of its group', 'holdfast sidecar --socket /run/holdfast/locks.sock --allow-group'],
       ),
     )
     .action(async (flags: SidecarFlags) => {
