@@ -39,8 +39,8 @@ export class Connections {
 
   /** Returns a controller that is aborted when the connection closes, or undefined if file descriptors are short. */
   beginWait(socket: Duplex): AbortController | undefined {
-    // Connections that merely stay open give way to one that has work.
-    while (this.#reserve.shortfall('half') > 0) if (!this.#closeOldest(socket)) return undefined;
+    // Waiting callers never get the reserve. Other connections may use it, because they can be closed.
+    if (this.#reserve.shortfall('whole') > this.#closable.size) return undefined;
     const wait = new AbortController();
     if (socket.destroyed) wait.abort();
     else this.#waits.set(socket, (this.#waits.get(socket) ?? new Set<AbortController>()).add(wait));
@@ -59,11 +59,10 @@ export class Connections {
     return this.#closable.size + this.#waits.size;
   }
 
-  #closeOldest(spared?: Duplex): boolean {
+  #closeOldest(): void {
     const [oldest] = this.#closable;
-    if (oldest === undefined || oldest === spared) return false;
+    if (oldest === undefined) return;
     this.#closable.delete(oldest);
     oldest.destroy();
-    return true;
   }
 }

@@ -31,7 +31,7 @@ const inDoubt = problem(503, {
 const notRenewed = problem(503, {
   code: 'SHUTTING_DOWN',
   detail:
-    'the sidecar stops, and renews no more. This hold is certain only for the last validFor, so finish and release it',
+    'the sidecar is stopping, and renews no more. This hold is certain only for the last validFor, so finish and release it',
 });
 
 /**
@@ -91,7 +91,7 @@ export class Hold {
     const { clock } = this.#deps;
     this.#timer = clock.after(Math.max(0, this.#promisedUntil - clock.now()), () => {
       const loss = this.#loss;
-      if (loss === undefined) this.#takeBack('closed', 'the sidecar stops');
+      if (loss === undefined) this.#takeBack('closed', 'the sidecar is stopping');
       else this.#end(loss);
     });
   }

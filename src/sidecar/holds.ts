@@ -32,7 +32,7 @@ const tooMany = problem(503, {
 });
 
 const stopping = (outcome: LockOutcome): Answer =>
-  problem(503, { code: 'SHUTTING_DOWN', outcome, detail: 'the sidecar stops, and grants no new holds' });
+  problem(503, { code: 'SHUTTING_DOWN', outcome, detail: 'the sidecar is stopping, and grants no new holds' });
 
 /** All holds of a sidecar by their ids, and the requests that wait for one. */
 export class Holds {

@@ -1,4 +1,5 @@
 import type { HoldfastProvider } from '../api/provider/index.ts';
+import { type Clock, messageOf, raceClock } from '../platform/index.ts';
 import { type Answer, answerForError, problem } from './answers.ts';
 import { readHoldRequest } from './hold-request.ts';
 import { Holds, type HoldsDeps } from './holds.ts';
@@ -33,15 +34,20 @@ const wrongMethod = (allow: string): Answer => ({
   allow,
 });
 
+/** Supervisors wait for a second or two, and should get the reason instead of a timeout. */
+const readinessMsMax = 800;
+
 const ok: Answer = { status: 200, body: { status: 'ok' } };
 
 /** Answers the requests of callers, and knows nothing of sockets. */
 export class Sidecar {
   readonly #provider: SidecarDeps['provider'];
+  readonly #clock: Clock;
   readonly #holds: Holds;
 
   constructor(deps: SidecarDeps) {
     this.#provider = deps.provider;
+    this.#clock = deps.clock;
     this.#holds = new Holds(deps);
   }
 
@@ -81,10 +87,20 @@ export class Sidecar {
   }
 
   async #readiness(): Promise<Answer> {
-    if (this.#holds.isStopping) return problem(503, { code: 'SHUTTING_DOWN', detail: 'the sidecar stops' });
-    const { nodeId, leader, isSealed } = await this.#provider.status();
-    if (leader !== undefined && isSealed !== true) return ok;
-    const detail = leader === undefined ? `node ${nodeId} knows no leader` : 'the cluster is sealed';
-    return problem(503, { code: 'NOT_READY', retryable: true, detail });
+    if (this.#holds.isStopping) return problem(503, { code: 'SHUTTING_DOWN', detail: 'the sidecar is stopping' });
+    const detail = await raceClock(this.#clock, readinessMsMax, this.#obstacle());
+    if (detail === null) return ok;
+    return problem(503, { code: 'NOT_READY', retryable: true, detail: detail ?? 'no node has answered in time' });
+  }
+
+  /** Why no hold can be granted, or null. */
+  async #obstacle(): Promise<string | null> {
+    try {
+      const { nodeId, leader, isSealed } = await this.#provider.status();
+      if (leader === undefined) return `node ${nodeId} knows no leader`;
+      return isSealed === true ? 'the cluster is sealed' : null;
+    } catch (error) {
+      return messageOf(error);
+    }
   }
 }

@@ -7,7 +7,7 @@ import type { Mutation } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
 import { TestRunner } from './runner/test-runner.ts';
 
-/** What tests need: `dist` and `examples` for those that start processes, `bench` for the programs. */
+/** What tests need: `dist` and `examples` for those that start processes, `bench` for the programs, `docs` for tests of the manual. */
 const parts = [
   'raft',
   'storage',
@@ -17,6 +17,7 @@ const parts = [
   'bench',
   'dist',
   'examples',
+  'docs',
   '.ci',
   'package.json',
   'vitest.config.ts',

@@ -77,6 +77,21 @@ describe.runIf(isPosix)('holdfast sidecar', () => {
       expect(await holdersOf('report')).toBe(0);
     });
 
+    it.runIf(has('python3'))('refuses in Python to use a Hold twice, which would not be renewed', async () => {
+      const { folder, spawn } = place();
+      await using _sidecar = await listening(spawn());
+      writePythonExample(folder);
+      const twice = `from holdfast import Hold
+hold = Hold("holdfast.sock", [{"lock": "twice"}])
+for _ in range(2):
+    with hold:
+        print("works")`;
+
+      const ended = await runToEnd(['-c', twice], { program: 'python3', cwd: folder });
+
+      expect(ended).toMatchObject({ code: 1, stdout: 'works\n', stderr: expect.stringContaining('create a new one') });
+    });
+
     it.runIf(has('python3'))('serves Python, and tells its work of a loss', async () => {
       const { folder, spawn } = place();
       await using _sidecar = await listening(spawn());
@@ -158,6 +173,22 @@ with Hold("holdfast.sock", [{"lock": "python"}]) as hold:
     });
   });
 
+  it('ends its holds and is not ready when another cluster takes the place of its own', async () => {
+    await using former = await ProcessCluster.start(['a']);
+    const { socket, acquire } = place();
+    await using _sidecar = await listening(spawnSidecar(socket, former.endpoints));
+    const { id } = await acquire('replaced');
+
+    await former.node('a').kill();
+    former.wipe('a');
+    former.start('a');
+
+    // On a busy machine the deadline can come first.
+    const ended = { status: 410, reason: expect.stringMatching(/^(failed|deadline)$/) };
+    await expect.poll(() => ask(socket, 'POST', `/v1/holds/${id}/renew`)).toMatchObject(ended);
+    expect(await ask(socket, 'GET', '/readyz')).toMatchObject({ status: 503, code: 'NOT_READY' });
+  });
+
   it('withdraws a waiting request when its caller disconnects', async () => {
     const { spawn, acquire } = place();
     await using _sidecar = await listening(spawn());
@@ -213,6 +244,12 @@ with Hold("holdfast.sock", [{"lock": "python"}]) as hold:
           .poll(async () => refusal !== undefined || (await waitersOf('scarce')) === waiting, { interval: 1 })
           .toBe(true);
       }
+      for (let round = 0; round < 30; round += 1) {
+        const refused = () => acquire('scarce', { timeout: 0 });
+        const renewed = () => ask(socket, 'POST', `/v1/holds/${id}/renew`);
+        const replies = await Promise.all([refused, renewed, refused, renewed, refused, renewed].map((send) => send()));
+        expect(replies.filter((_, at) => at % 2 === 1).map(({ status }) => status)).toEqual([200, 200, 200]);
+      }
       for (let idle = 0; idle < 300; idle += 1) {
         await once(
           connect({ path: socket, signal: AbortSignal.any([callers.signal]) }).on('error', () => undefined),
@@ -260,7 +297,7 @@ with Hold("holdfast.sock", [{"lock": "python"}]) as hold:
     it('at a second signal', async ({ expect }) => {
       const hurry = async (sidecar: Subprocess) => {
         sidecar.signal('SIGTERM');
-        await expect.poll(() => sidecar.stderr).toContain('stops');
+        await expect.poll(() => sidecar.stderr).toContain('is stopping');
         expect(await sidecar.kill('SIGINT')).toBe(130);
       };
       expect(await marginAfter('hurry', plain(), hurry)).toBeGreaterThan(0);

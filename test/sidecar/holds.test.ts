@@ -244,5 +244,5 @@ it('a sidecar is ready while it reaches a node that knows a leader', async () =>
   cluster.heal();
   await cluster.until(isReady, 10_000);
   cluster.isolate('sidecar');
-  expect(await cluster.settle(isReady())).toBe(false);
+  expect(await cluster.settle(isReady(), 1_000)).toBe(false);
 });

@@ -2,7 +2,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { Scene, type SimulatedSidecar } from './scene.ts';
 import { type Job, runJob } from './worker.ts';
 
-// A caller acquires two locks, renews them and releases them. Each message takes a millisecond, and one interruption comes at each half.
+// A caller acquires two locks, renews them and releases them. Each message takes a millisecond, and each run has one interruption,
+// half a millisecond later than the run before.
 
 const locks = [{ lock: 'one' }, { lock: 'other' }];
 

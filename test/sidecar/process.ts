@@ -17,7 +17,7 @@ export const spawnSidecar = (socket: string, endpoints: readonly string[], flags
 export async function listening<Process extends Subprocess>(sidecar: Process): Promise<Process> {
   await until('the sidecar to listen', () => {
     if (!sidecar.isRunning) throw new Error(`the sidecar has ended: ${sidecar.stderr}`);
-    return sidecar.stderr.includes('listens at');
+    return sidecar.stderr.includes('the sidecar listens at');
   });
   return sidecar;
 }

@@ -38,8 +38,9 @@ export class Scene implements AsyncDisposable {
   readonly #counts: Map<string, number>;
   readonly #clocks: ReadonlyMap<string, NodeClock>;
   readonly #certainties: Certainty[] = [];
-  /** By token: when the hold ended, unless that was by force. */
-  readonly #endedAt = new Map<number, number>();
+  /** By token: when the hold ended, and its session if it was lost. A forced release counts as late enough, as in G8. */
+  readonly #ends = new Map<number, { readonly at: number; readonly lostWith?: number }>();
+  readonly #closedByForce = new Set<number | undefined>();
 
   private constructor(cluster: TestCluster, clocks: ReadonlyMap<string, NodeClock>, counts: Map<string, number>) {
     this.cluster = cluster;
@@ -100,7 +101,8 @@ export class Scene implements AsyncDisposable {
     }
     await cluster.advance(10);
     return this.#certainties.flatMap(({ name, token, until }) => {
-      const endedAt = this.#endedAt.get(token);
+      const { at: endedAt, lostWith } = this.#ends.get(token) ?? {};
+      if (this.#closedByForce.has(lostWith)) return [];
       if (endedAt === undefined) return [`the end of ${name} with token ${token} was not seen`];
       return endedAt < until ? [`${name} was promised until ${until}, and ended at ${endedAt}`] : [];
     });
@@ -112,10 +114,15 @@ export class Scene implements AsyncDisposable {
 
   async #watchEnds(): Promise<void> {
     for await (const event of this.witness.events()) {
-      if (event.kind === 'released' || event.kind === 'lost') {
-        const isForced = event.kind === 'lost' && event.by !== undefined;
-        this.#endedAt.set(event.token, isForced ? Number.POSITIVE_INFINITY : this.cluster.now);
+      const at = this.cluster.now;
+      if (event.kind === 'released') this.#ends.set(event.token, { at });
+      if (event.kind === 'lost') {
+        this.#ends.set(event.token, {
+          at: event.by === undefined ? at : Number.POSITIVE_INFINITY,
+          lostWith: event.session,
+        });
       }
+      if (event.kind === 'session-ended' && event.by !== undefined) this.#closedByForce.add(event.session);
     }
   }
 }

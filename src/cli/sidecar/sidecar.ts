@@ -33,7 +33,9 @@ export async function runSidecar(flags: SidecarFlags): Promise<void> {
   server.on('error', (error) => printError(`a connection could not be accepted: ${messageOf(error)}`));
   printError(`the sidecar listens at ${path}`);
   await signalled;
-  printError(`the sidecar stops. It renews holds for up to ${flags.grace} ms, and then waits until they have run out`);
+  printError(
+    `the sidecar is stopping. It renews holds for up to ${flags.grace} ms, and then waits until they have run out`,
+  );
   await sidecar.stop(flags.grace);
   removeSocket();
 }
