@@ -166,7 +166,8 @@ with Hold("holdfast.sock", [{"lock": "python"}]) as hold:
       };
 
       for (const [name, reason] of Object.entries(reasons)) {
-        const sidecar = spawnSidecar(join(folder, name), cluster.endpoints);
+        await using sidecar = spawnSidecar(join(folder, name), cluster.endpoints);
+        await expect(listening(sidecar)).rejects.toThrow('has ended');
         expect([await sidecar.end(), sidecar.stderr]).toEqual([64, expect.stringContaining(reason)]);
       }
       expect(readFileSync(join(folder, 'file'), 'utf8')).toBe('mine');

@@ -30,6 +30,15 @@ const caller = fc.record({
   pausesMs: fc.array(fc.constantFrom(0, 5, 850, 990, 2_500, 3_900, 9_500), { maxLength: 8, size: 'max' }),
 });
 
+/** Each has a lock of its own and one that it shares with the other, for longer than any fault lasts. */
+const keepers = (['s0', 's1'] as const).map((host) => ({
+  host,
+  atMs: 0,
+  diesAfterMs: undefined,
+  request: { locks: [{ lock: host }, { semaphore: 'pool', maxCount: 3 }] },
+  pausesMs: Array.from({ length: 14 }, () => 2_000),
+}));
+
 const kinds = [
   'outage',
   'pause',
@@ -107,7 +116,7 @@ it('two sidecars keep each promise, answer each request and leave nothing held, 
       await using scene = await Scene.start({ seed }, counts);
       const { cluster } = scene;
       const sidecars = { s0: await scene.sidecar('s0'), s1: await scene.sidecar('s1') };
-      const jobs = callers.map(async (each) => {
+      const jobs = [...callers, ...keepers].map(async (each) => {
         const connection = new AbortController();
         await cluster.advance(each.atMs);
         if (each.diesAfterMs !== undefined) void cluster.advance(each.diesAfterMs).then(() => connection.abort());
