@@ -1,6 +1,6 @@
 import { FencedError, LimitExceededError, outOfRange, wrongType } from '../errors.ts';
 import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
-import { checkToken, checkTurn } from './token.ts';
+import { checkToken, checkTurn, type TokenLike } from './token.ts';
 
 /** Options of a `Fence`. */
 export interface FenceOptions {
@@ -8,6 +8,7 @@ export interface FenceOptions {
   readonly seen?:
     | Iterable<readonly [resource: string, token: number]>
     | Iterable<readonly [resource: string, token: number, turn: number]>
+    | Iterable<readonly [resource: string, token: TokenLike]>
     | undefined;
   /** Maximum number of resources, 1 to 2^24 - 1 (the capacity of a Map). Default 100,000. */
   readonly resourcesMax?: number | undefined;
@@ -66,9 +67,12 @@ export class Fence {
    * @throws Synchronously: {@link LimitExceededError} if there are too many resources, and a TypeError or RangeError
    * for invalid arguments.
    */
-  admit(resource: string, token: number, turn = 1): void {
+  admit(resource: string, token: TokenLike, turn = 1): void {
+    this.#admit(resource, checkToken(token), turn);
+  }
+
+  #admit(resource: string, token: number, turn: number): void {
     const highestSeen = this.highest(resource);
-    checkToken(token);
     checkTurn(turn);
     if (highestSeen !== undefined && token < highestSeen) {
       const text = `${JSON.stringify(resource)} refuses token ${token}: ${highestSeen} was here already`;

@@ -1,6 +1,7 @@
 /** Checks of fencing tokens for the resources that locks protect. Depends on nothing else of the package but its errors. */
 
 export { FencedError, type FencedErrorInit } from '../errors.ts';
+export type { SqlDialect } from './dialect.ts';
 export { createFence, Fence, type FenceOptions } from './fence.ts';
 export {
   admitRequest,
@@ -15,6 +16,7 @@ export {
 } from './http.ts';
 export {
   assertAdmitted,
+  type DriverStatement,
   type FenceParts,
   fenceParts,
   type GuardedStatement,
@@ -23,6 +25,7 @@ export {
   guardedUpdate,
   guardedUpsert,
   type SqlColumns,
-  type SqlDialect,
   type SqlStatement,
 } from './sql.ts';
+export type { TokenLike } from './token.ts';
+export { fenceTransaction, type TransactionFence } from './transaction.ts';

@@ -1,14 +1,18 @@
 import { FencedError, outOfRange, wrongType } from '../errors.ts';
 import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
-import { checkToken } from './token.ts';
-
-/** Determines placeholders and quotes. SQLite must be 3.24 or later. */
-export type SqlDialect = 'postgresql' | 'sqlite';
+import { checkDialect, quoteName, quoteTable, type SqlDialect } from './dialect.ts';
+import { checkToken, type TokenLike } from './token.ts';
 
 /** A statement with placeholders, and their values in order. `text` contains no values, only quoted names. */
 export interface SqlStatement {
   readonly text: string;
   readonly values: readonly unknown[];
+}
+
+/** A statement that fits the parameter types of database drivers. */
+export interface DriverStatement extends SqlStatement {
+  // biome-ignore lint/suspicious/noExplicitAny: each driver has its own union of values, and `unknown` fits none of them.
+  readonly values: any[];
 }
 
 /** Values by column. `undefined` is rejected. `null` is allowed only in `set`. */
@@ -54,7 +58,7 @@ export interface FenceParts {
 
 /**
  * Builds an `UPDATE` that changes nothing if the row has a higher token. Pass the number of changed rows to
- * {@link assertAdmitted}.
+ * {@link assertAdmitted}. With `mysql`, that must be the number of matched rows, as mysql2 reports by default.
  *
  * @example
  * ```ts
@@ -66,19 +70,23 @@ export interface FenceParts {
  * ```
  * @throws Synchronously: a TypeError or RangeError for invalid names or values.
  */
-export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
-  const { dialect, table, token, fenceColumn = 'fence', set, where } = update;
+export function guardedUpdate(update: Widened<GuardedUpdate, SqlDialect | 'mysql'>): DriverStatement;
+/** The same call with narrower types, which `Parameters` and `ReturnType` see. */
+export function guardedUpdate(update: GuardedUpdate): SqlStatement;
+export function guardedUpdate(update: Widened<GuardedUpdate, SqlDialect | 'mysql'>): DriverStatement {
+  const { dialect, table, fenceColumn = 'fence', set, where } = update;
+  const token = checkToken(update.token);
   warnOfUnknownOptions('guardedUpdate', update, [...statementKeys, 'set', 'where']);
   const writer = new Writer(dialect);
   const { name } = writer;
-  const changed = [...columnsOf(set, 'set'), [fenceColumn, checkToken(token)] as const];
+  const changed = [...columnsOf(set, 'set'), [fenceColumn, token] as const];
   refuseTwice(changed);
   const assignments = changed.map(([column, value]) => `${name(column)} = ${writer.place(value)}`);
   const conditions = someOf(where, 'where').map(([column, value]) => `${name(column)} = ${writer.place(value)}`);
   const guard = `COALESCE(${name(fenceColumn)}, 0) <= ${writer.place(token)}`;
-  const text = `UPDATE ${writer.table(table)} SET ${assignments.join(', ')} WHERE ${[...conditions, guard].join(' AND ')}`;
+  const text = `UPDATE ${quoteTable(dialect, table)} SET ${assignments.join(', ')} WHERE ${[...conditions, guard].join(' AND ')}`;
   return { text, values: writer.values };
-};
+}
 
 /**
  * Builds an `INSERT` that updates the row if the key exists, and changes nothing if that row has a higher token. Pass
@@ -92,10 +100,20 @@ export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
  * const upsert = guardedUpsert({ dialect: 'sqlite', table: 'account', token, key: { id: 7 }, set: { cents: 90 } });
  * assertAdmitted(await execute(upsert.text, upsert.values), { token });
  * ```
- * @throws Synchronously: a TypeError or RangeError for invalid names or values.
+ * @throws Synchronously: a TypeError or RangeError for invalid names or values, and a TypeError for MySQL, whose count
+ * is the same for a new row and for a refused token.
  */
-export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
+export function guardedUpsert(upsert: Widened<GuardedUpsert, SqlDialect>): DriverStatement;
+/** The same call with narrower types, which `Parameters` and `ReturnType` see. */
+export function guardedUpsert(upsert: GuardedUpsert): SqlStatement;
+export function guardedUpsert(upsert: Widened<GuardedUpsert, SqlDialect>): DriverStatement {
   const { dialect, table, token, fenceColumn = 'fence', key, set } = upsert;
+  if (checkDialect(dialect) === 'mysql') {
+    throw wrongType(
+      'guardedUpsert cannot serve MySQL, which reports the same count for a new row and for a refused token: ' +
+        'use fenceTransaction, or insert the row first and use guardedUpdate',
+    );
+  }
   warnOfUnknownOptions('guardedUpsert', upsert, [...statementKeys, 'key', 'set']);
   const writer = new Writer(dialect);
   const { name } = writer;
@@ -106,17 +124,17 @@ export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
   const places = row.map(([, value]) => writer.place(value));
   const assignments = changed.map(([column]) => `${name(column)} = excluded.${name(column)}`);
   const text = [
-    `INSERT INTO ${writer.table(table)} AS ${name('kept')} (${row.map(([column]) => name(column)).join(', ')})`,
+    `INSERT INTO ${quoteTable(dialect, table)} AS ${name('kept')} (${row.map(([column]) => name(column)).join(', ')})`,
     `VALUES (${places.join(', ')})`,
     `ON CONFLICT (${keys.map(([column]) => name(column)).join(', ')}) DO UPDATE SET ${assignments.join(', ')}`,
     `WHERE COALESCE(${name('kept')}.${name(fenceColumn)}, 0) <= excluded.${name(fenceColumn)}`,
   ].join(' ');
   return { text, values: writer.values };
-};
+}
 
 /**
  * Returns the guard for a hand-written statement. `placeholders` are the numbers of its two placeholders in PostgreSQL.
- * SQLite uses `?`, which counts by position.
+ * SQLite and MySQL use `?`, which counts by position.
  *
  * @example
  * ```ts
@@ -127,11 +145,21 @@ export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
  * ```
  * @throws Synchronously: a TypeError or RangeError for an invalid dialect, name, token or placeholder.
  */
-export const fenceParts = (
+export function fenceParts(
+  statement: Widened<Pick<GuardedStatement, 'fenceColumn'>, SqlDialect | 'mysql'>,
+  placeholders?: readonly [number, number],
+): FenceParts & { readonly values: [number, number] };
+/** The same call with narrower types, which `Parameters` and `ReturnType` see. */
+export function fenceParts(
   statement: Pick<GuardedStatement, 'dialect' | 'token' | 'fenceColumn'>,
+  placeholders?: readonly [number, number],
+): FenceParts;
+export function fenceParts(
+  statement: Widened<Pick<GuardedStatement, 'fenceColumn'>, SqlDialect | 'mysql'>,
   placeholders: readonly [number, number] = [1, 2],
-): FenceParts => {
-  const { dialect, token, fenceColumn = 'fence' } = statement;
+): FenceParts {
+  const { dialect, fenceColumn = 'fence' } = statement;
+  const token = checkToken(statement.token);
   warnOfUnknownOptions('fenceParts', statement, statementKeys);
   const { name } = new Writer(dialect);
   const place = (number: number): string => {
@@ -144,9 +172,9 @@ export const fenceParts = (
   return {
     set: `${name(fenceColumn)} = ${place(first)}`,
     where: `COALESCE(${name(fenceColumn)}, 0) <= ${place(second)}`,
-    values: [checkToken(token), token],
+    values: [token, token],
   };
-};
+}
 
 /**
  * Checks that a guarded statement has changed a row. An update also changes no row if none matches `where`. If the row
@@ -158,28 +186,45 @@ export const fenceParts = (
  *
  * assertAdmitted(await execute('UPDATE ...', []), { token: handle.fencingToken });
  * ```
- * @throws Synchronously: {@link FencedError} if no row was changed, and a TypeError if `rowsChanged` is not a number.
+ * @throws Synchronously: {@link FencedError} if no row was changed.
+ * @throws Synchronously: a TypeError or RangeError unless `rowsChanged` is a count. Its type allows `null` and `undefined`
+ * only because those of drivers do.
  */
-export const assertAdmitted = (rowsChanged: number, { token }: { readonly token: number }): void => {
-  if (typeof rowsChanged !== 'number') throw wrongType(`rowsChanged must be a number, not ${typeof rowsChanged}`);
-  if (rowsChanged > 0) return;
-  throw new FencedError(`nothing was changed with token ${token}: a higher token was already stored`, { token });
+export const assertAdmitted = (
+  rowsChanged: number | bigint | null | undefined,
+  { token }: { readonly token: TokenLike },
+): void => {
+  if (typeof rowsChanged !== 'number' && typeof rowsChanged !== 'bigint') {
+    const given = rowsChanged === null ? 'null' : typeof rowsChanged;
+    throw wrongType(`rowsChanged must be the driver's count of changed rows, as a number or bigint, not ${given}`);
+  }
+  const count = Number(rowsChanged);
+  if (!Number.isInteger(count) || count < 0)
+    throw outOfRange(`rowsChanged must be a whole number from 0, not ${count}`);
+  if (count > 0) return;
+  const text = `nothing was changed with token ${token}: a higher token was already stored`;
+  throw new FencedError(text, { token: Number(token) });
+};
+
+/**
+ * Options with further dialects, and with the token in any form. The exported types stay narrow, because programs also
+ * read them.
+ */
+type Widened<Options, Dialect> = Omit<Options, 'dialect' | 'token'> & {
+  /** The kind of database. `mysql` is also for MariaDB. */
+  readonly dialect: Dialect;
+  /** The fencing token of the hold. */
+  readonly token: TokenLike;
 };
 
 const statementKeys = ['dialect', 'table', 'token', 'fenceColumn'];
 
-/** PostgreSQL silently truncates longer names, so that two different names could become the same. */
-const nameBytesMax = 63;
-
 class Writer {
   readonly values: unknown[] = [];
-  readonly #dialect: SqlDialect;
+  readonly #dialect: SqlDialect | 'mysql';
 
-  constructor(dialect: SqlDialect) {
-    if (dialect !== 'postgresql' && dialect !== 'sqlite') {
-      throw wrongType(`dialect must be "postgresql" or "sqlite", not ${JSON.stringify(dialect)}`);
-    }
-    this.#dialect = dialect;
+  constructor(dialect: unknown) {
+    this.#dialect = checkDialect(dialect);
   }
 
   place(value: unknown): string {
@@ -187,28 +232,7 @@ class Writer {
     return this.#dialect === 'postgresql' ? `$${this.values.length}` : '?';
   }
 
-  /**
-   * Quotes an identifier. SQLite uses backticks, because it treats an unknown name in double quotes as a string
-   * literal.
-   */
-  readonly name = (identifier: unknown): string => {
-    if (typeof identifier !== 'string') throw wrongType(`a name must be a string, not ${typeof identifier}`);
-    const bytes = Buffer.byteLength(identifier);
-    if (bytes < 1 || bytes > nameBytesMax) {
-      throw outOfRange(`a name must have 1 to ${nameBytesMax} bytes, not ${bytes}: ${JSON.stringify(identifier)}`);
-    }
-    if (/\0|\p{Surrogate}/u.test(identifier)) {
-      throw wrongType(`a name must be well-formed text without NUL: ${JSON.stringify(identifier)}`);
-    }
-    const quote = this.#dialect === 'postgresql' ? '"' : '`';
-    return quote + identifier.replaceAll(quote, quote + quote) + quote;
-  };
-
-  table(table: unknown): string {
-    const parts: readonly unknown[] = Array.isArray(table) ? table : [table];
-    if (parts.length === 0) throw wrongType('table must have a name');
-    return parts.map((part) => this.name(part)).join('.');
-  }
+  readonly name = (identifier: unknown): string => quoteName(this.#dialect, identifier);
 }
 
 const columnsOf = (columns: SqlColumns, what: string): readonly (readonly [string, unknown])[] => {

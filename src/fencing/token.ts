@@ -1,5 +1,8 @@
 import { outOfRange, wrongType } from '../errors.ts';
 
+/** A fencing token as a number, or as drivers return a `BIGINT` column: a `bigint`, or decimal digits. */
+export type TokenLike = number | bigint | string;
+
 /** Returns a valid turn. Throws a TypeError or RangeError unless it is a whole number from 1 to 2^53 - 1. */
 export const checkTurn = (turn: unknown): number => {
   if (typeof turn !== 'number') throw wrongType(`a turn must be a number, not ${typeof turn}`);
@@ -7,9 +10,14 @@ export const checkTurn = (turn: unknown): number => {
   throw outOfRange(`a turn must be a whole number from 1 to 2^53 - 1, not ${turn}`);
 };
 
-/** Returns a valid fencing token. Throws a TypeError or RangeError unless it is a whole number from 1 to 2^53 - 1. */
+/** Returns a `TokenLike` as a number. Throws a TypeError or RangeError unless it is a whole number from 1 to 2^53 - 1. */
 export const checkToken = (token: unknown): number => {
-  if (typeof token !== 'number') throw wrongType(`a fencing token must be a number, not ${typeof token}`);
-  if (Number.isSafeInteger(token) && token >= 1) return token;
-  throw outOfRange(`a fencing token must be a whole number from 1 to 2^53 - 1, not ${token}`);
+  const isDigits = typeof token === 'string' && /^[0-9]+$/.test(token);
+  if (typeof token !== 'number' && typeof token !== 'bigint' && !isDigits) {
+    const given = typeof token === 'string' ? JSON.stringify(token.slice(0, 32)) : typeof token;
+    throw wrongType(`a fencing token must be a number, a bigint or decimal digits, not ${given}`);
+  }
+  const number = Number(token);
+  if (Number.isSafeInteger(number) && number >= 1) return number;
+  throw outOfRange(`a fencing token must be a whole number from 1 to 2^53 - 1, not ${String(token).slice(0, 32)}`);
 };

@@ -91,8 +91,8 @@ describe('a fence', () => {
   it('refuses other types', () => {
     const fence = createFence();
     for (const args of [
-      ['account', '1'],
-      ['account', 1n],
+      ['account', 'one'],
+      ['account', true],
       ['account', undefined],
       [7, 1],
       [undefined, 1],

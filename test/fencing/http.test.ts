@@ -31,7 +31,7 @@ describe('the header of a token', () => {
     expect(() => fencingHeaders(token)).toThrow(RangeError);
   });
 
-  it.each(['1', null, undefined, {}])('cannot be created from another type: %j', (from) => {
+  it.each(['one', null, undefined, {}])('cannot be created from another type: %j', (from) => {
     expect(() => Reflect.apply(fencingHeaders, undefined, [from])).toThrow(TypeError);
   });
 

@@ -34,6 +34,11 @@ describe('the text of a guarded statement', () => {
     });
   });
 
+  it('has question marks and backticks for MySQL', () => {
+    expect(guardedUpdate({ ...update, dialect: 'mysql' })).toEqual(guardedUpdate({ ...update, dialect: 'sqlite' }));
+    expect(fenceParts({ dialect: 'mysql', token: 3 })).toEqual(fenceParts({ dialect: 'sqlite', token: 3 }));
+  });
+
   it('is available in parts for a custom statement', () => {
     expect(fenceParts({ dialect: 'postgresql', token: 3 }, [4, 5])).toEqual({
       set: '"fence" = $4',
@@ -63,7 +68,12 @@ describe('the text of a guarded statement', () => {
 
 describe('a guarded statement is refused', () => {
   it.each([
-    ['of another dialect', { ...update, dialect: 'mysql' }, TypeError],
+    ['of another dialect', { ...update, dialect: 'oracle' }, TypeError],
+    [
+      'of a name that a driver of MySQL would take for a placeholder',
+      { ...update, dialect: 'mysql', table: 'a?' },
+      TypeError,
+    ],
     ['without a table', { ...update, table: [] }, TypeError],
     ['of a table without a name', { ...update, table: '' }, RangeError],
     ['of a table that is no name', { ...update, table: 5 }, TypeError],
@@ -79,7 +89,7 @@ describe('a guarded statement is refused', () => {
     ['with a fence without a name', { ...update, fenceColumn: '' }, RangeError],
     ['with a token of 0', { ...update, token: 0 }, RangeError],
     ['with half a token', { ...update, token: 1.5 }, RangeError],
-    ['with a token in text', { ...update, token: '3' }, TypeError],
+    ['with a token in words', { ...update, token: 'three' }, TypeError],
     ['with a token beyond 2^53', { ...update, token: 2 ** 53 }, RangeError],
   ])('%s', (_, options, type) => {
     const error = errorOf(() => Reflect.apply(guardedUpdate, undefined, [options]));
@@ -93,6 +103,13 @@ describe('a guarded statement is refused', () => {
     expect(errorOf(() => guardedUpsert({ ...upsert, set: { id: 8 } }))).toBeInstanceOf(TypeError);
   });
 
+  it('if it upserts in MySQL, whose count is the same for a new row and a stale token', () => {
+    expect(errorOf(() => Reflect.apply(guardedUpsert, undefined, [{ ...upsert, dialect: 'mysql' }]))).toMatchObject({
+      code: 'INVALID_ARGUMENT',
+      message: expect.stringContaining('fenceTransaction'),
+    });
+  });
+
   it('if its parts have invalid placeholder numbers', () => {
     expect(errorOf(() => fenceParts({ dialect: 'postgresql', token: 1 }, [0, 1]))).toBeInstanceOf(RangeError);
   });
@@ -104,4 +121,18 @@ describe('the number of changed rows', () => {
     expect(errorOf(() => assertAdmitted(0, { token: 3 }))).toMatchObject({ code: 'FENCED', token: 3 });
     expect(errorOf(() => Reflect.apply(assertAdmitted, undefined, ['1', { token: 3 }]))).toBeInstanceOf(TypeError);
   });
+
+  it('may be a bigint', () => {
+    expect(errorOf(() => assertAdmitted(1n, { token: 3n }))).toBeUndefined();
+    expect(errorOf(() => assertAdmitted(0n, { token: '3' }))).toMatchObject({ code: 'FENCED', token: 3 });
+  });
+
+  it.each([null, undefined, true, [1], { rowCount: 1 }, Number.NaN, Number.POSITIVE_INFINITY, 0.5, -1, -1n])(
+    'admits nothing if it is %o',
+    (count) => {
+      const error = errorOf(() => Reflect.apply(assertAdmitted, undefined, [count, { token: 3 }]));
+
+      expect(error).toMatchObject({ code: 'INVALID_ARGUMENT' });
+    },
+  );
 });

@@ -36,7 +36,7 @@ export {
   type HoldTicket,
   LockHandle,
 } from './handle.ts';
-export { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
+export { checkHold, type HoldReference, passedOnError, type StoredHold } from './hold-reference.ts';
 export { answerTo } from './immediate-request.ts';
 export { DistributedLease, type LeaseTerm } from './lease.ts';
 export type { ExpiringLeaseOptions, LeaseCallOptions, LeaseOptions } from './lease-options.ts';

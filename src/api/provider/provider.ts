@@ -51,6 +51,7 @@ import {
   type Scope,
   type SemaphoreHandle,
   type SemaphoreOptions,
+  type StoredHold,
   scopeOf,
   stealHold,
   type TickOptions,
@@ -347,7 +348,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return await listSessions((query) => this.#calls.ask(query, signal), this.#host.gateway, consistency);
   }
 
-  async verify(hold: HoldReference, options: QueryOptions = {}): Promise<boolean> {
+  async verify(hold: HoldReference | StoredHold, options: QueryOptions = {}): Promise<boolean> {
     const { name, token } = checkHold(hold, 'verify(hold): hold');
     return (await this.#verify({ name, token }, options)) && passedOnError(hold) === undefined;
   }

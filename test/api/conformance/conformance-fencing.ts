@@ -37,6 +37,8 @@ export const verifying = (pair: () => Pair): void => {
 
     expect(await subject.verify({ name, token: first.fencingToken })).toBe(false);
     expect(await subject.verify({ name, token: second.fencingToken })).toBe(true);
+    expect(await subject.verify({ name, token: BigInt(second.fencingToken) })).toBe(true);
+    expect(await subject.verify({ name, token: String(second.fencingToken) })).toBe(true);
     expect(await subject.verify({ name, token: elsewhere.fencingToken })).toBe(false);
     expect(await subject.verify({ name: freshName(), token: second.fencingToken })).toBe(false);
     await Promise.all([second.release(), elsewhere.release()]);

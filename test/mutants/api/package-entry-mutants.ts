@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const fencing = { tests: ['test/fencing'] };
+const quickFencing = { tests: ['sql', 'token', 'transaction'].map((name) => `test/fencing/${name}.test.ts`) };
 const facades = { tests: ['test/facades'] };
 const testing = { tests: ['test/testing/faults.long.test.ts', 'test/testing/test-cluster.real.test.ts'] };
 
@@ -41,10 +42,90 @@ export const packageEntryMutants: readonly Mutant[] = [
   {
     id: 'sql-quotes',
     guard: 'a quote in a name does not end it',
-    in: 'Writer',
+    in: 'quoteName',
     find: 'identifier.replaceAll(quote, quote + quote)',
     plant: 'identifier',
     killer: fencing,
+  },
+  {
+    id: 'sql-count',
+    guard: 'a count that is no whole number admits nothing',
+    in: 'assertAdmitted',
+    find: '!Number.isInteger(count) || count < 0',
+    plant: 'false',
+    killer: quickFencing,
+  },
+  {
+    id: 'token-digits',
+    guard: 'a token in text is decimal digits and nothing else',
+    in: 'checkToken',
+    find: '/^[0-9]+$/',
+    plant: '/./',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-lower',
+    guard: 'a transaction is admitted only if its own token is stored',
+    in: 'checkStored',
+    find: 'stored === BigInt(token)',
+    plant: 'stored !== undefined && stored >= token',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-cut',
+    guard: 'a transaction is refused if the table has cut its token',
+    in: 'checkStored',
+    find: 'stored === BigInt(token)',
+    plant: 'stored !== undefined && stored <= token',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-answer',
+    guard: 'a result without the whole answer admits no transaction',
+    in: 'ask',
+    find: 'numbers.length === count',
+    plant: 'numbers.length >= count',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-postgresql-pool',
+    guard: 'a fence in PostgreSQL is refused outside a transaction',
+    in: 'postgresqlSteps',
+    find: 'nextTransaction !== transaction',
+    plant: 'false',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-mysql-pool',
+    guard: 'a fence in MySQL is refused outside a transaction',
+    in: 'mysqlSteps',
+    find: 'throw outsideTransaction({ cause });',
+    plant: 'return;',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-sqlite-pool',
+    guard: 'a fence in SQLite is refused outside a transaction',
+    in: 'sqliteSteps',
+    find: 'isStillDeferred !== 1n',
+    plant: 'false',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-snapshot',
+    guard: 'a transaction in MySQL is refused if its snapshot hides a commit',
+    in: 'mysqlSteps',
+    find: 'versionInSnapshot !== version',
+    plant: 'false',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-engine',
+    guard: 'a table of fences without row locks is refused',
+    in: 'mysqlSteps',
+    find: 'otherEngines !== 0n',
+    plant: 'false',
+    killer: quickFencing,
   },
   {
     id: 'http-strict',
