@@ -50,7 +50,7 @@ export const postgresServer: ServerKind = serverKind('PostgreSQL', {
     if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
     const initdb = ['-D', 'data', '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync', '--no-instructions'];
     await run(initdb, { ...owner, program: join(programs, 'initdb'), cwd: folder });
-    const args = ['-D', 'data', '-h', '127.0.0.1', '-p', String(port), '-k', folder, '-c', 'fsync=off'];
+    const args = ['-D', 'data', '-h', '127.0.0.1', '-p', String(port), '-k', folder, '-c', 'fsync=off', '-N', '500'];
     return { ...owner, program: join(programs, 'postgres'), args };
   },
 });

@@ -1,0 +1,125 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Server, ServerKind } from '../../support/servers.ts';
+import { type Accounts, Bank, sqlAccounts } from './bank.ts';
+import { createTables } from './connections.ts';
+import type { Fault } from './worker.ts';
+
+const noFence: Fault = [/import \{ fenceTransaction \}.*/, 'const fenceTransaction = async () => {};'];
+
+/** After its fence, the holder waits for something else until the database has ended its transaction. */
+const slowWork: Fault = [
+  /import \{ fenceTransaction \}.*/,
+  `import { fenceTransaction as fence } from 'holdfast/fencing';
+  const url = process.env.DATABASE_URL;
+  async function fenceTransaction(query, options) {
+    await fence(query, options);
+    await query(options.dialect === 'mysql' ? 'SET wait_timeout = 1' : 'SET LOCAL idle_in_transaction_session_timeout = 1');
+    await (await import('../../row-lock.mjs')).untilUnlocked(url, options);
+  }`,
+];
+
+/** What the recipes set, and what a successor may need beyond it for its own work on a busy machine. */
+const [idleLimitMs, workMs] = [5_000, 4_000];
+
+const begin = /BEGIN|START TRANSACTION/i;
+const write = /UPDATE \S*account/i;
+const commit = /COMMIT(?!TED)/i;
+
+/** The function that each recipe must not give to `fenceTransaction`. */
+const throughPool: Readonly<Record<string, string>> = {
+  'node-postgres': 'pool.query(sql)',
+  'postgres.js': 'db.unsafe(sql)',
+  mysql2: 'pool.query(sql)',
+  Prisma: 'db.$queryRawUnsafe(sql)',
+  Drizzle: 'db.execute(sql)',
+  Kysely: 'sql.raw(text).execute(db)',
+  Knex: 'db.raw(sql)',
+  TypeORM: 'db.query(sql)',
+  Sequelize: 'db.query(sql)',
+};
+
+/** What the recipes of the manual must do with a server. `buildRecipes` must have run. */
+export function describeRecipes(kind: ServerKind, recipes: readonly string[]): void {
+  describe.skipIf(kind.missing)(`in ${kind.name}`, () => {
+    let server: Server;
+    let accounts: Accounts;
+    let bank: Bank;
+    beforeAll(async () => {
+      server = await kind.start();
+      await createTables(server);
+      accounts = sqlAccounts(server);
+      bank = await Bank.open();
+    });
+    afterAll(async () => {
+      await bank?.close();
+      await server?.close();
+    });
+    const withEach = (claim: string, check: (recipe: string) => Promise<void>): void => {
+      describe(claim, () => it.concurrent.each(recipes)('with %s', check));
+    };
+    const pausing = (recipe: string, before: RegExp, fault?: Fault) =>
+      bank.depositWithPause(recipe, accounts, before, fault);
+    const concurrently = (recipe: string, fault?: Fault) => bank.depositConcurrently(recipe, accounts, fault);
+    claims(withEach, pausing, concurrently);
+
+    if (recipes.includes('postgres.js')) {
+      it('postgres.js sends no statement of its recipe in two steps, between which the idle limit would not count', async () => {
+        const loneBind = /^B\0/;
+
+        await expect(pausing('postgres.js', loneBind)).rejects.toThrow('never paused, and ended with done');
+      });
+    }
+
+    withEach('a holder whose transaction has ended during other work does not write without it', async (recipe) => {
+      const { outcomes, balance } = await bank.depositTwice(recipe, accounts, slowWork);
+
+      expect(outcomes).not.toContain('done');
+      expect(balance).toBe(0);
+    });
+  });
+}
+
+function claims(
+  withEach: (claim: string, check: (recipe: string) => Promise<void>) => void,
+  pausing: (recipe: string, before: RegExp, fault?: Fault) => ReturnType<Bank['depositWithPause']>,
+  concurrently: (recipe: string, fault?: Fault) => ReturnType<Bank['depositConcurrently']>,
+): void {
+  withEach('none of 30 concurrent deposits is lost', async (recipe) => {
+    expect(await concurrently(recipe)).toEqual({ outcomes: ['done'], balance: 30 });
+  });
+
+  withEach('a holder that is paused before its fence is refused', async (recipe) => {
+    const refused = expect.stringMatching(/^FENCED/);
+
+    expect(await pausing(recipe, begin)).toMatchObject({ holder: refused, successor: 'done', balance: 10 });
+  });
+
+  for (const [step, before] of Object.entries({ write, commit })) {
+    withEach(
+      `a holder that is paused before its ${step} is rolled back at the idle limit, and its successor goes on`,
+      async (recipe) => {
+        const { holder, waitedMs, ...rest } = await pausing(recipe, before);
+
+        expect(rest).toEqual({ successor: 'done', balance: 10 });
+        // A mere loss of the lock would mean that the library has reported a commit.
+        expect(holder).not.toMatch(/^(done|LOCK_LOST)/);
+        expect(waitedMs).toBeGreaterThan(idleLimitMs / 2);
+        expect(waitedMs).toBeLessThan(idleLimitMs + workMs);
+      },
+    );
+  }
+
+  withEach('if the fence does nothing, a stale holder writes, and an update is lost', async (recipe) => {
+    expect(await pausing(recipe, begin, noFence)).toMatchObject({ successor: 'done', balance: 11 });
+    expect(await pausing(recipe, write, noFence)).toMatchObject({ successor: 'done', balance: 1 });
+  });
+
+  withEach('if the fence is sent through the pool, every deposit is refused', async (recipe) => {
+    const fault: Fault = [/(?<=fenceTransaction\(\(\w+\) => ).*(?=, \{ dialect)/, throughPool[recipe] ?? ''];
+
+    expect(await concurrently(recipe, fault)).toEqual({
+      outcomes: [expect.stringMatching(/^INVALID_ARGUMENT: fenceTransaction ran outside a transaction/)],
+      balance: 0,
+    });
+  });
+}
