@@ -1,6 +1,6 @@
 import { FencedError, LimitExceededError, outOfRange, wrongType } from '../errors.ts';
 import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
-import { checkToken, checkTurn, type TokenLike } from './token.ts';
+import { checkToken, checkTurn } from './token.ts';
 
 /** Options of a `Fence`. */
 export interface FenceOptions {
@@ -8,7 +8,7 @@ export interface FenceOptions {
   readonly seen?:
     | Iterable<readonly [resource: string, token: number]>
     | Iterable<readonly [resource: string, token: number, turn: number]>
-    | Iterable<readonly [resource: string, token: TokenLike]>
+    | Iterable<readonly [resource: string, token: number | bigint | string]>
     | undefined;
   /** Maximum number of resources, 1 to 2^24 - 1 (the capacity of a Map). Default 100,000. */
   readonly resourcesMax?: number | undefined;
@@ -67,7 +67,7 @@ export class Fence {
    * @throws Synchronously: {@link LimitExceededError} if there are too many resources, and a TypeError or RangeError
    * for invalid arguments.
    */
-  admit(resource: string, token: TokenLike, turn = 1): void {
+  admit(resource: string, token: number | bigint | string, turn = 1): void {
     this.#admit(resource, checkToken(token), turn);
   }
 

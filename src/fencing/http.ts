@@ -1,6 +1,6 @@
 import { FencedError, wrongType } from '../errors.ts';
 import type { Fence } from './fence.ts';
-import { checkToken, checkTurn, type TokenLike } from './token.ts';
+import { checkToken, checkTurn } from './token.ts';
 
 /** Name of the header, in lower case as in Node. Its value is the token in decimal. */
 export const fencingHeader = 'fencing-token';
@@ -62,7 +62,12 @@ export class FencingHeaderError extends Error {
  * @throws Synchronously: a TypeError or RangeError for an invalid token or turn.
  */
 export const fencingHeaders = (
-  from: TokenLike | { readonly fencingToken: number } | { readonly fencingToken: number; readonly turn: number },
+  from:
+    | number
+    | bigint
+    | string
+    | { readonly fencingToken: number }
+    | { readonly fencingToken: number; readonly turn: number },
 ): Readonly<Record<typeof fencingHeader, string>> => {
   const isObject = typeof from === 'object' && from !== null;
   const turn = checkTurn(isObject && 'turn' in from ? from.turn : 1);

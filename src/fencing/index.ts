@@ -25,7 +25,7 @@ export {
   guardedUpdate,
   guardedUpsert,
   type SqlColumns,
+  type SqlFence,
   type SqlStatement,
 } from './sql.ts';
-export type { TokenLike } from './token.ts';
 export { fenceTransaction, type TransactionFence } from './transaction.ts';

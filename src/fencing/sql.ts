@@ -1,7 +1,7 @@
 import { FencedError, outOfRange, wrongType } from '../errors.ts';
 import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
 import { checkDialect, quoteName, quoteTable, type SqlDialect } from './dialect.ts';
-import { checkToken, type TokenLike } from './token.ts';
+import { checkToken } from './token.ts';
 
 /** A statement with placeholders, and their values in order. `text` contains no values, only quoted names. */
 export interface SqlStatement {
@@ -17,6 +17,15 @@ export interface DriverStatement extends SqlStatement {
 
 /** Values by column. `undefined` is rejected. `null` is allowed only in `set`. */
 export type SqlColumns = Readonly<Record<string, unknown>>;
+
+// `GuardedStatement` and `SqlDialect` cannot take these values over, because programs also read those types.
+/** The dialects and the forms of a token that the calls for SQL accept. */
+export interface SqlFence {
+  /** The kind of database. `mysql` is also for MariaDB. */
+  readonly dialect: SqlDialect | 'mysql';
+  /** The fencing token of the hold, also as a `bigint` or decimal digits. */
+  readonly token: number | bigint | string;
+}
 
 /** Options of all guarded statements. */
 export interface GuardedStatement {
@@ -70,10 +79,10 @@ export interface FenceParts {
  * ```
  * @throws Synchronously: a TypeError or RangeError for invalid names or values.
  */
-export function guardedUpdate(update: Widened<GuardedUpdate, SqlDialect | 'mysql'>): DriverStatement;
+export function guardedUpdate(update: Omit<GuardedUpdate, 'dialect' | 'token'> & SqlFence): DriverStatement;
 /** The same call with narrower types, which `Parameters` and `ReturnType` see. */
 export function guardedUpdate(update: GuardedUpdate): SqlStatement;
-export function guardedUpdate(update: Widened<GuardedUpdate, SqlDialect | 'mysql'>): DriverStatement {
+export function guardedUpdate(update: Omit<GuardedUpdate, 'dialect' | 'token'> & SqlFence): DriverStatement {
   const { dialect, table, fenceColumn = 'fence', set, where } = update;
   const token = checkToken(update.token);
   warnOfUnknownOptions('guardedUpdate', update, [...statementKeys, 'set', 'where']);
@@ -103,10 +112,10 @@ export function guardedUpdate(update: Widened<GuardedUpdate, SqlDialect | 'mysql
  * @throws Synchronously: a TypeError or RangeError for invalid names or values, and a TypeError for MySQL, whose count
  * is the same for a new row and for a refused token.
  */
-export function guardedUpsert(upsert: Widened<GuardedUpsert, SqlDialect>): DriverStatement;
+export function guardedUpsert(upsert: Omit<GuardedUpsert, 'token'> & Pick<SqlFence, 'token'>): DriverStatement;
 /** The same call with narrower types, which `Parameters` and `ReturnType` see. */
 export function guardedUpsert(upsert: GuardedUpsert): SqlStatement;
-export function guardedUpsert(upsert: Widened<GuardedUpsert, SqlDialect>): DriverStatement {
+export function guardedUpsert(upsert: Omit<GuardedUpsert, 'token'> & Pick<SqlFence, 'token'>): DriverStatement {
   const { dialect, table, token, fenceColumn = 'fence', key, set } = upsert;
   if (checkDialect(dialect) === 'mysql') {
     throw wrongType(
@@ -146,7 +155,7 @@ export function guardedUpsert(upsert: Widened<GuardedUpsert, SqlDialect>): Drive
  * @throws Synchronously: a TypeError or RangeError for an invalid dialect, name, token or placeholder.
  */
 export function fenceParts(
-  statement: Widened<Pick<GuardedStatement, 'fenceColumn'>, SqlDialect | 'mysql'>,
+  statement: SqlFence & { readonly fenceColumn?: string | undefined },
   placeholders?: readonly [number, number],
 ): FenceParts & { readonly values: [number, number] };
 /** The same call with narrower types, which `Parameters` and `ReturnType` see. */
@@ -155,7 +164,7 @@ export function fenceParts(
   placeholders?: readonly [number, number],
 ): FenceParts;
 export function fenceParts(
-  statement: Widened<Pick<GuardedStatement, 'fenceColumn'>, SqlDialect | 'mysql'>,
+  statement: SqlFence & { readonly fenceColumn?: string | undefined },
   placeholders: readonly [number, number] = [1, 2],
 ): FenceParts {
   const { dialect, fenceColumn = 'fence' } = statement;
@@ -192,7 +201,7 @@ export function fenceParts(
  */
 export const assertAdmitted = (
   rowsChanged: number | bigint | null | undefined,
-  { token }: { readonly token: TokenLike },
+  { token }: { readonly token: number | bigint | string },
 ): void => {
   if (typeof rowsChanged !== 'number' && typeof rowsChanged !== 'bigint') {
     const given = rowsChanged === null ? 'null' : typeof rowsChanged;
@@ -204,17 +213,6 @@ export const assertAdmitted = (
   if (count > 0) return;
   const text = `nothing was changed with token ${token}: a higher token was already stored`;
   throw new FencedError(text, { token: Number(token) });
-};
-
-/**
- * Options with further dialects, and with the token in any form. The exported types stay narrow, because programs also
- * read them.
- */
-type Widened<Options, Dialect> = Omit<Options, 'dialect' | 'token'> & {
-  /** The kind of database. `mysql` is also for MariaDB. */
-  readonly dialect: Dialect;
-  /** The fencing token of the hold. */
-  readonly token: TokenLike;
 };
 
 const statementKeys = ['dialect', 'table', 'token', 'fenceColumn'];

@@ -1,8 +1,5 @@
 import { outOfRange, wrongType } from '../errors.ts';
 
-/** A fencing token as a number, or as drivers return a `BIGINT` column: a `bigint`, or decimal digits. */
-export type TokenLike = number | bigint | string;
-
 /** Returns a valid turn. Throws a TypeError or RangeError unless it is a whole number from 1 to 2^53 - 1. */
 export const checkTurn = (turn: unknown): number => {
   if (typeof turn !== 'number') throw wrongType(`a turn must be a number, not ${typeof turn}`);
@@ -10,7 +7,10 @@ export const checkTurn = (turn: unknown): number => {
   throw outOfRange(`a turn must be a whole number from 1 to 2^53 - 1, not ${turn}`);
 };
 
-/** Returns a `TokenLike` as a number. Throws a TypeError or RangeError unless it is a whole number from 1 to 2^53 - 1. */
+/**
+ * Returns a fencing token as a number. It may also be a `bigint` or decimal digits, as drivers return a `BIGINT` column.
+ * Throws a TypeError or RangeError unless it is a whole number from 1 to 2^53 - 1.
+ */
 export const checkToken = (token: unknown): number => {
   const isDigits = typeof token === 'string' && /^[0-9]+$/.test(token);
   if (typeof token !== 'number' && typeof token !== 'bigint' && !isDigits) {

@@ -1,17 +1,14 @@
 import { outOfRange, wrongType } from '../errors.ts';
 import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
-import { checkDialect, quoteTable, type SqlDialect } from './dialect.ts';
-import { checkToken, type TokenLike } from './token.ts';
+import { checkDialect, quoteTable } from './dialect.ts';
+import type { SqlFence } from './sql.ts';
+import { checkToken } from './token.ts';
 import { type FenceRow, type Steps, stepsOf } from './transaction-steps.ts';
 
 /** Options of {@link fenceTransaction}. */
-export interface TransactionFence {
-  /** The kind of database. `mysql` is also for MariaDB. SQLite must be 3.35 or later. */
-  readonly dialect: SqlDialect | 'mysql';
+export interface TransactionFence extends SqlFence {
   /** What the lock protects, normally the name of the lock: 1 to 4,096 bytes of text, which are compared exactly. */
   readonly resource: string;
-  /** The fencing token of the hold. */
-  readonly token: TokenLike;
   /**
    * The table of fences, or its schema and name, of ASCII letters, digits, `_` and `-`. Default `holdfast_fences`. Its
    * columns are `id CHAR(64) PRIMARY KEY, name TEXT NOT NULL, token BIGINT NOT NULL, version BIGINT NOT NULL`.
@@ -25,7 +22,7 @@ export interface TransactionFence {
  * to read. Call it before the first read, and roll back if it fails.
  *
  * `query` must run one statement on the transaction's connection, and return the library's result or its rows. The
- * statements have no placeholders.
+ * statements have no placeholders. SQLite must be 3.35 or later.
  *
  * @example
  * ```ts

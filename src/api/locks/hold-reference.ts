@@ -1,6 +1,6 @@
 import type { HoldName } from '../../commands/index.ts';
 import { FencedError, wrongType } from '../../errors.ts';
-import { checkToken, type TokenLike } from '../../fencing/token.ts';
+import { checkToken } from '../../fencing/token.ts';
 import { checkName } from '../arguments.ts';
 
 /**
@@ -14,7 +14,7 @@ export type HoldReference =
 /** A hold whose token a driver may have read from a `BIGINT` column. */
 export interface StoredHold {
   readonly name: string;
-  readonly token: TokenLike;
+  readonly token: number | bigint | string;
 }
 
 /** Validates a reference. Throws a TypeError, a RangeError or an `InvalidNameError`. `what` names it in the message. */

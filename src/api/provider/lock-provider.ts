@@ -246,10 +246,14 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   sessions(options?: QueryOptions): Promise<SessionList>;
+  /** Like {@link LockProvider.verify}, for a token as drivers return a `BIGINT` column: a `bigint` or decimal digits. */
+  verify(
+    hold: { readonly name: string; readonly token: number | bigint | string },
+    options?: QueryOptions,
+  ): Promise<boolean>;
   /**
    * Resolves to whether a hold is current: it was granted, and has not been released, lost or upgraded since. The
-   * answer is linearizable by default, so `true` means that the hold was current at some moment after the call. The
-   * token may also be a `bigint` or decimal digits, as drivers return a `BIGINT` column.
+   * answer is linearizable by default, so `true` means that the hold was current at some moment after the call.
    *
    * @example
    * ```ts
@@ -258,10 +262,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
-  verify(
-    hold: HoldReference | { readonly name: string; readonly token: number | bigint | string },
-    options?: QueryOptions,
-  ): Promise<boolean>;
+  verify(hold: HoldReference, options?: QueryOptions): Promise<boolean>;
   /**
    * Returns an iterator over the events of locks, sessions and members, in the order of the log. A client that loses
    * its node continues at another one, from the same position. See docs/events.md.

@@ -348,6 +348,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return await listSessions((query) => this.#calls.ask(query, signal), this.#host.gateway, consistency);
   }
 
+  verify(
+    hold: { readonly name: string; readonly token: number | bigint | string },
+    options?: QueryOptions,
+  ): Promise<boolean>;
+  verify(hold: HoldReference, options?: QueryOptions): Promise<boolean>;
   async verify(hold: HoldReference | StoredHold, options: QueryOptions = {}): Promise<boolean> {
     const { name, token } = checkHold(hold, 'verify(hold): hold');
     return (await this.#verify({ name, token }, options)) && passedOnError(hold) === undefined;

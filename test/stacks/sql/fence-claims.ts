@@ -116,20 +116,23 @@ function claimsOfTokens(connect: Connect): void {
 }
 
 function claimsOfTransactions(connect: Connect): void {
-  it.each(['new', 'existing'])('let a stale holder wait for the %s row, and refuse it after the commit', async (name) => {
-    await using newer = await connect();
-    await using stale = await connect();
-    await using watcher = await connect();
-    if (name === 'existing') await commit(stale, name, 8);
-    await newer.query('BEGIN');
-    await fence(newer, name, 9);
+  it.each(['new', 'existing'])(
+    'let a stale holder wait for the %s row, and refuse it after the commit',
+    async (name) => {
+      await using newer = await connect();
+      await using stale = await connect();
+      await using watcher = await connect();
+      if (name === 'existing') await commit(stale, name, 8);
+      await newer.query('BEGIN');
+      await fence(newer, name, 9);
 
-    const refused = expect(commit(stale, name, 8)).rejects.toMatchObject({ code: 'FENCED', highestSeen: 9 });
-    await untilWaiting(watcher);
-    await newer.query('COMMIT');
+      const refused = expect(commit(stale, name, 8)).rejects.toMatchObject({ code: 'FENCED', highestSeen: 9 });
+      await untilWaiting(watcher);
+      await newer.query('COMMIT');
 
-    await refused;
-  });
+      await refused;
+    },
+  );
 
   it('show a holder that has waited what its predecessor wrote, and hold up no other resource', async () => {
     await using first = await connect();
