@@ -91,7 +91,7 @@ describe('a fenced transaction', () => {
   it('leaves foreign keys deferred in SQLite if the transaction had deferred them', () => {
     const { sent, query } = script(['8', '1']);
 
-    fenceTransaction(query, { ...fence, dialect: 'sqlite' });
+    expect(fenceTransaction(query, { ...fence, dialect: 'sqlite' })).toBeUndefined();
 
     expect(sent.filter((sql) => sql.startsWith('PRAGMA'))).toEqual([]);
   });
@@ -121,7 +121,7 @@ describe('a fenced transaction', () => {
   it('sends the same statements for every resource, apart from hex digits, and no placeholders', () => {
     const sentFor = (dialect: TransactionFence['dialect'], resource: string): string => {
       const { sent, query } = script(admitting[dialect]);
-      fenceTransaction(query, { ...fence, dialect, resource });
+      expect(fenceTransaction(query, { ...fence, dialect, resource })).toBeUndefined();
       return sent.join('\n').replaceAll(`'${Buffer.from(resource).toString('hex')}'`, 'NAME');
     };
     const resources = fc.string({ unit: 'binary', minLength: 1 }).filter((name) => !name.includes('\0'));

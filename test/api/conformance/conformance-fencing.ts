@@ -104,7 +104,7 @@ export const verifying = (pair: () => Pair): void => {
       'x',
       {},
       { name: 'x' },
-      { name: 'x', token: '7' },
+      { name: 'x', token: 'seven' },
       { name: 'x', token: 0 },
     ]) {
       expect(await verify(hold)).toEqual(wrong);
