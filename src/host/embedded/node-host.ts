@@ -46,6 +46,7 @@ import { LockService, type ServerNode } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { GrpcTransport, TransportError } from '../../transport/index.ts';
 import { type Host, type HostListener, measuredNode, type NodeReader } from '../contract/index.ts';
+import { warnOfBuildFolder } from './build-folder.ts';
 import type { AutoJoinNode, ControlledNode } from './controlled-node.ts';
 import { type Health, healthOf } from './health.ts';
 import { HostCheckups } from './host-checkup.ts';
@@ -324,6 +325,7 @@ export class NodeHost implements Host {
       const remedy = tls === undefined ? 'set the option tls' : 'remove the option insecure when all nodes use TLS';
       logger.warn({}, `the rules of the option auth can be evaded without encryption: ${remedy}`);
     }
+    warnOfBuildFolder(this.#settings.dataDir, logger);
     // A process that takes over a shared node has read the files long ago.
     await this.reload();
     this.#fileWatches = [
