@@ -2,7 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { CancelledError, wrongType } from '../errors.ts';
-import { reasonOf, whenAborted } from '../platform/index.ts';
+import { isAbortSignal, reasonOf, whenAborted } from '../platform/index.ts';
 
 /** An HTTP request and its response, as Node.js has made them. */
 export interface HttpCaller {
@@ -11,6 +11,12 @@ export interface HttpCaller {
   /** Whether a wait goes on once the request has its whole answer. */
   readonly outlastsAnswer?: boolean;
 }
+
+/** For a request of the Fetch standard, its `signal` stands for the caller. */
+export type Caller = HttpCaller | AbortSignal;
+
+/** How long an answer must be silent after its client has left, until its work counts as ended. Milliseconds. */
+export const silenceMs = 10_000;
 
 const disconnected = new Error('the response has closed before the lock was granted');
 
@@ -23,33 +29,42 @@ export function checkCancelOnDisconnect(option: unknown): void {
 export const isDisconnect = (error: unknown): boolean =>
   error instanceof CancelledError && error.cause === disconnected;
 
-/**
- * `wait` gets a signal that aborts with `given`, and when the response closes. The request would not do, nor its
- * `signal`: it closes as soon as its body is read.
- */
+/** `wait` gets a signal that aborts with `given`, and when the caller leaves. */
 export async function whileConnected<T>(
-  caller: HttpCaller,
+  caller: Caller,
   given: AbortSignal | undefined,
   wait: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   if (given?.aborted === true) return wait(given);
-  const { request, response, outlastsAnswer = false } = caller;
   const stop = new AbortController();
-  const closed = (): void => {
-    // With HTTP/2, `writableEnded` is also true after a disconnect.
-    if (!(outlastsAnswer && response.finished)) stop.abort(disconnected);
-  };
-  // The client may have left during a hook. With HTTP/2, this socket stands for the stream.
-  if (request.socket?.destroyed === true) closed();
   const forget = [
     given && whenAborted(given, () => stop.abort(reasonOf(given))),
-    ...closingParts(caller).map((part) => whenClosed(part, closed)),
+    whenDisconnected(caller, () => stop.abort(disconnected)),
   ];
   try {
     return await wait(stop.signal);
   } finally {
     for (const each of forget) each?.();
   }
+}
+
+/**
+ * Calls `left` when the response closes, or at once if it has, and possibly again. Returns a function that removes the
+ * callback. The request of Node.js would not do, nor its `signal`: it closes as soon as its body is read.
+ */
+export function whenDisconnected(caller: Caller, left: () => void): () => void {
+  if (isAbortSignal(caller)) return onceAborted(caller, left);
+  const { request, response, outlastsAnswer = false } = caller;
+  const closed = (): void => {
+    // With HTTP/2, `writableEnded` is also true after a disconnect.
+    if (!(outlastsAnswer && response.finished)) left();
+  };
+  // The client may have left during a hook. With HTTP/2, this socket stands for the stream.
+  if (request.socket?.destroyed === true) closed();
+  const forget = closingParts(caller).map((part) => onceAborted(closeSignals.get(part) ?? watch(part), closed));
+  return () => {
+    for (const each of forget) each();
+  };
 }
 
 function closingParts({ request, response }: HttpCaller): readonly EventEmitter[] {
@@ -59,14 +74,13 @@ function closingParts({ request, response }: HttpCaller): readonly EventEmitter[
   return response.socket === null ? [response, request.socket] : [response];
 }
 
+/** All waits share one listener on each part, because Node.js warns of more than ten. */
 const closeSignals = new WeakMap<EventEmitter, AbortSignal>();
 
-/** All waits share one listener, because Node.js warns of more than ten. Returns a function that removes the callback. */
-function whenClosed(part: EventEmitter, closed: () => void): (() => void) | undefined {
-  const signal = closeSignals.get(part) ?? watch(part);
-  if (!signal.aborted) return whenAborted(signal, closed);
-  closed();
-  return undefined;
+function onceAborted(signal: AbortSignal, aborted: () => void): () => void {
+  if (!signal.aborted) return whenAborted(signal, aborted);
+  aborted();
+  return () => undefined;
 }
 
 function watch(part: EventEmitter): AbortSignal {

@@ -1,49 +1,37 @@
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
-import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
+import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
+import { intercepted, WatchedResponse } from './watched-response.ts';
 
-/** How long a raw answer must be silent after its client has left, until its work counts as ended. Milliseconds. */
-const silenceMs = 10_000;
-
-/**
- * Watches the answer to a request, to know when the work of its handler has ended. The end of the connection does not show
- * that: the client may leave earlier.
- */
+/** Watches the answer to a request, to know when the work of its handler has ended. */
 export class WatchedAnswer {
   readonly #reply: FastifyReply;
-  /** Opens at `reply.send` or `reply.raw.end`. */
-  readonly #sending = latch();
+  /** It counts as answered at `reply.send` or `reply.raw.end`. */
+  readonly #raw: WatchedResponse;
   readonly #lazy: LazyResult[] = [];
   /** Of the socket, which may have served earlier requests. */
   readonly #bytesBefore: number | undefined;
-  #isSending = false;
-  /** Whether the handler has written or piped to `reply.raw`. After a disconnect, `headersSent` does not show that. */
-  #hasUsedRaw = false;
-  #isOutlivingClient = false;
-  #silence: NodeJS.Timeout | undefined;
   #ended: Promise<void> | undefined;
 
   /** `vet` gets each payload of `reply.send`, and returns what is sent. */
   constructor(reply: FastifyReply, vet: (payload: unknown) => unknown) {
     this.#reply = reply;
     this.#bytesBefore = this.#bytes;
-    const { raw } = reply;
+    this.#raw = new WatchedResponse(reply.raw, () =>
+      reply.log.warn('the client has left and reply.raw.end() was not called: releasing the lock'),
+    );
     reply.send = intercepted(reply.send, ([payload]) => {
       const sent = vet(this.#follow(payload));
-      this.#noteSending();
+      this.#raw.noteAnswer();
       return [sent];
     });
-    raw.end = intercepted(raw.end, () => this.#noteSending());
-    raw.write = intercepted(raw.write, () => this.#noteRawUse());
-    raw.writeHead = intercepted(raw.writeHead, () => this.#noteRawUse());
-    raw.on('pipe', () => this.#noteRawUse());
     // biome-ignore lint/suspicious/noThenProperty: after a disconnect, Fastify's own resolves at once or never, by version.
     reply.then = (fulfilled, rejected) => void this.#end().then(fulfilled, rejected);
   }
 
   /** Whether it is too late to answer with an error. */
   get hasBegun(): boolean {
-    return this.#isSending || this.#reply.sent || this.#reply.raw.headersSent;
+    return this.#raw.isAnswered || this.#reply.sent || this.#reply.raw.headersSent;
   }
 
   /** Calls the handler. Resolves when its work has ended, with the payload that Fastify must still send. */
@@ -77,25 +65,6 @@ export class WatchedAnswer {
     return lazy.value;
   }
 
-  #noteSending(): undefined {
-    this.#isSending = true;
-    this.#sending.open();
-  }
-
-  #noteRawUse(): undefined {
-    this.#hasUsedRaw = true;
-    if (this.#isOutlivingClient) this.#restartSilence();
-  }
-
-  #restartSilence(): void {
-    const giveUp = (): void => {
-      this.#reply.log.warn('the client has left and reply.raw.end() was not called: releasing the lock');
-      this.#sending.open();
-    };
-    clearTimeout(this.#silence);
-    this.#silence = setTimeout(giveUp, silenceMs).unref();
-  }
-
   #end(): Promise<void> {
     this.#ended ??= this.#awaitEnd();
     return this.#ended;
@@ -104,7 +73,7 @@ export class WatchedAnswer {
   async #awaitEnd(): Promise<void> {
     const { raw } = this.#reply;
     if (!raw.writableEnded) await finished(raw).catch(() => undefined);
-    if (!this.#isSending && !raw.writableEnded) await this.#outliveClient();
+    if (!this.#raw.isAnswered && !raw.writableEnded) await this.#outliveClient();
     for (const lazy of this.#lazy) {
       // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
       const isDraining = raw.writableEnded && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
@@ -113,22 +82,9 @@ export class WatchedAnswer {
     }
   }
 
-  /**
-   * The client has left, and the handler works until it answers. But one that has begun a raw answer often never ends it, as
-   * with `pipe`. Without a limit, every client could then keep the lock for ever.
-   */
-  async #outliveClient(): Promise<void> {
-    const { raw, sent } = this.#reply;
-    this.#isOutlivingClient = true;
-    if (this.#hasUsedRaw || raw.headersSent || (sent && this.#bytes !== this.#bytesBefore)) this.#restartSilence();
-    await this.#sending.opened;
-    this.#isOutlivingClient = false;
-    clearTimeout(this.#silence);
+  #outliveClient(): Promise<void> {
+    // A hijacked reply can also write to its socket.
+    if (this.#reply.sent && this.#bytes !== this.#bytesBefore) this.#raw.noteOutput();
+    return this.#raw.outliveClient();
   }
 }
-
-/** `before` can return other arguments for the call. */
-const intercepted = <F extends (...args: never) => unknown>(
-  method: F,
-  before: (args: readonly unknown[]) => readonly unknown[] | undefined,
-): F => new Proxy(method, { apply: (target, receiver, args) => Reflect.apply(target, receiver, before(args) ?? args) });

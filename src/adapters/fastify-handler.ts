@@ -1,10 +1,11 @@
 import { types } from 'node:util';
 import type { FastifyReply } from 'fastify';
 import { afterEffect, type LockHandle } from '../api/locks/index.ts';
-import { LockLostError } from '../errors.ts';
+import type { LockLostError } from '../errors.ts';
 import { WatchedAnswer } from './fastify-answer.ts';
 import { fieldOf } from './name-template.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
+import { chosenStatus, lossOf, lostText, release } from './route-lock.ts';
 
 /**
  * Calls the handler of a route, and releases its lock when its work has ended. Resolves with what Fastify must still send.
@@ -20,10 +21,10 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
   };
   const asError = (error: unknown): unknown => {
     const loss = lossOf(handle);
-    if (loss === undefined || isReported) return neutralized(error, chosenStatus(error, reply));
+    if (loss === undefined || isReported) return neutralized(error, chosenStatus(error, reply.statusCode));
     if (error === loss) return asAnswer(loss);
     isReported = fieldOf(error, 'cause') === loss;
-    return neutralized(error, chosenStatus(error, reply));
+    return neutralized(error, chosenStatus(error, reply.statusCode));
   };
   const answer: WatchedAnswer = new WatchedAnswer(reply, (payload) => {
     if (types.isNativeError(payload)) return asError(payload);
@@ -33,39 +34,14 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
 
   let isOver = false;
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
-  // Only the first release rejects, and the handler may have made that one.
-  const loss = afterEffect(await release(handle, reply)) ?? lossOf(handle);
+  const loss = await release(handle, (text, err) => reply.log.warn({ err, lock: handle.name }, text));
   isOver = true;
   const failure = outcome.status === 'rejected' ? { error: asError(afterEffect(outcome.reason)) } : undefined;
   if (loss !== undefined && !isReported) {
     if (failure === undefined && !answer.hasBegun) throw asAnswer(loss);
     isReported = true;
-    reply.log.error({ err: loss, lock: handle.name }, 'the lock of this request was lost while its handler ran');
+    reply.log.error({ err: loss, lock: handle.name }, lostText);
   }
   if (failure !== undefined) throw failure.error;
   return outcome.status === 'fulfilled' ? outcome.value : undefined;
-}
-
-/** The status that the application has set for an error, as Fastify finds it. */
-const chosenStatus = (error: unknown, reply: FastifyReply): number | undefined =>
-  [fieldOf(error, 'statusCode'), fieldOf(error, 'status'), reply.statusCode].find(
-    (status): status is number => typeof status === 'number' && status >= 400 && status <= 599,
-  );
-
-/** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
-function lossOf(handle: LockHandle): LockLostError | undefined {
-  if (handle.isHeld) return undefined;
-  const { reason } = handle.signal;
-  return reason instanceof LockLostError ? afterEffect(reason) : undefined;
-}
-
-/** Resolves with the loss if the lock was lost. */
-async function release(handle: LockHandle, { log }: FastifyReply): Promise<LockLostError | undefined> {
-  try {
-    await handle.release();
-  } catch (error) {
-    if (error instanceof LockLostError) return error;
-    log.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
-  }
-  return undefined;
 }

@@ -1,18 +1,18 @@
 /** A plugin for Fastify that runs routes under locks: `holdfast/fastify`. */
 
 import type { FastifyInstance, FastifyPluginCallback, FastifyReply, FastifyRequest, RouteOptions } from 'fastify';
-import { checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../api/locks/index.ts';
+import type { LockHandle, ReentrantOptions } from '../api/locks/index.ts';
 import type { FleetProvider, HoldfastClient, HoldfastProvider } from '../api/provider/index.ts';
-import { LockError, wrongType } from '../errors.ts';
+import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
-import { checkCancelOnDisconnect, isDisconnect, whileConnected } from './disconnect.ts';
+import { isDisconnect, whileConnected } from './disconnect.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
-import { fieldOf, NameTemplate } from './name-template.ts';
-import { neutralError, statusOf } from './neutral-error.ts';
+import { NameTemplate } from './name-template.ts';
+import { checkRouteLock, nameFor, type RouteWait, refusal } from './route-lock.ts';
 
 declare module 'fastify' {
   interface FastifyInstance {
@@ -128,15 +128,13 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   if (config === undefined) return;
   if (typeof config === 'function')
     throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
-  const { name, cancelOnDisconnect = false, ...options } = typeof config === 'string' ? { name: config } : config;
-  checkCancelOnDisconnect(cancelOnDisconnect);
-  checkAcquireOptions(options);
+  const { name, ...wait } = checkRouteLock<string | ComputedRouteLock['name']>(config);
   const nameOf = typeof name === 'function' ? name : filling(new NameTemplate(name));
   const { handler } = route;
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {
-    const handle = await acquire(locks, () => nameOf(request), { options, cancelOnDisconnect }, reply);
+    const handle = await acquire(locks, () => nameOf(request), wait, reply);
     if (handle === undefined) return;
     request.lock = handle;
     // A time limit of the application may have answered during the wait.
@@ -149,13 +147,13 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
 const filling =
   (template: NameTemplate) =>
   ({ params }: FastifyRequest): string =>
-    template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
+    nameFor(template, params);
 
 /** Resolves to undefined if the wait was cancelled, and the request has its answer already. */
 async function acquire(
   { provider, waits }: RouteLocks,
   nameOf: () => string,
-  { options, cancelOnDisconnect }: { readonly options: ReentrantOptions; readonly cancelOnDisconnect: boolean },
+  { options, cancelOnDisconnect }: RouteWait,
   reply: FastifyReply,
 ): Promise<LockHandle | undefined> {
   const wait = (given: AbortSignal | undefined): Promise<LockHandle> =>
@@ -167,6 +165,6 @@ async function acquire(
     if (isDisconnect(error) && reply.sent) return undefined;
     // The server has closed its idle connections already, and would wait for this one until its keep-alive ends.
     if (waits.isClosing && reply.request.raw.httpVersionMajor === 1) void reply.header('connection', 'close');
-    throw error instanceof LockError ? neutralError(error, isDisconnect(error) ? 503 : statusOf(error)) : error;
+    throw refusal(error);
   }
 }

@@ -16,6 +16,27 @@ export interface LazyResult {
   stop(error?: Error): void;
 }
 
+/** What `followWebStream` returns. */
+export interface WebStreamResult extends LazyResult {
+  readonly value: ReadableStream;
+  /** Resolves when the reader or `stop` has asked the work to end. */
+  readonly cancelling: Promise<void>;
+}
+
+/** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
+const unreadMs = 5_000;
+
+/** Calls `onUnread` and stops the result if it has no reader. Returns a function that ends the watch. */
+export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => void {
+  const timer = setInterval(() => {
+    if (lazy.hasReader()) return;
+    clearInterval(timer);
+    onUnread();
+    lazy.stop(new Error('this result was not read in time, and no longer has its lock'));
+  }, unreadMs).unref();
+  return () => clearInterval(timer);
+}
+
 /** Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. */
 export function followResult(value: unknown): LazyResult | undefined {
   if (isNodeStream(value)) return followNodeStream(value);
@@ -119,7 +140,9 @@ class Reading {
   }
 }
 
-function followWebStream(source: ReadableStream): LazyResult & { readonly value: ReadableStream } {
+/** The source must have no reader. */
+export function followWebStream(source: ReadableStream): WebStreamResult {
+  const cancelling = latch();
   const reader = source.getReader();
   let cancelled: Promise<void> | undefined;
   const reading = new Reading(
@@ -127,8 +150,12 @@ function followWebStream(source: ReadableStream): LazyResult & { readonly value:
       const { done, value } = await reader.read();
       return done ? { done, value } : { value };
     },
-    // A second call would resolve before the source has finished the first.
-    () => (cancelled ??= reader.cancel()),
+    () => {
+      cancelling.open();
+      // A second call would resolve before the source has finished the first.
+      cancelled ??= reader.cancel();
+      return cancelled;
+    },
   );
   const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
     const step = await reading.next();
@@ -136,7 +163,13 @@ function followWebStream(source: ReadableStream): LazyResult & { readonly value:
     else controller.enqueue(step.value);
   };
   const value = new ReadableStream({ pull, cancel: () => reading.cancel() }, { highWaterMark: 0 });
-  return { value, ended: reading.ended, hasReader: () => value.locked, stop: (error) => reading.stop(error) };
+  return {
+    value,
+    ended: reading.ended,
+    cancelling: cancelling.opened,
+    hasReader: () => value.locked,
+    stop: (error) => reading.stop(error),
+  };
 }
 
 function followGenerator(source: AsyncGenerator): LazyResult {

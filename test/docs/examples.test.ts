@@ -7,6 +7,7 @@ const features = [
   'adapters',
   'events',
   'guards',
+  'handlers',
   'leader-election',
   'leases',
   'limits',

@@ -142,7 +142,7 @@ export const folders: readonly Folder[] = [
     values: 'errors.ts platform options.ts api/arguments.ts api/locks api/provider holdfast.ts',
     types: 'api/election',
     packages: ['@nestjs/common', '@nestjs/core', 'rxjs', 'fastify', 'node-cron', 'croner'],
-    entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'],
+    entries: ['nestjs/index', 'fastify', 'express', 'fetch', 'node-cron', 'croner'],
   }),
   folder('testing', {
     values: `raft storage ${api} transport node client server thread settings.ts api/locks api/provider host/contract host/remote host/embedded holdfast.ts`,

@@ -2,9 +2,10 @@ import { BaseExceptionFilter } from '@nestjs/core';
 import type { LockHandle, ReentrantOptions } from '../../api/locks/index.ts';
 import { LockError, LockLostError } from '../../errors.ts';
 import { whenAborted } from '../../platform/index.ts';
-import { isDisconnect, whileConnected } from '../disconnect.ts';
-import type { LazyResult } from '../lazy-result.ts';
-import { neutralError, neutralized, statusOf } from '../neutral-error.ts';
+import { whileConnected } from '../disconnect.ts';
+import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
+import { neutralError, neutralized } from '../neutral-error.ts';
+import { refusalStatus } from '../route-lock.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
 import { followNestResult, type NestResult } from './nest-results.ts';
@@ -17,9 +18,6 @@ export interface LockedCall {
   readonly options: ReentrantOptions | undefined;
   readonly cancelOnDisconnect: boolean;
 }
-
-/** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
-const unreadMs = 5_000;
 
 /**
  * Runs `method` under the lock, and settles like `use`. A lazy result is handed to the caller at once, because its work needs
@@ -79,15 +77,10 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: Holdfas
     // Nest can send the message of an error in a stream to the HTTP caller.
     lazy.stop(reason instanceof LockLostError ? neutralError(reason) : undefined);
   });
-  const timer = setInterval(() => {
-    if (lazy.hasReader()) return;
-    clearInterval(timer);
-    const text = `nobody reads the result of a method with @WithLock, so its lock ${JSON.stringify(handle.name)} ends`;
-    logger.warn(text);
-    lazy.stop(new Error('this result was not read in time, and no longer has its lock'));
-  }, unreadMs).unref();
+  const text = `nobody reads the result of a method with @WithLock, so its lock ${JSON.stringify(handle.name)} ends`;
+  const forgetReader = stopUnlessRead(lazy, () => logger.warn(text));
   await lazy.ended;
-  clearInterval(timer);
+  forgetReader();
   forget();
   return isTold;
 }
@@ -98,7 +91,7 @@ const hidesMessages = 'getHttpErrorMessage' in BaseExceptionFilter.prototype;
 /** Lets Nest answer a request that did not get its lock with 503 or 400. For other errors it says no more than 500. */
 function withStatus(error: unknown, isNested: boolean): unknown {
   if (!(error instanceof LockError)) return error;
-  const status = isDisconnect(error) ? 503 : statusOf(error);
+  const status = refusalStatus(error);
   // The name of an inner lock comes from the application, not from the request.
   if (status === 500 || (isNested && status === 400)) return error;
   return hidesMessages

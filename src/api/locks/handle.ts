@@ -152,6 +152,14 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return this.#hold.isPassedOn;
   }
 
+  /**
+   * That of its provider.
+   * @internal
+   */
+  get logger(): Logger {
+    return this.#context.logger;
+  }
+
   /** The name of the lock. */
   get name(): string {
     return this.#hold.name;

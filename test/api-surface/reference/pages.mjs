@@ -65,6 +65,8 @@ const others = {
   opentelemetry: 'Metrics and traces for OpenTelemetry',
   nestjs: 'A module and decorators for NestJS',
   fastify: 'A plugin that runs routes under locks',
+  express: 'Run handlers of Express under locks',
+  fetch: 'Run handlers of Hono, Next.js, Bun and Deno under locks',
   'node-cron': 'Run a job of node-cron in one process',
   croner: 'Run a job of croner in one process',
 };

@@ -1,6 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
 const fastify = { tests: ['test/adapters/fastify-answers.real.test.ts'] };
+const express = { tests: ['test/adapters/express.real.test.ts'] };
+const fetchStandard = { tests: ['test/adapters/fetch.test.ts'] };
 const nest = { tests: ['test/adapters/nestjs-locks.real.test.ts'] };
 
 /** Bugs of the adapters for frameworks. */
@@ -36,5 +38,93 @@ export const adapterMutants: readonly Mutant[] = [
     find: 'return loss === undefined ? payload : asAnswer(loss);',
     plant: 'return loss === undefined ? payload : [payload][0];',
     killer: fastify,
+  },
+  {
+    id: 'express-frees-before-promise',
+    guard: 'a handler of Express that has answered keeps its lock until its promise settles',
+    in: 'runHandler',
+    find: 'await handler(passOn);',
+    plant: 'await Promise.race([handler(passOn), watched.over]);',
+    killer: express,
+  },
+  {
+    id: 'express-frees-before-answer',
+    guard: 'a handler of Express keeps its lock until its callback has answered',
+    in: 'runHandler',
+    find: '  await answered(watched, route);\n',
+    plant: '',
+    killer: express,
+  },
+  {
+    id: 'express-frees-at-disconnect',
+    guard: 'a handler of Express keeps its lock after its client has left',
+    in: 'answered',
+    find: '  await watched.outliveClient();\n',
+    plant: '',
+    killer: express,
+  },
+  {
+    id: 'express-frees-stopping-source',
+    guard: 'the source of a pipeline keeps the lock until it has stopped',
+    in: 'runHandler',
+    find: 'stopping.length > 0',
+    plant: 'stopping.length < 0',
+    killer: express,
+  },
+  {
+    id: 'express-answers-after-loss',
+    guard: 'a handler of Express that has lost its lock cannot send a success',
+    in: 'replaceAnswerIf',
+    find: "isLost() ? 'replaced' : 'begun'",
+    plant: "isLost() && !isLost() ? 'replaced' : 'begun'",
+    killer: express,
+  },
+  {
+    id: 'express-goes-on-after-loss',
+    guard: 'a handler of Express that has lost its lock cannot pass a success on',
+    in: 'runHandler',
+    find: 'isSuccess && !response.headersSent',
+    plant: 'isSuccess && response.headersSent',
+    killer: express,
+  },
+  {
+    id: 'express-passes-owner-on',
+    guard: 'later handlers do not inherit the owner of a locked one',
+    in: 'withLock',
+    find: 'next: bindContext(next)',
+    plant: 'next',
+    killer: express,
+  },
+  {
+    id: 'fetch-frees-before-body',
+    guard: 'the body of a response keeps the lock of its handler',
+    in: 'runHandler',
+    find: 'holdFor(body, lock, request).then',
+    plant: 'Promise.resolve().then',
+    killer: fetchStandard,
+  },
+  {
+    id: 'fetch-frees-at-cancel',
+    guard: 'a cancelled body keeps the lock until its work has stopped',
+    in: 'holdFor',
+    find: '  await lock.outlast(body.ended);\n',
+    plant: '',
+    killer: fetchStandard,
+  },
+  {
+    id: 'fetch-answers-after-loss',
+    guard: 'a handler that has lost its lock cannot return a success',
+    in: 'runHandler',
+    find: 'const isLost = lock.loss !== undefined;',
+    plant: 'const isLost = lock.loss === null;',
+    killer: fetchStandard,
+  },
+  {
+    id: 'wrapper-shares-owner',
+    guard: 'the requests of a route cannot share one reentrant hold',
+    in: 'acquirer',
+    find: 'options.owner !== undefined || options.reentrant === true',
+    plant: 'options.owner === null',
+    killer: fetchStandard,
   },
 ];

@@ -1,0 +1,87 @@
+/** Runs handlers of the Fetch standard under locks, as in Hono, Next.js, Bun and Deno: `holdfast/fetch`. */
+
+import type { LockHandle } from '../api/locks/index.ts';
+import type { HoldfastProvider } from '../api/provider/index.ts';
+import { LockError, wrongType } from '../errors.ts';
+import { isAbortSignal, messageOf } from '../platform/index.ts';
+import { neutralResponse, runHandler } from './fetch-handler.ts';
+import type { HandlerLock } from './handler-lock.ts';
+import { fieldOf } from './name-template.ts';
+import { refusalStatus } from './route-lock.ts';
+import { warn } from './warning.ts';
+import { acquirer, checkProvider, RequestLock } from './wrapped-handler.ts';
+
+export type { HandlerLock } from './handler-lock.ts';
+
+/**
+ * Returns a handler that runs `handler` under a lock. `handler` gets the handle, and then the arguments of the framework,
+ * of which the first is a `Request` or a context with one. The lock ends with the body of the response. If the lock is not
+ * granted, the answer usually has the status 503. See docs/handlers.md#the-fetch-standard.
+ *
+ * `provider` is a node or client, or a function that returns one for each request.
+ *
+ * @example
+ * ```ts
+ * import { withLock } from 'holdfast/fetch';
+ *
+ * const lock = { name: 'report', timeout: 2_000, cancelOnDisconnect: true };
+ * export const POST = withLock(holdfast, lock, async (handle, request: Request) => {
+ *   await work(handle.signal);
+ *   return Response.json({ url: request.url });
+ * });
+ * ```
+ * @throws Synchronously: a TypeError, RangeError or {@link InvalidNameError} for invalid arguments.
+ * @throws Rejects a call of the returned function with what `handler` throws, and with a TypeError unless it returns an
+ * unread `Response`.
+ */
+export function withLock<Args extends readonly unknown[]>(
+  provider:
+    | Pick<HoldfastProvider, 'acquireLock'>
+    | (() => Pick<HoldfastProvider, 'acquireLock'> | Promise<Pick<HoldfastProvider, 'acquireLock'>>),
+  lock: string | HandlerLock<Args>,
+  // Without the condition, TypeScript does not take the types of the handler's parameters from the route.
+  handler: Args extends unknown ? (handle: LockHandle, ...args: Args) => Response | Promise<Response> : never,
+): (...args: Args) => Promise<Response> {
+  if (typeof provider !== 'function') checkProvider(provider);
+  const acquire = acquirer(lock, handler, paramsOf);
+  const wrapped = async (...args: Args): Promise<Response> => {
+    const request = requestOf(args);
+    let handle: LockHandle;
+    try {
+      const opened = typeof provider === 'function' ? await provider() : provider;
+      checkProvider(opened);
+      handle = await acquire(opened, args, request.signal);
+    } catch (error) {
+      if (!(error instanceof LockError)) throw error;
+      const status = refusalStatus(error);
+      // The answer does not say why, and such a cause does not pass by itself.
+      if (status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });
+      return neutralResponse(status);
+    }
+    return await runHandler(() => handler(handle, ...args), new RequestLock(handle), request);
+  };
+  // Deno passes only as many arguments as a handler declares.
+  return Object.defineProperty(wrapped, 'length', { value: 2 });
+}
+
+/** Hono has the request in `req.raw` of its context, and Nitro in `req` of its event. */
+function requestOf([first]: readonly unknown[]): Request {
+  const inner = fieldOf(first, 'req');
+  const request = [first, fieldOf(inner, 'raw'), inner].find(isRequest);
+  if (request !== undefined) return request;
+  throw wrongType(
+    'a handler of holdfast/fetch needs a Request or a context with one; for Express, use holdfast/express',
+  );
+}
+
+/** Servers have classes of their own for requests. */
+const isRequest = (value: unknown): value is Request =>
+  isAbortSignal(fieldOf(value, 'signal')) && typeof fieldOf(value, 'arrayBuffer') === 'function';
+
+/** The parameters of the route: from the context of Hono, the request of Bun, or as a promise from Next.js. */
+function paramsOf([first, second]: readonly unknown[]): unknown {
+  const inner = fieldOf(first, 'req');
+  const param = fieldOf(inner, 'param');
+  if (typeof param === 'function') return Reflect.apply(param, inner, []);
+  return fieldOf(first, 'params') ?? fieldOf(second, 'params');
+}

@@ -1,0 +1,64 @@
+// What the adapters for HTTP share: the lock of a route, from its options to its release.
+
+import { afterEffect, checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../api/locks/index.ts';
+import { LockError, LockLostError } from '../errors.ts';
+import { checkCancelOnDisconnect, isDisconnect } from './disconnect.ts';
+import { fieldOf, type NameTemplate } from './name-template.ts';
+import { neutralError, statusOf } from './neutral-error.ts';
+
+/** How a request waits for the lock of its route. */
+export interface RouteWait {
+  readonly options: ReentrantOptions;
+  readonly cancelOnDisconnect: boolean;
+}
+
+/** Throws a TypeError or RangeError for an invalid option. The name is left to the caller. */
+export function checkRouteLock<Name>(
+  lock: string | (ReentrantOptions & { readonly name: Name; readonly cancelOnDisconnect?: boolean | undefined }),
+): RouteWait & { readonly name: Name | string } {
+  const { name, cancelOnDisconnect = false, ...options } = typeof lock === 'string' ? { name: lock } : lock;
+  checkCancelOnDisconnect(cancelOnDisconnect);
+  checkAcquireOptions(options);
+  return { name, options, cancelOnDisconnect };
+}
+
+/** The lock name for the parameters of a route. */
+export const nameFor = (template: NameTemplate, params: unknown): string =>
+  template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
+
+/** The status for a request whose wait has failed. */
+export const refusalStatus = (error: LockError): number => (isDisconnect(error) ? 503 : statusOf(error));
+
+/** What the error handler of a framework gets if a wait has failed. */
+export const refusal = (error: unknown): unknown =>
+  error instanceof LockError ? neutralError(error, refusalStatus(error)) : error;
+
+/** The status that the application has set for an error: on the error, or else on the response. */
+export const chosenStatus = (error: unknown, ofResponse?: number): number | undefined =>
+  [fieldOf(error, 'statusCode'), fieldOf(error, 'status'), ofResponse].find(
+    (status): status is number => typeof status === 'number' && status >= 400 && status <= 599,
+  );
+
+export const lostText = 'the lock of this request was lost while its handler ran';
+
+/** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
+export function lossOf(handle: LockHandle): LockLostError | undefined {
+  if (handle.isHeld) return undefined;
+  const { reason } = handle.signal;
+  return reason instanceof LockLostError ? afterEffect(reason) : undefined;
+}
+
+/** Releases the lock of a handler, and resolves with the loss if it was lost. It never rejects. */
+export async function release(
+  handle: LockHandle,
+  warn: (text: string, error: unknown) => void,
+): Promise<LockLostError | undefined> {
+  try {
+    await handle.release();
+  } catch (error) {
+    if (error instanceof LockLostError) return afterEffect(error);
+    warn('the release of a lock is not confirmed yet', error);
+  }
+  // Only the first release rejects, and the handler may have made that one.
+  return lossOf(handle);
+}
