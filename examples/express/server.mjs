@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import express from 'express';
-import { Holdfast, LockError } from 'holdfast';
+import { Holdfast } from 'holdfast';
 import { optionsFromEnv } from 'holdfast/env';
 import { pino } from 'pino';
 import { shipOrder } from './orders.mjs';
@@ -19,18 +19,11 @@ holdfast.whenFailed().then((err) => {
 
 const app = express();
 app.get('/healthz', (_request, response) => response.send('ok\n'));
-app.post('/orders/:id/ship', async (request, response) => {
-  const shipped = await shipOrder(holdfast, request.params.id, async ({ fencingToken, signal }) => {
-    await sleep(500, undefined, { signal }); // your work, which stops if the lock is lost
-    return { fencingToken };
-  });
-  response.json(shipped);
-});
+const ship = (_id, { signal }) => sleep(500, undefined, { signal }); // your work, which stops if the lock is lost
+app.post('/orders/:id/ship', shipOrder(holdfast, ship));
 app.use((err, _request, response, next) => {
-  if (!(err instanceof LockError)) return next(err);
-  logger.warn({ err }, 'a request has failed'); // the message names holders and addresses, so do not send it
-  if (err.code === 'INVALID_NAME') return response.sendStatus(400);
-  if (!err.retryable && err.code !== 'SHUTTING_DOWN') return response.sendStatus(500);
+  if (err.statusCode !== 503) return next(err);
+  logger.warn({ err }, 'a request did not get its lock');
   response.set('Retry-After', '1').sendStatus(503);
 });
 const server = app.listen(process.env.PORT ?? 3000);
