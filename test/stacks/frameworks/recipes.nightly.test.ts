@@ -1,0 +1,205 @@
+import { renameSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { Holdfast, type HoldfastProvider } from 'holdfast';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { document } from '../../docs/markdown.ts';
+import { newestLts, programOf } from '../../runtimes/runtimes.ts';
+import { userProject } from '../../runtimes/user-project.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
+import { freePorts } from '../../support/ports.ts';
+import { redisServer } from '../../support/servers.ts';
+import { type Ending, runToEnd, Subprocess } from '../../support/subprocess.ts';
+import {
+  answers,
+  application,
+  cluster,
+  compile,
+  expectLockedRoute,
+  type Files,
+  filesOf,
+  printed,
+  shipAt,
+  whileRunning,
+} from '../web/recipes.ts';
+
+const project = userProject('stacks-frameworks', new URL('project', import.meta.url));
+const modules = join(project.path, 'node_modules');
+beforeAll(() => {
+  project.install();
+  // Builds do not follow links out of their project, so this one has the dependencies of Holdfast itself.
+  rmSync(join(modules, 'holdfast/node_modules'), { recursive: true });
+  userProject('runtimes', new URL('../../runtimes/project', import.meta.url)).installPackages();
+});
+
+/** Without `CI` and `TEST`, which switch off the graceful stop of Nitro. */
+const env = { PATH: process.env['PATH'], NEXT_TELEMETRY_DISABLED: '1', DO_NOT_TRACK: '1' };
+const listening = (port: number) => ({ ...env, HOST: '127.0.0.1', HOSTNAME: '127.0.0.1', PORT: `${port}` });
+
+async function build(args: readonly string[], cwd: string, program = process.execPath): Promise<void> {
+  const { code, stdout, stderr } = await runToEnd(args, { cwd, env, program });
+  expect(code, stdout + stderr).toBe(0);
+}
+
+/** Three members, of which this process runs two. The variables make a server the third. */
+async function twoOfThree(): Promise<{ readonly node: HoldfastProvider; readonly variables: Files }> {
+  const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const members = { a, b, c };
+  const { path } = temporaryDirectory({ removedBy: onTestFinished });
+  const open = async (nodeId: 'a' | 'b'): Promise<HoldfastProvider> => {
+    const node = await Holdfast.open({
+      nodeId,
+      listen: members[nodeId],
+      members,
+      dataDir: join(path, nodeId),
+      waitForLeader: false,
+    });
+    onTestFinished(() => node.close());
+    return node;
+  };
+  const [node] = await Promise.all([open('a'), open('b')]);
+  const variables = {
+    HOLDFAST_NODE_ID: 'c',
+    HOLDFAST_LISTEN: c,
+    HOLDFAST_MEMBERS: `a=${a},b=${b},c=${c}`,
+    HOLDFAST_DATA_DIR: join(path, 'c'),
+  };
+  return { node, variables };
+}
+
+/** The server gets SIGTERM during a request and a batch. The batch ends last, when only the recipe keeps the process alive. */
+async function expectGracefulStop(
+  server: Subprocess,
+  port: number,
+  node: HoldfastProvider,
+  ending: Ending,
+): Promise<void> {
+  await printed(server, 'begins a batch');
+  await expectLockedRoute(server, port);
+  const request = shipAt(port, '7');
+  await printed(server, 'begins order 7');
+  const elected = node
+    .createElection('scheduler')
+    .campaign('successor')
+    .then(() => performance.now());
+  await expect.poll(async () => (await node.inspect('scheduler')).waiting).toBe(1);
+
+  server.signal('SIGTERM');
+  await whileRunning(server, 'the end of its listener', async () => !(await answers(port)));
+  server.write('order 7\n');
+  expect(await (await request).json()).toEqual({ shipped: '7' });
+  await node.createLock('orders/7').use(() => undefined);
+  expect((await node.inspect('scheduler')).waiting).toBe(1);
+  const batchEndsAt = performance.now();
+  server.child.stdin?.end('a batch\n');
+
+  const successorMs = (await elected) - batchEndsAt;
+  if (process.env['HOLDFAST_TEST_COUNTS'] !== undefined) console.log({ successorMs });
+  expect(successorMs).toBeLessThan(2_000);
+  expect(await server.end()).toBe(ending);
+  const ends = server.out.filter((line) => line.startsWith('ends ')).slice(1);
+  expect(ends).toEqual(['ends order 7 under its lock', 'ends a batch under its lock']);
+}
+
+const next = join(modules, 'next/dist/bin/next');
+const nextPage = document('docs/nextjs.md');
+
+/** The application lies in a folder of the project, which Next.js must be told. Its build checks the types. */
+function nextApplication(files: Files, settings: object, moved?: Files): string {
+  const all = JSON.stringify({ turbopack: { root: project.path }, outputFileTracingRoot: project.path, ...settings });
+  const around = {
+    'recipe.config.ts': files['next.config.ts'] ?? '',
+    'next.config.ts': `import recipe from './recipe.config';\nexport default { ...recipe, ...(${all} as object) };`,
+    'tsconfig.json': JSON.stringify({
+      compilerOptions: { strict: true, target: 'es2022', module: 'esnext', moduleResolution: 'bundler' },
+    }),
+  };
+  return application(project.path, { ...files, ...around }, moved);
+}
+
+it('a built Next.js server with a client finishes its request and its batch at SIGTERM, and a successor leads within 2 s', async () => {
+  const [{ node, address }, [port = 0]] = await Promise.all([cluster(), freePorts(1)]);
+  const [withClient = ''] = nextPage.text.split('## An embedded node');
+  const cwd = nextApplication(filesOf({ ...nextPage, text: withClient }), {}, { '127.0.0.1:7400': address });
+  await build([next, 'build'], cwd);
+  await using server = new Subprocess([next, 'start', '-H', '127.0.0.1'], { cwd, env: listening(port) });
+
+  await expectGracefulStop(server, port, node, 143);
+});
+
+it('a standalone Next.js server with a node stops in the same way, and warns only of a relative dataDir', async () => {
+  const cwd = nextApplication(filesOf(nextPage), { output: 'standalone' });
+  await build([next, 'build'], cwd);
+  const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
+  const args = [join('.next/standalone', basename(cwd), 'server.js')];
+  await using server = new Subprocess(args, { cwd, env: { ...listening(port), ...variables } });
+
+  await expectGracefulStop(server, port, node, 143);
+  expect(server.stderr).not.toContain('the next build deletes');
+
+  await using relative = new Subprocess(args, {
+    cwd,
+    env: { ...listening(port), ...variables, HOLDFAST_DATA_DIR: './.data' },
+  });
+  await whileRunning(relative, 'a warning', () =>
+    relative.stderr.includes('inside .next, which the next build deletes'),
+  );
+});
+
+it('a built Nitro server with a node finishes its request and its batch at SIGTERM, and exits', async () => {
+  const program = programOf(newestLts);
+  const cwd = application(project.path, filesOf(document('docs/nitro.md')));
+  await compile(cwd, '--noEmit');
+  await build([join(modules, '.bin/nitro'), 'build'], cwd, program);
+  // Elsewhere, the output finds only the packages that the build has copied.
+  const output = join(temporaryDirectory({ removedBy: onTestFinished }).path, 'output');
+  renameSync(join(cwd, '.output'), output);
+  const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
+  const settings = { ...listening(port), ...variables, SERVER_SHUTDOWN_TIMEOUT: '20' };
+  await using server = new Subprocess(['server/index.mjs'], { program, cwd: output, env: settings });
+
+  await expectGracefulStop(server, port, node, 0);
+});
+
+const main = `import './worker.ts';
+process.once('SIGTERM', () => console.log('has the signal'));`;
+
+/** Adds a job for each argument, and prints the attempts of each when all have completed. */
+const producer = `import { Queue, QueueEvents } from 'bullmq';
+const connection = { host: '127.0.0.1', port: 6379 };
+const [queue, events] = [new Queue('orders', { connection }), new QueueEvents('orders', { connection })];
+await events.waitUntilReady();
+const jobs = await queue.addBulk(process.argv.slice(2).map((id) => ({ name: 'ship', data: { id } })));
+await Promise.all(jobs.map((job) => job.waitUntilFinished(events)));
+console.log((await queue.getCompleted()).map((job) => job.attemptsMade).join());
+await Promise.all([queue.close(), events.close()]);`;
+
+it.skipIf(redisServer.missing)(
+  'jobs of BullMQ for a busy order occupy no slot, and a stop finishes the running job',
+  async () => {
+    await using redis = await redisServer.start();
+    const { address } = await cluster();
+    const files = { ...filesOf(document('docs/bullmq.md')), 'producer.ts': producer, 'main.ts': main };
+    const cwd = application(project.path, files, { '127.0.0.1:7400': address, 6379: `${redis.port}` });
+    await compile(cwd);
+    await using first = new Subprocess(['main.js'], { cwd, env });
+    await using jobs = new Subprocess(['producer.js', '7', '7', '8'], { cwd, env });
+
+    // The worker has two slots, and the second job for order 7 comes before this one.
+    await printed(first, 'begins order 8');
+    first.write('order 8\n');
+    await printed(first, 'ends order 8 under its lock');
+    first.signal('SIGTERM');
+    await printed(first, 'has the signal');
+    first.child.stdin?.end('order 7\n');
+    expect(await first.end()).toBe(0);
+    expect(first.out.filter((line) => line.includes('order 7'))).toEqual([
+      'begins order 7',
+      'ends order 7 under its lock',
+    ]);
+
+    await using second = new Subprocess(['worker.js'], { cwd, env });
+    await printed(second, 'begins order 7');
+    second.write('order 7\n');
+    expect(await jobs.nextLine()).toBe('1,1,1');
+  },
+);

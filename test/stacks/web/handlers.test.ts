@@ -1,0 +1,136 @@
+import { readFileSync } from 'node:fs';
+import { get } from 'node:http';
+import type { HoldfastNode } from 'holdfast';
+import { beforeAll, expect, it } from 'vitest';
+import { document } from '../../docs/markdown.ts';
+import { bun, deno, newestLts, offline, programOf, type Runtime } from '../../runtimes/runtimes.ts';
+import { userProject } from '../../runtimes/user-project.ts';
+import { freePorts } from '../../support/ports.ts';
+import { Subprocess } from '../../support/subprocess.ts';
+import {
+  answers,
+  application,
+  cluster,
+  compile,
+  expectLockedRoute,
+  filesOf,
+  printed,
+  whileRunning,
+} from './recipes.ts';
+
+const project = userProject('stacks-web', new URL('project', import.meta.url));
+beforeAll(() => {
+  project.install();
+  userProject('runtimes', new URL('../../runtimes/project', import.meta.url)).installPackages();
+});
+
+/** Without a runtime, the program runs on this Node.js. Hono needs a newer one than Holdfast does. */
+const start = (runtime: Runtime | undefined, cwd: string, args: readonly string[]): Subprocess =>
+  new Subprocess([...(runtime?.flags ?? []), ...args], {
+    ...(runtime && { program: programOf(runtime) }),
+    cwd,
+    env: { ...process.env, ...offline, NODE_ENV: 'production' },
+  });
+
+const honoServer = `import { serve } from '@hono/node-server';
+import app from './hono.ts';
+serve({ fetch: app.fetch, hostname: '127.0.0.1', port: 3000 });`;
+
+it.for([
+  { file: 'express.js', runtime: undefined },
+  { file: 'serve-hono.js', runtime: newestLts },
+])('the recipe $file compiles and locks its route', async ({ file, runtime }) => {
+  const [{ address }, [port = 0]] = await Promise.all([cluster(), freePorts(1)]);
+  const files = { ...filesOf(document('docs/handlers.md')), 'serve-hono.ts': honoServer };
+  const folder = application(project.path, files, { '127.0.0.1:7400': address, 3000: `${port}` });
+  await compile(folder);
+  await using server = start(runtime, folder, [file]);
+
+  await expectLockedRoute(server, port);
+});
+
+interface Served {
+  readonly server: Subprocess;
+  readonly node: HoldfastNode;
+  readonly url: string;
+}
+
+/** A second request must wait while the first has paused in its work, and get the lock afterwards. */
+async function contend({ server, node, url }: Served, shape: string, leaves: boolean): Promise<void> {
+  const id = `${shape}-${leaves ? 'leaves' : 'stays'}`;
+  const client = get(`${url}/${shape}/${id}`, { agent: false });
+  const first = new Promise<string>((resolve) => {
+    client.on('error', () => resolve('left'));
+    client.on('response', (response) => {
+      const text = (chunks: readonly Buffer[]): void => resolve(`${response.statusCode} ${chunks.join('')}`);
+      response.toArray().then(text, () => resolve('left'));
+    });
+  });
+  await printed(server, `begins order ${id}`);
+  if (leaves) {
+    client.destroy();
+    await printed(server, `closed /${shape}/${id}`);
+  }
+  let isAnswered = false;
+  const second = fetch(`${url}/plain/${id}`).finally(() => {
+    isAnswered = true;
+  });
+  await whileRunning(
+    server,
+    `a waiter for ${id}`,
+    async () => isAnswered || (await node.inspect(`work/${id}`)).waiting === 1,
+  );
+  expect(isAnswered, id).toBe(false);
+  server.write(`order ${id}\n`);
+
+  expect(await (await second).text()).toBe('ab');
+  await printed(server, `ends order ${id} under its lock`);
+  if (!leaves) expect(await first).toMatch(shape === 'error' ? /^500 / : /^200 ab$/);
+}
+
+async function expectCancelledWait({ server, node, url }: Served): Promise<void> {
+  await using held = await node.acquireLock('work/queue');
+  const client = get(`${url}/plain/queue`, { agent: false }).on('error', () => undefined);
+  const waiting = (count: number) =>
+    whileRunning(server, `${count} waiters`, async () => (await node.inspect(held.name)).waiting === count);
+  await waiting(1);
+  client.destroy();
+  await waiting(0);
+}
+
+const ofExpress = ['await', 'error', 'stream', 'callback', 'next'];
+const ofFetch = ['await', 'error', 'stream'];
+
+it.for([
+  { framework: 'Express', on: 'this Node.js', runtime: undefined },
+  ...[newestLts, bun, deno].flatMap((runtime) =>
+    ['Express', 'Hono'].map((framework) => ({ framework, on: runtime.name, runtime })),
+  ),
+  { framework: 'Bun.serve', on: bun.name, runtime: bun },
+  { framework: 'Deno.serve', on: deno.name, runtime: deno },
+])(
+  'with $framework on $on, handlers do not overlap after a disconnect, an error, a stream or a callback',
+  async ({ framework, runtime }) => {
+    const [{ node, address }, [port = 0]] = await Promise.all([cluster(), freePorts(1)]);
+    const folder = application(project.path, {
+      'overlap.ts': readFileSync(new URL('project/overlap/main.ts', import.meta.url), 'utf8'),
+    });
+    await compile(folder);
+    await using server = start(runtime, folder, ['overlap.js', framework, `${port}`, address]);
+    await whileRunning(server, 'an answer', () => answers(port));
+    const served = { server, node, url: `http://127.0.0.1:${port}` };
+
+    const shapes = framework === 'Express' ? ofExpress : ofFetch;
+    await Promise.all(shapes.flatMap((shape) => [true, false].map((leaves) => contend(served, shape, leaves))));
+    if (framework === 'Hono') await contend(served, 'helper', false);
+    await expectCancelledWait(served);
+
+    const head = await fetch(`${served.url}/plain/last`, { method: 'HEAD' });
+    const empty = await fetch(`${served.url}/empty/last`);
+    const plain = await fetch(`${served.url}/plain/last`);
+    expect([head.status, await plain.text()]).toEqual([200, 'ab']);
+    if (framework !== 'Express') expect([empty.status, plain.headers.get('content-type')]).toEqual([204, 'text/csv']);
+    // No lock has needed a time limit to end.
+    expect(server.stderr).not.toContain('releasing the lock');
+  },
+);
