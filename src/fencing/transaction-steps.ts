@@ -69,12 +69,16 @@ function* mysqlSteps(row: FenceRow): Steps {
   if (otherEngines !== 0n)
     throw wrongType(`the table ${table} must have ENGINE=InnoDB, or its rows do not stay locked`);
   checkStored(stored, row);
-  if (versionInSnapshot !== version) {
-    throw wrongType(
-      `another transaction on ${JSON.stringify(row.resource)} has committed since this one first read, and MySQL would ` +
-        'hide its changes: roll back. Take the lock before the transaction, and call fenceTransaction before any read',
-    );
-  }
+  if (versionInSnapshot !== version) throw outdatedSnapshot(row);
+}
+
+/** It has the code of SQL's serialization failure, which PostgreSQL reports in the same case. */
+function outdatedSnapshot({ resource }: FenceRow): Error {
+  const text =
+    `another transaction on ${JSON.stringify(resource)} has committed since this one first read or fenced, and MySQL would ` +
+    'hide its changes: roll back, and run the transaction again. Take the lock before the transaction, and call ' +
+    'fenceTransaction before any read';
+  return Object.assign(new Error(text), { code: '40001' });
 }
 
 /**
@@ -97,7 +101,11 @@ function* sqliteSteps(row: FenceRow): Steps {
     yield `SELECT COUNT(*) FROM ${table} WHERE id = '${hex}'`;
     const [isStillDeferred] = yield* ask(readFlag, 1);
     if (isStillDeferred !== 1n) throw outsideTransaction();
+    // Switching it off also makes SQLite forget violations of deferred keys. The rollback restores their count, but not the flag.
+    yield 'SAVEPOINT holdfast_fence';
     yield 'PRAGMA defer_foreign_keys = OFF';
+    yield 'ROLLBACK TO holdfast_fence';
+    yield 'RELEASE holdfast_fence';
   }
   checkStored(stored, row);
 }
@@ -148,6 +156,6 @@ function checkStored(stored: bigint | undefined, { resource, token, table }: Fen
 const outsideTransaction = (options?: ErrorOptions): TypeError =>
   wrongType(
     'fenceTransaction ran outside a transaction, where it protects nothing: begin one first, and run the statements ' +
-      'on its connection, not through the pool',
+      'on its connection, not through the pool. Await each call before the next',
     options,
   );

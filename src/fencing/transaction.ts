@@ -19,7 +19,7 @@ export interface TransactionFence extends SqlFence {
 /**
  * Fences a whole transaction. It raises the token in the resource's row of the table of fences, and the database keeps
  * that row locked until the transaction ends. So no holder with a lower token commits after this transaction has begun
- * to read. Call it before the first read, and roll back if it fails.
+ * to read. Call it in the outermost transaction, before the first read, and roll back if it fails.
  *
  * `query` must run one statement on the transaction's connection, and return the library's result or its rows. The
  * statements have no placeholders. SQLite must be 3.35 or later.
@@ -35,7 +35,8 @@ export interface TransactionFence extends SqlFence {
  * @throws Synchronously: a TypeError or RangeError for invalid arguments.
  * @throws Rejects with {@link FencedError} if a higher token was committed, and with the errors of `query`.
  * @throws Rejects with a TypeError if it notices that it would protect nothing: outside a transaction, through a pool,
- * with a wrong table, after a read that MySQL would repeat, or for a result that it does not understand.
+ * with a wrong table, or for a result that it does not understand.
+ * @throws Rejects with the code `40001` if the transaction's snapshot lacks the commit of an earlier holder. Run it again.
  */
 export function fenceTransaction(query: (sql: string) => PromiseLike<unknown>, fence: TransactionFence): Promise<void>;
 /** With a synchronous driver of SQLite, the call is synchronous too, and throws instead of rejecting. */

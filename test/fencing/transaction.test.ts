@@ -11,7 +11,7 @@ const dialects = ['postgresql', 'mysql', 'sqlite'] as const;
 const admitting = {
   postgresql: ['8,70', '70'],
   mysql: [undefined, undefined, '3,3,0', undefined, undefined, '8'],
-  sqlite: ['8', '0', undefined, undefined, '1', undefined],
+  sqlite: ['8', '0', undefined, undefined, '1', undefined, undefined, undefined, undefined],
 } as const;
 
 type Answer = string | Error | undefined;
@@ -70,13 +70,16 @@ describe('a fenced transaction', () => {
     ['postgresql', 'its statements were in different transactions', 1, '71', 'outside a transaction'],
     ['mysql', 'its savepoint is gone', 4, new Error('1305'), 'outside a transaction'],
     ['sqlite', 'there was a commit between its statements', 4, '0', 'outside a transaction'],
-    ['mysql', 'its snapshot is outdated', 2, '3,2,0', 'before any read'],
     ['mysql', 'the table locks no rows', 2, '3,3,1', 'InnoDB'],
     ['mysql', 'a lower token was stored', 5, '7', 'BIGINT'],
   ] as const)('is refused in %s if %s', async (dialect, _, at, answer, advice) => {
     const refusal = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(advice) };
 
     await expect(withAnswer(dialect, at, answer)).rejects.toMatchObject(refusal);
+  });
+
+  it('is refused in mysql like a serialization failure if its snapshot is outdated', async () => {
+    await expect(withAnswer('mysql', 2, '3,2,0')).rejects.toMatchObject({ code: '40001' });
   });
 
   it.each(dialects)('passes on the error of a connection that breaks at any statement in %s', async (dialect) => {

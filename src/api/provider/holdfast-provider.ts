@@ -8,6 +8,7 @@ import type {
   AcquireOptions,
   CompositeHandle,
   DistributedLease,
+  HoldReference,
   LockHandle,
   LockRequest,
   Scope,
@@ -15,6 +16,7 @@ import type {
   TickResult,
 } from '../locks/index.ts';
 import type { Partitions } from '../partitions/index.ts';
+import type { QueryOptions } from '../queries/index.ts';
 import type { SingleFlightOptions, SingleFlightResult } from '../single-flight/index.ts';
 import type {
   AddMemberOptions,
@@ -41,6 +43,13 @@ import type { LockProvider } from './lock-provider.ts';
  * ```
  */
 export interface HoldfastProvider extends LockProvider, EventSource<ProviderEvents> {
+  /** Like {@link LockProvider.verify}, for a token as drivers return a `BIGINT` column: a `bigint` or decimal digits. */
+  verify(
+    hold: { readonly name: string; readonly token: number | bigint | string },
+    options?: QueryOptions,
+  ): Promise<boolean>;
+  /** Like {@link LockProvider.verify}. */
+  verify(hold: HoldReference, options?: QueryOptions): Promise<boolean>;
   /**
    * Returns the lease of the lock `name` for `id`, without a network request. Every process that passes the same two strings
    * has the same lease. The id has 1 to 256 bytes. Views and logs leave it out, but it is not a credential.

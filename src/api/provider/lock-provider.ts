@@ -246,11 +246,6 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   sessions(options?: QueryOptions): Promise<SessionList>;
-  /** Like {@link LockProvider.verify}, for a token as drivers return a `BIGINT` column: a `bigint` or decimal digits. */
-  verify(
-    hold: { readonly name: string; readonly token: number | bigint | string },
-    options?: QueryOptions,
-  ): Promise<boolean>;
   /**
    * Resolves to whether a hold is current: it was granted, and has not been released, lost or upgraded since. The
    * answer is linearizable by default, so `true` means that the hold was current at some moment after the call.

@@ -172,7 +172,7 @@ function claimsOfTransactions(connect: Connect): void {
     await next.query('SELECT * FROM account');
     await commit(first, 'snapshot', 8);
 
-    await expect(fence(next, 'snapshot', 9)).rejects.toThrow(/before any read|could not serialize/);
+    await expect(fence(next, 'snapshot', 9)).rejects.toMatchObject({ code: '40001' });
   });
 }
 

@@ -12,9 +12,13 @@ const slowWork: Fault = [
   `import { fenceTransaction as fence } from 'holdfast/fencing';
   const url = process.env.DATABASE_URL;
   async function fenceTransaction(query, options) {
-    await fence(query, options);
-    await query(options.dialect === 'mysql' ? 'SET wait_timeout = 1' : 'SET LOCAL idle_in_transaction_session_timeout = 1');
-    await (await import('../../row-lock.mjs')).untilUnlocked(url, options);
+    try {
+      await fence(query, options);
+      await query(options.dialect === 'mysql' ? 'SET wait_timeout = 1' : 'SET LOCAL idle_in_transaction_session_timeout = 1');
+      await (await import('../../row-lock.mjs')).untilUnlocked(url, options);
+    } catch (error) {
+      throw new Error('too early: ' + error.message);
+    }
   }`,
 ];
 
@@ -73,7 +77,7 @@ export function describeRecipes(kind: ServerKind, recipes: readonly string[]): v
     withEach('a holder whose transaction has ended during other work does not write without it', async (recipe) => {
       const { outcomes, balance } = await bank.depositTwice(recipe, accounts, slowWork);
 
-      expect(outcomes).not.toContain('done');
+      expect(outcomes.filter((outcome) => /^done$|too early|SyntaxError/.test(outcome))).toEqual([]);
       expect(balance).toBe(0);
     });
   });

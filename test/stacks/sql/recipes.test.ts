@@ -47,6 +47,13 @@ describe('in SQLite', () => {
     expect(await bank.depositTwice('better-sqlite3', accounts)).toEqual({ outcomes: [refused, refused], balance: 0 });
   });
 
+  it('a fence leaves immediate and deferred foreign keys in force', async () => {
+    const refusals = JSON.parse(await run(['foreign-keys.mjs', (await newDatabase()).url]));
+
+    const both = { immediate: true, deferred: true };
+    expect(refusals).toEqual([both, both]);
+  });
+
   it('fences work through the raw query of each library', async () => {
     await expectLibraries('sqlite', (await newDatabase()).url, 5);
   });

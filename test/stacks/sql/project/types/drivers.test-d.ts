@@ -1,7 +1,7 @@
 // This only has to compile: the helpers' results fit the drivers' types, and the drivers' results fit the helpers.
 import type { DatabaseSync } from 'node:sqlite';
 import type Database from 'better-sqlite3';
-import type { LockProvider } from 'holdfast';
+import type { HoldfastProvider } from 'holdfast';
 import { assertAdmitted, createFence, fenceParts, guardedUpdate, guardedUpsert } from 'holdfast/fencing';
 import type { QueryResult, UpdateResult } from 'kysely';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
@@ -31,7 +31,7 @@ export function counts(built: UpdateResult, raw: QueryResult<unknown>, orm: OrmR
   for (const count of [built.numUpdatedRows, raw.numAffectedRows, orm.affected]) assertAdmitted(count, { token });
 }
 
-export async function tokens(locks: LockProvider, seen: Map<string, bigint>) {
+export async function tokens(locks: HoldfastProvider, seen: Map<string, bigint>) {
   await locks.verify({ name: 'account/7', token });
   createFence({ seen }).admit('account/7', token);
 }

@@ -1,5 +1,12 @@
 // This only has to compile, as it did before the helpers accepted MySQL and further forms of tokens.
+import type { HoldReference, LockProvider, QueryOptions } from 'holdfast';
 import { type GuardedUpdate, guardedUpdate, type SqlDialect, type SqlStatement } from 'holdfast/fencing';
+
+export class OwnProvider implements Pick<LockProvider, 'verify'> {
+  async verify(hold: HoldReference, _options?: QueryOptions): Promise<boolean> {
+    return ('token' in hold ? hold.token : hold.fencingToken) + 1 > 0;
+  }
+}
 
 export const quotes: Record<SqlDialect, string> = { postgresql: '"', sqlite: '`' };
 
