@@ -13,7 +13,7 @@ type Next = (error?: unknown) => void;
 
 interface Route {
   readonly request: IncomingMessage;
-  readonly response: ServerResponse;
+  readonly response: ServerResponse & { sendFile?: (...args: never) => unknown };
   readonly next: Next;
 }
 
@@ -26,6 +26,8 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
   );
   // `pipeline` also destroys a response, possibly while its source still works. So that is no answer.
   response.destroy = intercepted(response.destroy, () => watched.noteOutput());
+  // After a disconnect, Express can drop a file without any output, and without calling `next`.
+  if (response.sendFile !== undefined) response.sendFile = intercepted(response.sendFile, () => watched.noteOutput());
   replaceAnswerIf(response, () => !isPassedOn && lock.loss !== undefined, watched);
   const sources = new Set<Readable>();
   response.on('pipe', (source) => sources.add(source));

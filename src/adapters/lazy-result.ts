@@ -26,13 +26,15 @@ export interface WebStreamResult extends LazyResult {
 /** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
 const unreadMs = 5_000;
 
+export const notReadInTime = (): Error => new Error('this result was not read in time, and no longer has its lock');
+
 /** Calls `onUnread` and stops the result if it has no reader. Returns a function that ends the watch. */
 export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => void {
   const timer = setInterval(() => {
     if (lazy.hasReader()) return;
     clearInterval(timer);
     onUnread();
-    lazy.stop(new Error('this result was not read in time, and no longer has its lock'));
+    lazy.stop(notReadInTime());
   }, unreadMs).unref();
   return () => clearInterval(timer);
 }
@@ -140,8 +142,11 @@ class Reading {
   }
 }
 
-/** The source must have no reader. */
-export function followWebStream(source: ReadableStream): WebStreamResult {
+/** The source must have no reader. `onRead` is told when a read begins to wait for it, and when it has its chunk. */
+export function followWebStream(
+  source: ReadableStream,
+  onRead: (isWaiting: boolean) => void = nothing,
+): WebStreamResult {
   const cancelling = latch();
   const reader = source.getReader();
   let cancelled: Promise<void> | undefined;
@@ -158,7 +163,9 @@ export function followWebStream(source: ReadableStream): WebStreamResult {
     },
   );
   const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
+    onRead(true);
     const step = await reading.next();
+    onRead(false);
     if (step.done === true) controller.close();
     else controller.enqueue(step.value);
   };

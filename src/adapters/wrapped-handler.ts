@@ -70,6 +70,12 @@ export class RequestLock {
     report(this.handle.logger, { logLevel: 'warn', text, about: { lock: this.handle.name } });
   }
 
+  /** For an error of the handler that its framework does not get. */
+  logThrown(err: unknown): void {
+    const text = 'a handler has thrown after the loss of its lock';
+    report(this.handle.logger, { logLevel: 'error', text, err, about: { lock: this.handle.name } });
+  }
+
   /**
    * Waits for the end of a stream that was cancelled, but for `silenceMs` at most. It can wait for an event that never comes,
    * or for the other copy of a cloned body. Without a limit, every client could then keep the lock for ever.

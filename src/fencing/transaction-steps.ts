@@ -130,7 +130,8 @@ function* ask(statement: string, count: number): Generator<string, readonly bigi
   const given = Array.isArray(result) ? `an array of ${result.length}` : result === null ? 'null' : typeof result;
   throw wrongType(
     `fenceTransaction does not find its row in the result of your function (${given}): ` +
-      'the function must run the statement and return its rows, as (sql) => tx.query(sql) does',
+      'the function must run the statement and return its rows, as (sql) => tx.query(sql) does. Switch off options of the ' +
+      'driver that rename or nest columns, or return text as bytes',
   );
 }
 

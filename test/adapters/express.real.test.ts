@@ -129,6 +129,23 @@ describe('the lock of a handler of Express', () => {
     expect(await isHeld(name)).toBe(false);
   });
 
+  it('ends 10 s after a sendFile that Express drops because the client has left', async () => {
+    const { name, leave, responses } = await serving(() => undefined);
+    fakeTimeouts();
+    await leave();
+    await isHeld(name);
+    // With a callback, Express does not call `next`. Nor does it if it sees the disconnect before the missing file.
+    const dropped = latch();
+    Reflect.apply(responses[0]?.sendFile as () => void, responses[0], [
+      fileURLToPath(new URL('missing', import.meta.url)),
+      dropped.open,
+    ]);
+    await dropped.opened;
+    await vi.advanceTimersByTimeAsync(10_000);
+
+    expect(await isHeld(name)).toBe(false);
+  });
+
   it('ends for a pipelined request, whose response never closes', async () => {
     const { app, port, name, begun } = await serving((_handle, response) => response.write('a'));
     const sockets: IncomingMessage['socket'][] = [];

@@ -27,6 +27,10 @@ function serving(handler: Handler, options: { readonly timeout?: number; readonl
   return { name, call };
 }
 
+async function* endlessChunks(): AsyncGenerator<Buffer> {
+  for (;;) yield Buffer.from('a');
+}
+
 describe('the lock of a handler of the Fetch standard', () => {
   it('lasts until the body has ended, which keeps its status and headers', async () => {
     const work = pausingWork();
@@ -105,6 +109,33 @@ describe('the lock of a handler of the Fetch standard', () => {
     await expect(response.text()).rejects.toThrow('not read in time');
   });
 
+  it('ends 60 s after its reader has stopped reading, as in a pipe that a middleware has dropped', async () => {
+    fakeTimeouts();
+    const { name, call } = serving(() => new Response(webStreamOf(endlessChunks())));
+    const reader = (await call()).body?.getReader();
+    await vi.advanceTimersByTimeAsync(50_000);
+    await reader?.read();
+    await vi.advanceTimersByTimeAsync(59_999);
+
+    expect(await isHeld(name)).toBe(true);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(await isHeld(name)).toBe(false);
+    await expect(reader?.read()).rejects.toThrow('not read in time');
+  });
+
+  it('lasts however long its reader waits for the next chunk', async () => {
+    fakeTimeouts();
+    const work = pausingWork();
+    const { name, call } = serving(() => new Response(webStreamOf(work.chunks())));
+    const text = (await call()).text();
+    await work.paused;
+    await vi.advanceTimersByTimeAsync(600_000);
+
+    expect(await isHeld(name)).toBe(true);
+    work.resume();
+    expect(await text).toBe('ab');
+  });
+
   it('ends 10 s after a cancellation that never ends, as that of a clone', async () => {
     fakeTimeouts();
     const cached = new Response(new ReadableStream());
@@ -154,6 +185,14 @@ describe('a lost lock', () => {
 
     expect([response.status, await response.text()]).toEqual([500, 'Internal Server Error']);
     await expect.poll(() => warnings).toEqual([expect.stringMatching(/lost while its handler ran.*operator-ann/)]);
+  });
+
+  it('gives 500 if the handler then throws something else, which Next.js would turn into a redirect', async () => {
+    const warnings = processWarnings();
+    const redirect = () => Promise.reject(new Error('NEXT_REDIRECT'));
+
+    expect((await serving((handle) => lose(handle).then(redirect)).call()).status).toBe(500);
+    await expect.poll(() => warnings).toContainEqual(expect.stringContaining('NEXT_REDIRECT'));
   });
 
   it('is reported if the body has begun, which goes on', async () => {

@@ -94,7 +94,13 @@ class Reader {
       const module = this.#checker.getSymbolAtLocation(file);
       const symbols = module === undefined ? [] : this.#checker.getExportsOfModule(module);
       entries[entry] = symbols.map(({ name }) => name).sort();
-      for (const symbol of symbols) this.#exported.set(this.#meant(symbol), symbol.name);
+      for (const symbol of symbols) {
+        const meant = this.#meant(symbol);
+        // Two entries can export different functions under one name.
+        const isTaken = [...this.#exported].some(([other, name]) => name === symbol.name && other !== meant);
+        const isRenamed = isTaken && (meant.flags & ts.SymbolFlags.Function) !== 0;
+        this.#exported.set(meant, isRenamed ? `${symbol.name} of ${entry}` : symbol.name);
+      }
     }
     for (const symbol of this.#exported.keys()) this.#make(symbol);
     // Functions and classes first: they tell who makes the types that they mention.

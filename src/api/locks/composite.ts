@@ -149,7 +149,10 @@ export function multiLockTarget(
     name: parts[0]?.name ?? '',
     parts,
     followed: followedIn(requests),
-    shown: () => `${parts.map(({ name }) => JSON.stringify(name)).join(', ')} together`,
+    shown: () => {
+      const names = parts.map(({ name }) => JSON.stringify(name)).join(', ');
+      return parts.length === 1 ? `lock ${names}` : `${names} together`;
+    },
     handleOf: (hold, others) =>
       new CompositeHandle(
         [hold, ...others].map((each) => handleOf(each, context)),
