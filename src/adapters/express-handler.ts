@@ -2,6 +2,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import type { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { afterEffect } from '../api/locks/index.ts';
+import { codeOf } from '../platform/index.ts';
 import { whenDisconnected } from './disconnect.ts';
 import { latch } from './lazy-result.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
@@ -26,8 +27,7 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
   );
   // `pipeline` also destroys a response, possibly while its source still works. So that is no answer.
   response.destroy = intercepted(response.destroy, () => watched.noteOutput());
-  // After a disconnect, Express can drop a file without any output, and without calling `next`.
-  if (response.sendFile !== undefined) response.sendFile = intercepted(response.sendFile, () => watched.noteOutput());
+  watchFiles(response, watched);
   replaceAnswerIf(response, () => !isPassedOn && lock.loss !== undefined, watched);
   const sources = new Set<Readable>();
   response.on('pipe', (source) => sources.add(source));
@@ -56,6 +56,25 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
   }
   await answered(watched, route);
   await release();
+}
+
+/**
+ * After a disconnect, Express can drop a file without any output, and without calling `next`. That counts as an answer that has
+ * begun. Any other failure of `sendFile` is left to its callback, which may go on working.
+ */
+function watchFiles(response: Route['response'], watched: WatchedResponse): void {
+  if (response.sendFile === undefined) return;
+  const watching =
+    (callback: CallableFunction) =>
+    (...args: readonly unknown[]): void => {
+      const result: unknown = Reflect.apply(callback, undefined, args);
+      if (codeOf(args[0]) === 'ECONNABORTED') void Promise.resolve(result).finally(() => watched.noteOutput());
+    };
+  response.sendFile = intercepted(response.sendFile, (args) =>
+    args.some((arg) => typeof arg === 'function')
+      ? args.map((arg) => (typeof arg === 'function' ? watching(arg) : arg))
+      : watched.noteOutput(),
+  );
 }
 
 async function answered(watched: WatchedResponse, route: Route): Promise<void> {

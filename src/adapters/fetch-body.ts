@@ -8,6 +8,8 @@ import type { RequestLock } from './wrapped-handler.ts';
  */
 const stalledMs = 60_000;
 
+const sliceBytesMax = 64 * 1_024;
+
 /** Follows the body of a response, and releases the lock when its work has ended. */
 export function holdForBody(source: ReadableStream, lock: RequestLock, request: Request): WebStreamResult {
   let stall: NodeJS.Timeout | undefined;
@@ -21,7 +23,7 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
     clearTimeout(stall);
     if (!isWaiting && !isOver) stall = setTimeout(giveUp, stalledMs).unref();
   };
-  const body = followWebStream(source, onRead);
+  const body = followWebStream(sliced(source), onRead);
   onRead(false);
   // A server does not always cancel a body whose client has left, above all if it left before the handler returned.
   const forgetClient = whenDisconnected(request.signal, () => body.stop(new Error('the client has left')));
@@ -36,4 +38,16 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
     await lock.release();
   });
   return body;
+}
+
+/** A server asks for the next chunk when it has sent the last. So with one large chunk, a slow client would look stalled. */
+function sliced(source: ReadableStream): ReadableStream {
+  const reader = source.getReader();
+  const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
+    const { done, value } = await reader.read();
+    if (done) return controller.close();
+    if (!(value instanceof Uint8Array) || value.length <= sliceBytesMax) return controller.enqueue(value);
+    for (let at = 0; at < value.length; at += sliceBytesMax) controller.enqueue(value.subarray(at, at + sliceBytesMax));
+  };
+  return new ReadableStream({ pull, cancel: (reason) => reader.cancel(reason) }, { highWaterMark: 0 });
 }

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import fs from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
@@ -129,20 +130,41 @@ describe('the lock of a handler of Express', () => {
     expect(await isHeld(name)).toBe(false);
   });
 
-  it('ends 10 s after a sendFile that Express drops because the client has left', async () => {
-    const { name, leave, responses } = await serving(() => undefined);
-    fakeTimeouts();
-    await leave();
-    await isHeld(name);
-    // With a callback, Express does not call `next`. Nor does it if it sees the disconnect before the missing file.
-    const dropped = latch();
-    Reflect.apply(responses[0]?.sendFile as () => void, responses[0], [
-      fileURLToPath(new URL('missing', import.meta.url)),
-      dropped.open,
-    ]);
-    await dropped.opened;
-    await vi.advanceTimersByTimeAsync(10_000);
+  const missing = fileURLToPath(new URL('missing', import.meta.url));
+  const sendFile = (response: ExpressResponse | undefined, ...args: readonly unknown[]): unknown =>
+    Reflect.apply(response?.sendFile as () => void, response, args);
 
+  it.each([false, true])(
+    'ends 10 s after a sendFile that Express drops after a disconnect (callback: %s)',
+    async (hasCallback) => {
+      // Express gives up two turns after the call, so it does that before a slow disk has said that the file is missing.
+      const stat = vi.spyOn(fs, 'stat').mockImplementation(() => undefined);
+      onTestFinished(() => stat.mockRestore());
+      const { name, leave, responses } = await serving(() => undefined);
+      fakeTimeouts();
+      await leave();
+      await isHeld(name);
+
+      sendFile(responses[0], missing, hasCallback ? () => undefined : undefined);
+      for (let turn = 0; turn < 5; turn += 1) await setImmediate();
+      await vi.advanceTimersByTimeAsync(9_999);
+
+      expect(await isHeld(name)).toBe(true);
+      await vi.advanceTimersByTimeAsync(1);
+      expect(await isHeld(name)).toBe(false);
+    },
+  );
+
+  it('lasts while the callback of sendFile makes up for a missing file, although its client has left', async () => {
+    const failed = latch();
+    const { name, leave, responses } = await serving((_handle, response) => sendFile(response, missing, failed.open));
+    fakeTimeouts();
+    await leave(() => failed.opened);
+    await isHeld(name);
+    await vi.advanceTimersByTimeAsync(60_000);
+
+    expect(await isHeld(name)).toBe(true);
+    responses[0]?.send('built');
     expect(await isHeld(name)).toBe(false);
   });
 

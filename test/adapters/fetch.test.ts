@@ -123,6 +123,21 @@ describe('the lock of a handler of the Fetch standard', () => {
     await expect(reader?.read()).rejects.toThrow('not read in time');
   });
 
+  it('lasts while a slow client takes minutes for one large chunk', async () => {
+    fakeTimeouts();
+    const sent = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251));
+    const { name, call } = serving(() => new Response(sent));
+    const received: Uint8Array[] = [];
+
+    for await (const chunk of (await call()).body ?? []) {
+      received.push(chunk);
+      await vi.advanceTimersByTimeAsync(chunk.length / 2);
+    }
+
+    expect(Buffer.concat(received).equals(sent)).toBe(true);
+    expect(await isHeld(name)).toBe(false);
+  });
+
   it('lasts however long its reader waits for the next chunk', async () => {
     fakeTimeouts();
     const work = pausingWork();
