@@ -5,6 +5,7 @@ import { afterEffect } from '../api/locks/index.ts';
 import { codeOf } from '../platform/index.ts';
 import { whenDisconnected } from './disconnect.ts';
 import { latch } from './lazy-result.ts';
+import { closeWithConnection, repeatClose } from './missed-close.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
 import { chosenStatus } from './route-lock.ts';
 import { intercepted, WatchedResponse } from './watched-response.ts';
@@ -22,6 +23,8 @@ interface Route {
 export async function runHandler(handler: (next: Next) => unknown, lock: RequestLock, route: Route): Promise<void> {
   const { response, next } = route;
   let isPassedOn = false;
+  closeWithConnection(route);
+  repeatClose(route);
   const watched = new WatchedResponse(response, () =>
     lock.warn('the client has left and the response was not ended: releasing the lock'),
   );

@@ -1,6 +1,7 @@
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
 import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
+import { closeWithConnection } from './missed-close.ts';
 import { intercepted, WatchedResponse } from './watched-response.ts';
 
 /** Watches the answer to a request, to know when the work of its handler has ended. */
@@ -17,6 +18,7 @@ export class WatchedAnswer {
   constructor(reply: FastifyReply, vet: (payload: unknown) => unknown) {
     this.#reply = reply;
     this.#bytesBefore = this.#bytes;
+    closeWithConnection({ request: reply.request.raw, response: reply.raw });
     this.#raw = new WatchedResponse(reply.raw, () =>
       reply.log.warn('the client has left and reply.raw.end() was not called: releasing the lock'),
     );

@@ -184,6 +184,47 @@ describe('the lock of a handler of Express', () => {
     expect(await isHeld(name)).toBe(false);
   });
 
+  it.each(['waits', 'runs'])(
+    'ends for a pipeline whose pipelined client leaves while the handler %s',
+    async (state) => {
+      function* endless() {
+        for (;;) yield Buffer.alloc(65_536);
+      }
+      const { app, port, name, begun } = await serving((_handle, response) =>
+        pipeline(Readable.from(endless()), response),
+      );
+      const sockets: IncomingMessage['socket'][] = [];
+      app.get('/never/answers', (request) => sockets.push(request.socket));
+      const held = state === 'waits' ? await other().acquireLock(name) : undefined;
+      const client = connect(port, '127.0.0.1');
+      client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+      await (held === undefined ? begun : expect.poll(() => waiting(name)).toBe(1));
+
+      client.destroy();
+      await Promise.all(sockets.map((socket) => once(socket, 'close')));
+      await held?.release();
+      await begun;
+
+      await expect.poll(() => isHeld(name)).toBe(false);
+    },
+  );
+
+  it.each(['response', 'request'])(
+    'ends if it listens for the close of a %s that closed during the wait',
+    async (part) => {
+      const { name, leave, begun } = await serving((_handle, response) =>
+        (part === 'request' ? response.req : response).on('close', () => response.end()),
+      );
+      const held = await other().acquireLock(name);
+
+      await leave(() => expect.poll(() => waiting(name)).toBe(1));
+      await held.release();
+      await begun;
+
+      await expect.poll(() => isHeld(name)).toBe(false);
+    },
+  );
+
   it.each(['stops', 'hangs'])(
     'outlasts a pipeline that a disconnect has ended, for 10 s at most: its source %s',
     async (way) => {

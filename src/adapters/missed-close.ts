@@ -1,0 +1,36 @@
+// Handlers and streams learn of a disconnect from the event `close`. One that misses it can wait for ever, and so would its lock.
+
+import { EventEmitter } from 'node:events';
+import { type HttpCaller, whenDisconnected } from './disconnect.ts';
+
+/** Node.js never closes the response to a pipelined request that still waits for its socket. This closes it with the connection. */
+export function closeWithConnection({ request, response }: HttpCaller): void {
+  // Adapters for serverless functions have no real socket.
+  if (response.socket !== null || !(request.socket instanceof EventEmitter)) return;
+  const destroy = response.destroy.bind(response);
+  const forget = whenDisconnected({ request, response }, () => {
+    if (response.socket !== null || response.destroyed) return;
+    destroy();
+    const emitter: EventEmitter = response;
+    emitter.emit('close');
+  });
+  response.once('close', forget);
+}
+
+/** If the client has left during the wait for the lock, listeners for `close` that are added from now on are called at once. */
+export function repeatClose({ request, response }: HttpCaller): void {
+  if (request.socket?.destroyed !== true) return;
+  // A request whose body was read has closed for that reason.
+  for (const part of request.readableEnded ? [response] : [request, response]) callLateListeners(part);
+}
+
+function callLateListeners(part: EventEmitter): void {
+  part.on('newListener', (event: unknown, listener: () => void) => {
+    if (event !== 'close') return;
+    process.nextTick(() => {
+      if (!part.listeners('close').includes(listener)) return;
+      part.off('close', listener);
+      listener.call(part);
+    });
+  });
+}
