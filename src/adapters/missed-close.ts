@@ -13,6 +13,8 @@ export function closeWithConnection({ request, response }: HttpCaller): void {
     destroy();
     const emitter: EventEmitter = response;
     emitter.emit('close');
+    // Only Node.js can mark it as closed, so a `pipeline` that begins later would wait for the event.
+    callLateListeners(response);
   });
   response.once('close', forget);
 }

@@ -184,15 +184,17 @@ describe('the lock of a handler of Express', () => {
     expect(await isHeld(name)).toBe(false);
   });
 
-  it.each(['waits', 'runs'])(
+  it.each(['waits', 'prepares', 'streams'])(
     'ends for a pipeline whose pipelined client leaves while the handler %s',
     async (state) => {
       function* endless() {
         for (;;) yield Buffer.alloc(65_536);
       }
-      const { app, port, name, begun } = await serving((_handle, response) =>
-        pipeline(Readable.from(endless()), response),
-      );
+      const prepared = latch();
+      const { app, port, name, begun } = await serving(async (_handle, response) => {
+        if (state === 'prepares') await prepared.opened;
+        await pipeline(Readable.from(endless()), response);
+      });
       const sockets: IncomingMessage['socket'][] = [];
       app.get('/never/answers', (request) => sockets.push(request.socket));
       const held = state === 'waits' ? await other().acquireLock(name) : undefined;
@@ -204,6 +206,7 @@ describe('the lock of a handler of Express', () => {
       await Promise.all(sockets.map((socket) => once(socket, 'close')));
       await held?.release();
       await begun;
+      prepared.open();
 
       await expect.poll(() => isHeld(name)).toBe(false);
     },

@@ -49,25 +49,32 @@ async function leave(url: string, when: Promise<unknown>, replies: readonly Fast
 
 const loopback = { host: '127.0.0.1', port: 0 };
 
-it('the lock of a pipelined request, whose response Node.js never closes, lasts until its callback has answered', async () => {
-  const [begun, closed] = [latch(), latch()];
-  const replies: FastifyReply[] = [];
-  const { app, isHeld } = await serving((_request, reply) => {
-    replies.push(reply);
-    begun.open();
-  });
-  app.get('/never/answers', ({ raw }) => void raw.socket.once('close', closed.open));
-  const client = connect(Number(new URL(await app.listen(loopback)).port), loopback.host);
-  client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
-  await begun.opened;
+it.each(['waits', 'runs'])(
+  'the lock of a pipelined request whose client leaves while it %s ends with its answer',
+  async (state) => {
+    const [begun, closed] = [latch(), latch()];
+    const replies: FastifyReply[] = [];
+    const { app, name, isHeld } = await serving((_request, reply) => {
+      replies.push(reply);
+      begun.open();
+    });
+    app.get('/never/answers', ({ raw }) => void raw.socket.once('close', closed.open));
+    const held = state === 'waits' ? await cluster.node('b').acquireLock(name) : undefined;
+    const queueLength = async () => (await cluster.node('b').inspect(name)).queue.length;
+    const client = connect(Number(new URL(await app.listen(loopback)).port), loopback.host);
+    client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+    await (held === undefined ? begun.opened : expect.poll(queueLength).toBe(1));
 
-  client.destroy();
-  await closed.opened;
-  expect(await isHeld()).toBe(true);
-  void replies[0]?.send('late');
+    client.destroy();
+    await closed.opened;
+    await held?.release();
+    await begun.opened;
+    expect(await isHeld()).toBe(true);
+    void replies[0]?.send('late');
 
-  await expect.poll(isHeld).toBe(false);
-});
+    await expect.poll(isHeld).toBe(false);
+  },
+);
 
 describe.each(bodies)('%s as the answer', (_kind, bodyOf) => {
   it.each(['return', 'send'])('keeps the lock until it has ended: %s', async (way) => {
