@@ -8,8 +8,10 @@ export function closeWithConnection({ request, response }: HttpCaller): void {
   // Adapters for serverless functions have no real socket.
   if (response.socket !== null || !(request.socket instanceof EventEmitter)) return;
   const destroy = response.destroy.bind(response);
+  let isClosed = false;
   const forget = whenDisconnected({ request, response }, () => {
-    if (response.socket !== null || response.destroyed) return;
+    if (response.socket !== null || response.closed || isClosed) return;
+    isClosed = true;
     destroy();
     const emitter: EventEmitter = response;
     emitter.emit('close');

@@ -76,6 +76,27 @@ it.each(['waits', 'runs'])(
   },
 );
 
+it('the lock of a pipelined request whose stream has failed ends when its client leaves', async () => {
+  async function* failing() {
+    yield 'a';
+    await setImmediate();
+    throw new Error('a bug');
+  }
+  const replies: FastifyReply[] = [];
+  const { app, isHeld } = await serving((_request, reply) => {
+    replies.push(reply);
+    return Readable.from(failing());
+  });
+  app.get('/never/answers', () => undefined);
+  const client = connect(Number(new URL(await app.listen(loopback)).port), loopback.host);
+  client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+  await expect.poll(() => replies[0]?.raw.destroyed).toBe(true);
+
+  client.destroy();
+
+  await expect.poll(isHeld).toBe(false);
+});
+
 describe.each(bodies)('%s as the answer', (_kind, bodyOf) => {
   it.each(['return', 'send'])('keeps the lock until it has ended: %s', async (way) => {
     const work = pausingWork();
