@@ -173,6 +173,28 @@ describe('a replacement', () => {
     expect(late).toMatchObject({ kind: 'accepted' });
   });
 
+  test('that its leader could not spread needs the next leader back, if only the new member has heard of that one', () => {
+    const cluster = withNewcomer();
+    const isJointAt = (id: string): boolean => isJoint(cluster.node(id).status.configuration);
+    cluster.elect('a').step(replace('d', 'c'));
+    cluster.loses = ({ from }) => from === 'a' && isJointAt('a');
+    cluster.wait(3 * heartbeatInterval);
+    cluster.loses = ({ kind, to }) => kind === 'append' && to === 'c';
+    cluster.connect(['b', 'c', 'd']).forget().elect('b');
+    cluster.wait(3 * heartbeatInterval);
+    cluster.loses = () => false;
+    expect(['a', 'b', 'c', 'd'].filter(isJointAt)).toEqual(['a']);
+
+    // `a` needs the vote of `d`, whose log is newer. `c` needs that of `a`, and `d` cannot campaign.
+    cluster.connect(['a', 'c', 'd']).wait(30 * electionTimeout);
+    expect(cluster.leaders()).toEqual([]);
+
+    cluster.heal();
+    cluster.wait(10 * electionTimeout);
+    expect(voterIds(cluster.node('a'))).toEqual(['a', 'b', 'd']);
+    expect(cluster.leaders()).toHaveLength(1);
+  });
+
   test('is refused by a node that is not the leader', () => {
     expect(new Node('a').step(replace('d', 'c')).proposals).toMatchObject([{ reason: 'not-leader' }]);
   });

@@ -97,12 +97,30 @@ export class BareMajority {
         this.#healMajority(configuration?.voters ?? [], order);
         this.#healMajority(configuration?.outgoing ?? [], order);
       }
+      this.#healBesideLostPromotion(order);
     }
   }
 
-  #healMajority(voters: readonly Member[], order: readonly Process[]): void {
+  /**
+   * The exception of G11. The newest log of a voter has a joint configuration that a later leader has dropped. It promotes a
+   * learner whose log is of that later term. So the learner refuses its vote, and cannot campaign either.
+   */
+  #healBesideLostPromotion(order: readonly Process[]): void {
+    const votes = ({ id, status }: Process): boolean => status !== undefined && isVoter(status.configuration, id);
+    const candidate = [...this.#healed].filter(votes).sort(byLog).at(-1);
+    if (candidate?.status === undefined || !isJoint(candidate.status.configuration)) return;
+    const { configuration, configIndex } = candidate.status;
+    const refuses = (learner: Process): boolean =>
+      !votes(learner) &&
+      learner.disk.log.last.term > candidate.disk.log.last.term &&
+      (learner.status?.configIndex ?? configIndex) < configIndex;
+    this.#healMajority(configuration.voters, order, refuses);
+  }
+
+  #healMajority(voters: readonly Member[], order: readonly Process[], refuses = (_: Process) => false): void {
     const ids = new Set(voters.map(({ id }) => id));
-    const hasMajority = (): boolean => [...this.#healed].filter(({ id }) => ids.has(id)).length * 2 > ids.size;
+    const hasMajority = (): boolean =>
+      [...this.#healed].filter((process) => ids.has(process.id) && !refuses(process)).length * 2 > ids.size;
     for (const process of order) {
       if (hasMajority()) return;
       if (!ids.has(process.id) || this.#healed.has(process) || this.#nemesis.isGone(process.id)) continue;
