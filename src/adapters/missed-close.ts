@@ -3,15 +3,17 @@
 import { EventEmitter } from 'node:events';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 
+/** A request can pass through several locked handlers. */
+const closedHere = new WeakSet<object>();
+
 /** Node.js never closes the response to a pipelined request that still waits for its socket. This closes it with the connection. */
 export function closeWithConnection({ request, response }: HttpCaller): void {
   // Adapters for serverless functions have no real socket.
   if (response.socket !== null || !(request.socket instanceof EventEmitter)) return;
   const destroy = response.destroy.bind(response);
-  let isClosed = false;
   const forget = whenDisconnected({ request, response }, () => {
-    if (response.socket !== null || response.closed || isClosed) return;
-    isClosed = true;
+    if (response.socket !== null || response.closed || closedHere.has(response)) return;
+    closedHere.add(response);
     destroy();
     const emitter: EventEmitter = response;
     emitter.emit('close');

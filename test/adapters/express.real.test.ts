@@ -212,6 +212,28 @@ describe('the lock of a handler of Express', () => {
     },
   );
 
+  it('closes the response to a pipelined request once, although it has passed two locked handlers', async () => {
+    const { app, port } = await serving((_handle, _response, next) => next());
+    const [closes, begun] = [vi.fn(), latch()];
+    const sockets: IncomingMessage['socket'][] = [];
+    app.get('/never/answers', (request) => sockets.push(request.socket));
+    app.get(
+      '/twice',
+      withLock(provider(), freshName(), (_handle, _request, response) => {
+        response.on('close', closes).on('close', () => response.end());
+        begun.open();
+      }),
+    );
+    const client = connect(port, '127.0.0.1');
+    client.write(['/never/answers', '/twice'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+    await begun.opened;
+
+    client.destroy();
+    await Promise.all(sockets.map((socket) => once(socket, 'close')));
+
+    expect(closes).toHaveBeenCalledTimes(1);
+  });
+
   it.each(['response', 'request'])(
     'ends if it listens for the close of a %s that closed during the wait',
     async (part) => {

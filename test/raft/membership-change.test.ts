@@ -173,7 +173,7 @@ describe('a replacement', () => {
     expect(late).toMatchObject({ kind: 'accepted' });
   });
 
-  test('that its leader could not spread needs the next leader back, if only the new member has heard of that one', () => {
+  test('that its leader could not spread needs the next leader back, if only the new member has entries of that one', () => {
     const cluster = withNewcomer();
     const isJointAt = (id: string): boolean => isJoint(cluster.node(id).status.configuration);
     cluster.elect('a').step(replace('d', 'c'));
@@ -191,6 +191,7 @@ describe('a replacement', () => {
 
     cluster.heal();
     cluster.wait(10 * electionTimeout);
+    expect(isJointAt('a')).toBe(false);
     expect(voterIds(cluster.node('a'))).toEqual(['a', 'b', 'd']);
     expect(cluster.leaders()).toHaveLength(1);
   });

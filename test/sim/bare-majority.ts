@@ -71,6 +71,10 @@ export class BareMajority {
       if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
       if (progress > best.progress) best = { progress, at: time.now };
       if (time.now > best.at + timeoutsAllowed * slowest) {
+        const before = this.#healed.size;
+        this.#healBesideLostPromotion(order);
+        // Another healed member counts as progress.
+        if (this.#healed.size > before) continue;
         const names = [...this.#healed].map(({ id }) => id).join(' ');
         throw new Violation('L7', `the majority ${names} commits nothing within ${timeoutsAllowed} election timeouts`);
       }
@@ -97,7 +101,6 @@ export class BareMajority {
         this.#healMajority(configuration?.voters ?? [], order);
         this.#healMajority(configuration?.outgoing ?? [], order);
       }
-      this.#healBesideLostPromotion(order);
     }
   }
 
