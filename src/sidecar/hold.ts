@@ -1,4 +1,4 @@
-import type { CompositeHandle } from '../api/locks/index.ts';
+import type { CompositeHandle, LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
 import { type Clock, messageOf, type Timer } from '../platform/index.ts';
 import { type Answer, answerForError, gone, noContent, problem } from './answers.ts';
@@ -43,20 +43,25 @@ const notRenewed = problem(503, {
  * - The hold cannot be renewed any more, because a lock is lost or the sidecar stops, and every `validFor` has passed.
  */
 export class Hold {
-  readonly #handle: CompositeHandle;
+  readonly #handle: CompositeHandle | LockHandle;
   readonly #ttlMs: number;
   readonly #deps: HoldDeps;
   #promisedUntil = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #state: 'renewable' | 'running out' | 'ended' = 'renewable';
 
-  constructor(handle: CompositeHandle, ttlMs: number, deps: HoldDeps) {
+  constructor(handle: CompositeHandle | LockHandle, ttlMs: number, deps: HoldDeps) {
     this.#handle = handle;
     this.#ttlMs = ttlMs;
     this.#deps = deps;
     this.#restartTtl();
     if (handle.signal.aborted) this.#lose();
     else handle.signal.addEventListener('abort', () => this.#lose(), { once: true });
+  }
+
+  get locks(): readonly { readonly name: string; readonly fencingToken: number }[] {
+    const parts = 'parts' in this.#handle ? this.#handle.parts : [this.#handle];
+    return parts.map(({ name, fencingToken }) => ({ name, fencingToken }));
   }
 
   /** Returns a `validFor`, and keeps to it. It is 0 if the hold is lost or in doubt. */
@@ -115,7 +120,7 @@ export class Hold {
   }
 
   #takeBack(reason: 'closed' | 'expired', why: string): void {
-    const locks = this.#handle.parts.map(({ name, fencingToken }) => `${JSON.stringify(name)} (token ${fencingToken})`);
+    const locks = this.locks.map(({ name, fencingToken }) => `${JSON.stringify(name)} (token ${fencingToken})`);
     const text = `the hold of ${locks.join(', ')} has ended, because ${why}`;
     this.#deps.log(text);
     this.#end(gone(reason, text));

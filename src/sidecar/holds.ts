@@ -1,4 +1,4 @@
-import type { CompositeHandle } from '../api/locks/index.ts';
+import type { AcquireOptions, CompositeHandle, LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, type LockOutcome } from '../errors.ts';
 import { BoundedMap, type Clock, type Random } from '../platform/index.ts';
@@ -7,7 +7,7 @@ import { type Ending, Hold } from './hold.ts';
 import type { HoldRequest } from './hold-request.ts';
 
 export interface HoldsDeps {
-  readonly provider: Pick<LockProvider, 'acquireAll'>;
+  readonly provider: Pick<LockProvider, 'acquireAll' | 'acquireLock'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: (line: string) => void;
@@ -57,7 +57,7 @@ export class Holds {
     if (this.#holds.size + this.#waiting.size >= holdsMax) return tooMany;
     this.#waiting.add(wait);
     try {
-      const handle = await this.#deps.provider.acquireAll(locks, { timeout, metadata, signal: wait.signal });
+      const handle = await this.#request(locks, { timeout, metadata, signal: wait.signal });
       if (!wait.signal.aborted) return this.#add(handle, ttl);
       // Nothing was promised yet.
       void handle[Symbol.asyncDispose]();
@@ -93,16 +93,24 @@ export class Holds {
     });
   }
 
+  /** A single exclusive lock has a request of its own, which is faster. */
+  #request(locks: HoldRequest['locks'], options: AcquireOptions): Promise<CompositeHandle | LockHandle> {
+    const { provider } = this.#deps;
+    const [first] = locks;
+    const name = locks.length === 1 && first !== undefined && 'lock' in first && !first.mode ? first.lock : undefined;
+    return typeof name === 'string' ? provider.acquireLock(name, options) : provider.acquireAll(locks, options);
+  }
+
   #endingOf(id: string): Ending {
     return this.#endings.get(id) ?? unknownEnding;
   }
 
-  #add(handle: CompositeHandle, ttlMs: number): Answer {
+  #add(handle: CompositeHandle | LockHandle, ttlMs: number): Answer {
     const { clock, random, log } = this.#deps;
     const id = random.hex(idBytes);
     const hold = new Hold(handle, ttlMs, { clock, log, ended: (ending) => this.#remove(id, ending) });
     this.#holds.set(id, hold);
-    const locks = handle.parts.map(({ name, fencingToken }) => ({ name, fencingToken }));
+    const { locks } = hold;
     const fencingToken = locks.length === 1 ? locks[0]?.fencingToken : undefined;
     return { status: 201, body: { id, validFor: hold.promise(), fencingToken, locks } };
   }

@@ -6,7 +6,7 @@ import { Holds, type HoldsDeps } from './holds.ts';
 
 export interface SidecarDeps extends HoldsDeps {
   /** The sidecar closes it when it stops. */
-  readonly provider: Pick<HoldfastProvider, 'acquireAll' | 'createSemaphore' | 'status' | 'close'>;
+  readonly provider: Pick<HoldfastProvider, 'acquireAll' | 'acquireLock' | 'createSemaphore' | 'status' | 'close'>;
 }
 
 /** A request that has arrived completely. */

@@ -129,9 +129,10 @@ describe('a hold of the sidecar', () => {
     await using scene = await Scene.start({ nodes: 1, networkDelay: 0 });
     const connection = new AbortController();
     const sidecar = await scene.sidecar('sidecar', (client) => {
-      const acquireAll = client.acquireAll.bind(client);
+      const acquireLock = client.acquireLock.bind(client);
       return Object.assign(client, {
-        acquireAll: (...args: Parameters<typeof acquireAll>) => acquireAll(...args).finally(() => connection.abort()),
+        acquireLock: (...args: Parameters<typeof acquireLock>) =>
+          acquireLock(...args).finally(() => connection.abort()),
       });
     });
 

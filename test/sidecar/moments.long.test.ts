@@ -9,6 +9,7 @@ const locks = [{ lock: 'one' }, { lock: 'other' }];
 
 const jobs: Record<string, Job & { readonly blockedMs?: number }> = {
   'gets free locks': { request: { locks }, pausesMs: [1] },
+  'gets a single lock': { request: { locks: [{ lock: 'one' }] }, pausesMs: [1] },
   'tries once': { request: { locks, timeout: 0 }, pausesMs: [1] },
   'waits for a holder': { request: { locks }, pausesMs: [1], blockedMs: 8 },
   'waits until its timeout': { request: { locks, timeout: 14 }, pausesMs: [1], blockedMs: 8 },
