@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { whenDisconnected } from './disconnect.ts';
 import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from './lazy-result.ts';
 import type { RequestLock } from './wrapped-handler.ts';
@@ -46,7 +47,7 @@ function sliced(source: ReadableStream): ReadableStream {
   const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
     const { done, value } = await reader.read();
     if (done) return controller.close();
-    if (!(value instanceof Uint8Array) || value.length <= sliceBytesMax) return controller.enqueue(value);
+    if (!types.isUint8Array(value) || value.length <= sliceBytesMax) return controller.enqueue(value);
     for (let at = 0; at < value.length; at += sliceBytesMax) controller.enqueue(value.subarray(at, at + sliceBytesMax));
   };
   return new ReadableStream({ pull, cancel: (reason) => reader.cancel(reason) }, { highWaterMark: 0 });
