@@ -50,23 +50,26 @@ describe('a new set of voters', () => {
     }
   });
 
-  test('is completed before leadership is transferred, although the target has the whole log', () => {
-    const cluster = clusterOf(['a', 'b', 'c'], 'd', 'e');
-    const leader = cluster.elect('a');
-    addLearners(cluster, leader, 'd', 'e');
-    cluster.connect(['a', 'd', 'e']);
-    setVoters(leader, 'a', 'd', 'e');
-    cluster.settle();
+  test.each([false, true])(
+    'is completed before a transfer, although its target has the whole log (final: %s)',
+    (isFinal) => {
+      const cluster = clusterOf(['a', 'b', 'c'], 'd', 'e');
+      const leader = cluster.elect('a');
+      addLearners(cluster, leader, 'd', 'e');
+      cluster.connect(['a', 'd', 'e']);
+      setVoters(leader, 'a', 'd', 'e');
+      cluster.settle();
 
-    leader.step({ kind: 'transfer', to: 'd' });
-    cluster.settle();
-    expect(cluster.leaders()).toEqual(['a']);
+      leader.step({ kind: 'transfer', to: 'd', isFinal });
+      cluster.settle();
+      expect(cluster.leaders()).toEqual(['a']);
 
-    cluster.connect(['a', 'b', 'c', 'd', 'e']);
-    cluster.wait(electionTimeout - heartbeatInterval);
-    expect(cluster.leaders()).toEqual(['d']);
-    expect(cluster.node('d').status.configuration).toEqual(votersOf('a', 'd', 'e'));
-  });
+      cluster.connect(['a', 'b', 'c', 'd', 'e']);
+      cluster.wait(electionTimeout - heartbeatInterval);
+      expect(cluster.leaders()).toEqual(['d']);
+      expect(cluster.node('d').status.configuration).toEqual(votersOf('a', 'd', 'e'));
+    },
+  );
 
   test('is not committed without a majority of the old voters', () => {
     const cluster = clusterOf(['a', 'b', 'c'], 'd', 'e');
