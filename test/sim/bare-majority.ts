@@ -117,7 +117,10 @@ export class BareMajority {
       !votes(learner) &&
       learner.disk.log.last.term > candidate.disk.log.last.term &&
       (learner.status?.configIndex ?? configIndex) < configIndex;
-    this.#healMajority(configuration.voters, order, refuses);
+    const isBlocked = [...this.#healed].some(
+      (process) => configuration.voters.some(({ id }) => id === process.id) && refuses(process),
+    );
+    if (isBlocked) this.#healMajority(configuration.voters, order, refuses);
   }
 
   #healMajority(voters: readonly Member[], order: readonly Process[], refuses = (_: Process) => false): void {
