@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { freshName, outcomeOf, type Pair } from '../pair.ts';
+import { freshName, fullyTyped, outcomeOf, type Pair } from '../pair.ts';
 
 const by = { actor: 'a test', reason: 'to verify' };
 
@@ -37,8 +37,8 @@ export const verifying = (pair: () => Pair): void => {
 
     expect(await subject.verify({ name, token: first.fencingToken })).toBe(false);
     expect(await subject.verify({ name, token: second.fencingToken })).toBe(true);
-    expect(await subject.verify({ name, token: BigInt(second.fencingToken) })).toBe(true);
-    expect(await subject.verify({ name, token: String(second.fencingToken) })).toBe(true);
+    expect(await fullyTyped(subject).verify({ name, token: BigInt(second.fencingToken) })).toBe(true);
+    expect(await fullyTyped(subject).verify({ name, token: String(second.fencingToken) })).toBe(true);
     expect(await subject.verify({ name, token: elsewhere.fencingToken })).toBe(false);
     expect(await subject.verify({ name: freshName(), token: second.fencingToken })).toBe(false);
     await Promise.all([second.release(), elsewhere.release()]);
