@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { simulatedProcesses } from './process.ts';
+import { ScriptedProcess } from './sending/scripted-process.ts';
 
 it('a grant that is reported only by the answer to its cancel passes to the next waiter', () => {
   const { clock, process } = simulatedProcesses();
@@ -38,6 +39,22 @@ it.each([
 
   expect(asked.summary).toBe('given-up:timeout:not-applied');
   expect(asked.outcome?.kind === 'given-up' && asked.outcome.isUnanswered).toBe(isUnanswered);
+});
+
+it.each([
+  { answer: { kind: 'busy' }, isUnanswered: undefined },
+  { answer: { kind: 'deadlock', cycle: [] }, isUnanswered: undefined },
+  { answer: { kind: 'limit-exceeded', limit: 'holds per session', max: 2 }, isUnanswered: true },
+  { answer: { kind: 'fenced', highest: 7 }, isUnanswered: true },
+] as const)('a timeout blames the lock only if a late refusal shows that it is busy: $answer.kind', (expected) => {
+  const p = new ScriptedProcess();
+  const call = p.acquire('x', { limitMs: 20 });
+  const request = p.take();
+  p.clock.pass(20);
+
+  p.answer(request, expected.answer);
+
+  expect(call.outcome).toMatchObject({ kind: 'given-up', outcome: 'not-applied', isUnanswered: expected.isUnanswered });
 });
 
 it('a caller whose grant has crossed its cancel is told only when the lock is free again', () => {
