@@ -75,6 +75,31 @@ describe('a reentry that is called while its hold is held', () => {
     expect(call.outcome).toMatchObject(expected);
   });
 
+  it.each([
+    { isReleased: true, code: 'NOT_HELD' },
+    { isReleased: false, code: 'LOCK_LOST' },
+  ])('fails with $code after a refused extension, if the release came first: $isReleased', ({ isReleased, code }) => {
+    const p = new ScriptedProcess();
+    const bounded = { ...again, parts: [{ ...again.parts[0], name: 'x' }], options: { holdMsMax: 5_000 } };
+    const first = p.acquire('x', bounded);
+    p.grantAll();
+    if (first.outcome?.kind !== 'granted') throw new Error('the lock was not granted');
+    const { hold } = first.outcome;
+    p.answer(p.take(), { kind: 'begun' });
+    hold.extend(8_000, () => undefined);
+    const extension = p.take();
+    const call = p.acquire('x', bounded);
+    const request = p.take();
+
+    if (isReleased) hold.release(() => undefined);
+    p.answer(p.take(), { kind: 'released' });
+    p.answer(extension, { kind: 'not-held' });
+    p.grantAll(request);
+
+    expect(extension).toMatchObject([{ kind: 'extend' }]);
+    expect(call.outcome).toMatchObject({ error: { code } });
+  });
+
   it('fails at the maxHold of that hold and leaves the lock free, while a later call gets a new hold', async () => {
     const cluster = await start({ nodes: 1 });
     const [client, options] = [cluster.client('app'), { owner: 'ann', reentrant: true }];

@@ -294,7 +294,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   #missedError(hold: Grant): LockError {
     const outcome = this.isUnsent ? 'not-applied' : 'unknown';
     if (this.isUnsent && this.#isGuardedByItsHold) return this.errorFor(answers.fenced(0));
-    if (hold.cause === undefined && !hold.hasHolders) {
+    if (hold.hasEndedByRelease) {
       return new NotHeldError(
         `${shownHold(hold)} was released before this reentry arrived. Await a reentry before the release`,
         { outcome },

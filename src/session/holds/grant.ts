@@ -76,6 +76,8 @@ export class Grant implements ConvertedGrant {
   #unheardRequest: ForcedBy | undefined;
   #cause: TerminationCause | undefined;
   #revocation: TerminationCause | undefined;
+  /** Its last reentry was released before anything was known of a loss. */
+  #isReleased = false;
   /** The holder has lost it, and the cluster does not know that yet. */
   #isUnreported = false;
   /** The longest lock delay and the shortest maximum hold time that the cluster may have for it. */
@@ -181,6 +183,11 @@ export class Grant implements ConvertedGrant {
 
   get hasHolders(): boolean {
     return this.#held.size > 0;
+  }
+
+  /** Whether its holders have ended it. A request that is repeated after their release finds no hold, which is no loss. */
+  get hasEndedByRelease(): boolean {
+    return this.#cause === undefined ? !this.hasHolders : this.#isReleased && this.#cause === unknownHold;
   }
 
   /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
@@ -381,6 +388,7 @@ export class Grant implements ConvertedGrant {
   #countReentries(change: number): void {
     const before = answersToEnd(this.#reentries);
     this.#reentries += change;
+    if (change !== 0) this.#isReleased = this.#reentries === 0 && this.#cause === undefined;
     this.#registry.reserve(answersToEnd(this.#reentries) - before);
   }
 
