@@ -44,6 +44,7 @@ it.each([
 it.each([
   { answer: { kind: 'busy' }, isUnanswered: undefined },
   { answer: { kind: 'deadlock', cycle: [] }, isUnanswered: undefined },
+  { answer: { kind: 'queue-full', name: 'x', max: 1 }, isUnanswered: undefined },
   { answer: { kind: 'limit-exceeded', limit: 'holds per session', max: 2 }, isUnanswered: true },
   { answer: { kind: 'fenced', highest: 7 }, isUnanswered: true },
 ] as const)('a timeout blames the lock only if a late refusal shows that it is busy: $answer.kind', (expected) => {

@@ -76,9 +76,10 @@ describe('a reentry that is called while its hold is held', () => {
   });
 
   it.each([
-    { isReleased: true, code: 'NOT_HELD' },
-    { isReleased: false, code: 'LOCK_LOST' },
-  ])('fails with $code after a refused extension, if the release came first: $isReleased', ({ isReleased, code }) => {
+    { end: 'a release', isReleased: true, isForced: false, code: 'NOT_HELD' },
+    { end: 'an unknown cause', isReleased: false, isForced: false, code: 'LOCK_LOST' },
+    { end: 'a release and force', isReleased: true, isForced: true, code: 'LOCK_LOST' },
+  ])('fails with $code if an extension is refused after $end', ({ isReleased, isForced, code }) => {
     const p = new ScriptedProcess();
     const bounded = { ...again, parts: [{ ...again.parts[0], name: 'x' }], options: { holdMsMax: 5_000 } };
     const first = p.acquire('x', bounded);
@@ -94,6 +95,7 @@ describe('a reentry that is called while its hold is held', () => {
     if (isReleased) hold.release(() => undefined);
     p.answer(p.take(), { kind: 'released' });
     p.answer(extension, { kind: 'not-held' });
+    if (isForced) p.gateway.revoke(hold);
     p.grantAll(request);
 
     expect(extension).toMatchObject([{ kind: 'extend' }]);

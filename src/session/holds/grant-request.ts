@@ -187,7 +187,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     this.receive(session, answer);
     if (stage.kind === 'cancelling') {
       const { why, since } = stage;
-      const wasBusy = answer.kind === 'busy' || answer.kind === 'deadlock';
+      const wasBusy = answer.kind === 'busy' || answer.kind === 'queue-full' || answer.kind === 'deadlock';
       if (answer.kind !== 'granted') return this.#settle(this.#givenUp(why, this.#ungranted, wasBusy));
       const leftMs = Math.max(0, since + this.#withdrawMs - session.deps.clock.now());
       return this.#giveBack(session, this.#givenUp(why, 'applied', true), leftMs);

@@ -187,7 +187,8 @@ export class Grant implements ConvertedGrant {
 
   /** Whether its holders have ended it. A request that is repeated after their release finds no hold, which is no loss. */
   get hasEndedByRelease(): boolean {
-    return this.#cause === undefined ? !this.hasHolders : this.#isReleased && this.#cause === unknownHold;
+    if (this.#cause === undefined) return !this.hasHolders;
+    return this.#isReleased && this.#cause === unknownHold && this.#revocation === undefined;
   }
 
   /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
