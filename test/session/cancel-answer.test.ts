@@ -46,8 +46,9 @@ it.each([
   { answer: { kind: 'deadlock', cycle: [] }, isUnanswered: undefined },
   { answer: { kind: 'queue-full', name: 'x', max: 1 }, isUnanswered: undefined },
   { answer: { kind: 'limit-exceeded', limit: 'holds per session', max: 2 }, isUnanswered: true },
+  { answer: { kind: 'limit-exceeded', limit: 'waiters per session', max: 2 }, isUnanswered: undefined },
   { answer: { kind: 'fenced', highest: 7 }, isUnanswered: true },
-] as const)('a timeout blames the lock only if a late refusal shows that it is busy: $answer.kind', (expected) => {
+] as const)('a timeout blames the lock only if a late refusal shows that it is busy: $answer', (expected) => {
   const p = new ScriptedProcess();
   const call = p.acquire('x', { limitMs: 20 });
   const request = p.take();

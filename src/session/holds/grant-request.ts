@@ -187,8 +187,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     this.receive(session, answer);
     if (stage.kind === 'cancelling') {
       const { why, since } = stage;
-      const wasBusy = answer.kind === 'busy' || answer.kind === 'queue-full' || answer.kind === 'deadlock';
-      if (answer.kind !== 'granted') return this.#settle(this.#givenUp(why, this.#ungranted, wasBusy));
+      if (answer.kind !== 'granted') return this.#settle(this.#givenUp(why, this.#ungranted, showsBusyLock(answer)));
       const leftMs = Math.max(0, since + this.#withdrawMs - session.deps.clock.now());
       return this.#giveBack(session, this.#givenUp(why, 'applied', true), leftMs);
     }
@@ -332,4 +331,10 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (stage === settled) this.settled?.();
     return isFirst;
   }
+}
+
+/** Whether the table gives this refusal only to a request that would have to wait. */
+function showsBusyLock(answer: Answer): boolean {
+  if (answer.kind === 'limit-exceeded') return answer.limit === 'waiters per session';
+  return answer.kind === 'busy' || answer.kind === 'queue-full' || answer.kind === 'deadlock';
 }
