@@ -33,8 +33,8 @@ export const fleetLayer: Layer = {
     seedsMin: 100,
     frequent: [],
     rare: expectedFleetEvents,
-    // Only one or two seeds in a hundred have it.
-    seedsMinOf: { 'abandoned learners removed': 500 },
+    // Only one or two seeds in a hundred have the first two. The third is rarer still, because other faults disturb the return.
+    seedsMinOf: { 'abandoned learners removed': 500, 'copies set aside': 500, 'whole fleets returned': 2_000 },
   },
   run: simulateFleet,
   faultsMsOf: (seed, { safetyMs, without = [] }) => safetyMs ?? conditionsOf(seed, without).faultsMs,
