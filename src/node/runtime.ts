@@ -76,7 +76,13 @@ export class Runtime implements Gateway {
     const { clock, limits } = options;
     this.#startedAtWall = clock.wall();
     const wake = (): void => this.#replica?.driver.wake();
-    this.#pendingRequests = new PendingRequests({ clock, limits, wake, level: () => this.level });
+    this.#pendingRequests = new PendingRequests({
+      clock,
+      limits,
+      timings: options.timings,
+      wake,
+      level: () => this.level,
+    });
     const expectsRequests = (): boolean => this.#pendingRequests.isClusterInUse;
     const slices = { clock, wake, expectsRequests, sliceMs: limits.querySliceMs };
     this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, slices, limits);

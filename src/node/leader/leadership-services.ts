@@ -253,7 +253,10 @@ export class LeadershipServices {
       enqueueDelay,
       level: () => table().level,
       refused: () => this.#refusedCommands(),
-      beforeProposing: (commands) => this.limits?.beforeProposing(commands),
+      beforeProposing: (commands) => {
+        this.absences?.beforeProposing();
+        this.limits?.beforeProposing(commands);
+      },
       lacksSpace: () => isDiskLow(options),
       delayed: () => this.#delayedCommands(),
     });

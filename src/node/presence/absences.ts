@@ -56,6 +56,8 @@ export class Absences implements Duty {
   #recentSuspects = 0;
   /** Commands that were proposed and not executed yet. Decisions wait for them, because they read the table. */
   #undecided = 0;
+  /** What the last roll call has found, if the core has refused to log it, as it does while the disk has stalled. */
+  #refused: MarkSessions[] = [];
   #hasCaughtUp = false;
   #delaysUntil: number | undefined;
   #flushedAt = Number.NEGATIVE_INFINITY;
@@ -149,6 +151,15 @@ export class Absences implements Duty {
     this.#deps.wake();
   }
 
+  /** A release that is repeated just after a stall must not pass the marks that were refused in it. */
+  beforeProposing(): void {
+    if (this.#refused.length === 0) return;
+    for (const { kind, sessions } of this.#refused.splice(0)) {
+      const stillMissing = sessions.filter((session) => this.#suspects.has(session));
+      this.#log(kind, stillMissing);
+    }
+  }
+
   flush(now: number): void {
     this.#flushedAt = now;
     if (this.#undecided > 0) return;
@@ -231,6 +242,7 @@ export class Absences implements Duty {
     const disconnected: SessionId[] = [];
     const absent: SessionId[] = [];
     this.#call = undefined;
+    this.#refused = [];
     for (const session of call.missing) {
       if (this.#hasLostHost(session, (member) => call.isGone(member))) this.#suspect(session, call.startedAt);
       if (!this.#suspects.has(session) || !views.isWaiting(session)) continue;
@@ -269,9 +281,11 @@ export class Absences implements Duty {
 
   #log(kind: MarkSessions['kind'], sessions: readonly SessionId[]): void {
     for (let from = 0; from < sessions.length; from += markedPerCommandMax) {
+      const command = { kind, sessions: sessions.slice(from, from + markedPerCommandMax) };
       this.#undecided += 1;
-      this.#deps.propose({ kind, sessions: sessions.slice(from, from + markedPerCommandMax) }, () => {
+      this.#deps.propose(command, () => {
         this.#undecided -= 1;
+        if (kind !== 'returned') this.#refused.push(command);
       });
     }
   }

@@ -22,7 +22,7 @@ import {
 } from '../../gateway/index.ts';
 import { type BackoffRange, backoffMs, type Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
-import type { NodeLimits } from '../options.ts';
+import type { NodeLimits, Timings } from '../options.ts';
 import { withOwnStrings } from '../state/own-strings.ts';
 import { type Lane, RequestLanes } from './request-lanes.ts';
 
@@ -60,6 +60,7 @@ export interface LogProgress {
 export interface PendingRequestsDeps {
   readonly clock: Clock;
   readonly limits: Pick<NodeLimits, 'openRequestsMax' | 'inProgressMax' | 'aloneInProgressMax' | 'burstSlowdownMax'>;
+  readonly timings: Pick<Timings, 'diskStallTimeoutMs'>;
   /** The feature level in this node's table. */
   readonly level: () => number;
   /** Requests a turn, in which `takeOutbox` is called. */
@@ -102,8 +103,17 @@ export type Receipt = 'accepted' | 'try-there' | 'slow-down' | 'no-space';
 /** When a request without an outcome is sent again, after these receipts. */
 const retryMs = { accepted: 2_000, tryThere: 50 };
 
-/** The same without a receipt, and when the leader asks to slow down. It doubles each time. */
+/** The same without a receipt, and when the leader has no space. It doubles each time. */
 const retryBackoff: BackoffRange = { minMs: 250, maxMs: 4_000 };
+
+/**
+ * The back-off after `slow-down`. A leader with a slow disk accepts requests only for `diskStallTimeoutMs` from the start of each
+ * write. If attempts were further apart than that, each could come too late in its write, again and again.
+ */
+const slowDownBackoffFor = ({ diskStallTimeoutMs }: PendingRequestsDeps['timings']): BackoffRange => ({
+  ...retryBackoff,
+  maxMs: Math.min(retryBackoff.maxMs, diskStallTimeoutMs / 2),
+});
 
 /** An older heartbeat is not repeated: its sender may be dead, and the session would last longer. Milliseconds. */
 const beatRepeatMs = 2_000;
@@ -116,6 +126,7 @@ const beatRepeatMs = 2_000;
 export class PendingRequests {
   readonly #clock: Clock;
   readonly #openMax: number;
+  readonly #slowDownBackoff: BackoffRange;
   readonly #level: () => number;
   readonly #lanes: RequestLanes<PendingRequest>;
   readonly #attached = new Map<SessionId, Attachment>();
@@ -134,9 +145,10 @@ export class PendingRequests {
   /** When the newest request that has been answered was first sent, and when it was answered. */
   readonly #progress = { sentAt: Number.NEGATIVE_INFINITY, answeredAt: Number.NEGATIVE_INFINITY };
 
-  constructor({ clock, limits, level, wake }: PendingRequestsDeps) {
+  constructor({ clock, limits, timings, level, wake }: PendingRequestsDeps) {
     this.#clock = clock;
     this.#openMax = limits.openRequestsMax;
+    this.#slowDownBackoff = slowDownBackoffFor(timings);
     this.#level = level;
     this.#lanes = new RequestLanes({
       clock,
@@ -376,7 +388,8 @@ export class PendingRequests {
       if (receipt !== 'accepted') pending.sentAt = undefined;
       if (receipt === 'accepted') pending.due = now + retryMs.accepted;
       else if (receipt === 'try-there') pending.due = now + retryMs.tryThere;
-      else if (receipt === 'slow-down') pending.due = now + backoffMs(retryBackoff, (pending.slowDowns ?? 1) - 1);
+      else if (receipt === 'slow-down')
+        pending.due = now + backoffMs(this.#slowDownBackoff, (pending.slowDowns ?? 1) - 1);
       else pending.due = now + backoffMs(retryBackoff, pending.attempts);
     }
   }

@@ -206,4 +206,20 @@ export const slowDiskMutants: readonly Mutant[] = [
     plant: 'if (false)',
     killer: nodes,
   },
+  {
+    id: 'refusals-in-step-with-writes',
+    guard: 'a refused request is repeated often enough to meet the start of a slow write',
+    in: 'slowDownBackoffFor',
+    find: 'Math.min(retryBackoff.maxMs, diskStallTimeoutMs / 2)',
+    plant: 'Math.max(retryBackoff.maxMs, diskStallTimeoutMs / 2)',
+    killer: nodes,
+  },
+  {
+    id: 'release-passes-refused-marks',
+    guard: 'a release just after a stall does not grant the lock to a waiter that has died in it',
+    in: 'Absences',
+    find: 'this.#refused.length === 0',
+    plant: 'true',
+    killer: nodes,
+  },
 ];

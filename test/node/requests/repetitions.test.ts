@@ -63,17 +63,35 @@ it('a lost request is repeated although later ones keep being answered', () => {
   expect(client.token(lost)).toBeGreaterThan(0);
 });
 
-it('the back-off after a refusal does not count the copies that piled up during a pause of the leader', () => {
+/** Returns a function that has two copies of a request refused, and returns the time until the next attempt. */
+function refusalsWith(diskStallTimeoutMs: number) {
   const clock = new VirtualClock();
-  const requests = new PendingRequests({ clock, limits: defaultNodeLimits, level: () => 1, wake: () => undefined });
+  const timings = { diskStallTimeoutMs };
+  const requests = new PendingRequests({
+    clock,
+    limits: defaultNodeLimits,
+    timings,
+    level: () => 1,
+    wake: () => undefined,
+  });
   requests.begin({ kind: 'started', node: 'a', incarnation: '1', run: 1, boot: '1' }, () => undefined);
-  const waitAfterRefusal = (): number => {
+  return (): number => {
     requests.resendAll();
     requests.resendAll();
     const copies = requests.takeOutbox();
     requests.receipt(copies, 'slow-down');
     return Math.round((copies[0]?.due ?? 0) - clock.now());
   };
+}
 
-  expect([1, 2, 3].map(waitAfterRefusal)).toEqual([250, 500, 1_000]);
+it('the back-off after a refusal does not count the copies that piled up during a pause of the leader', () => {
+  expect([1, 2, 3].map(refusalsWith(10_000))).toEqual([250, 500, 1_000]);
+});
+
+it.each([
+  [200, 100],
+  [1_000, 500],
+  [60_000, 4_000],
+])('with a diskStallTimeout of %i ms, the back-off after a refusal ends at %i ms', (stallMs, longestMs) => {
+  expect(Math.max(...Array.from({ length: 10 }, refusalsWith(stallMs)))).toBe(longestMs);
 });

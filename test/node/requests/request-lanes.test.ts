@@ -27,6 +27,7 @@ class Node {
     this.requests = new PendingRequests({
       clock: this.clock,
       limits: { openRequestsMax: 1_000, inProgressMax, aloneInProgressMax, burstSlowdownMax },
+      timings: { diskStallTimeoutMs: 1_000 },
       level: () => knownLevels.max,
       wake: () => {
         this.wakes += 1;

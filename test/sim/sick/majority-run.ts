@@ -100,7 +100,10 @@ export class MajorityRun {
     this.#watchFor(this.#endsAt - lastMs - simulation.now);
     this.#progress.liftLogLimit();
     this.#watchFor(this.#endsAt - simulation.now);
-    if (!this.#mayLoseLocks) simulation.count('pauses of disks that must cost no lock');
+    if (!this.#mayLoseLocks) {
+      simulation.count('pauses of disks that must cost no lock');
+      this.#progress.expectEachGrant(resumeMs);
+    }
     if (this.#probes.some(({ awaitsGrant }) => awaitsGrant) || !isIdle)
       this.#progress.expectGrant(this.#mayLoseLocks ? grantMsMaxFor(cluster.disk.delay, cluster) : resumeMs);
   }
@@ -118,6 +121,8 @@ export class MajorityRun {
     }
     // Between two grants, a process waits for a release and an acquire, of three writes each.
     this.#progress.expectGrant(resumeMs + (isIdle ? 3 : 6) * writeMs, { repeats: !isIdle });
+    // A process that hears nothing for a second keeps further calls back until its earlier ones are answered.
+    if (!mayElect(disturbance)) this.#progress.expectEachGrant(resumeMs + 6 * writeMs);
     if (isIdle) {
       this.#probes.at(-1)?.startPair();
       // For the grant, and for the release.
@@ -135,8 +140,8 @@ export class MajorityRun {
     const anybody = this.#stream.pick(this.#voters);
     const leader = simulation.leader() ?? anybody;
     const { trouble, cluster } = this.#conditions;
-    const mayElect = kind === 'transfers' || removesNode({ kind, hitsLeader, isBrief });
-    if (mayElect && trouble.kind === 'slow') this.#progress.excuseFor(grantMsMaxFor(trouble.writeMs, cluster));
+    if (mayElect({ kind, hitsLeader, isBrief }) && trouble.kind === 'slow')
+      this.#progress.excuseFor(grantMsMaxFor(trouble.writeMs, cluster));
     if (kind === 'transfers') return faults.transfer(leader, anybody === leader ? undefined : anybody);
     if (kind === 'forced-releases') return this.#forceRelease();
     if (kind === 'members') return this.#changeMembers(leader, anybody);
@@ -195,6 +200,7 @@ export class MajorityRun {
       isFirstPairSlower: false,
       isHealthy: () => !this.#victims.has(worker.name),
       toleratedMs: () => undefined,
+      beganAcquire: (each) => this.#progress.beganAcquire(each),
       granted: () => this.#progress.granted(),
     });
     this.#probes.push(probe);
@@ -207,4 +213,8 @@ function removesNode(disturbance: Omit<Disturbance, 'afterMs'> | undefined): boo
   if (disturbance === undefined) return false;
   const { kind, hitsLeader, isBrief } = disturbance;
   return kind === 'cuts' || ((kind === 'kills' || kind === 'stops') && (hitsLeader || isBrief));
+}
+
+function mayElect(disturbance: Omit<Disturbance, 'afterMs'> | undefined): boolean {
+  return disturbance?.kind === 'transfers' || removesNode(disturbance);
 }

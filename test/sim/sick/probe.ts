@@ -14,6 +14,8 @@ export interface ProbeDeps {
   readonly isFirstPairSlower: boolean;
   readonly isHealthy: () => boolean;
   readonly toleratedMs: () => number | undefined;
+  /** Called before each acquire. The function that it returns is called when the acquire has ended. */
+  readonly beganAcquire?: (probe: Probe) => () => void;
   /** Called at each grant. */
   readonly granted?: () => void;
 }
@@ -96,11 +98,13 @@ export class Probe implements Customer {
   }
 
   #acquire(purpose: string, onLost: () => void, settled: (claims: readonly Claim[] | undefined) => void): void {
-    const { oracle, granted } = this.#deps;
+    const { oracle, granted, beganAcquire } = this.#deps;
     const name = this.#nameFor(purpose);
+    const ended = beganAcquire?.(this);
     this.#openAcquires += 1;
     this.#worker.acquire({ name, waits: true, limitMs: undefined }, settled, (outcome) => {
       this.#openAcquires -= 1;
+      ended?.();
       if (outcome.kind !== 'granted') {
         return oracle.refused(this, outcome.kind === 'failed' ? outcome.error.message : outcome.kind);
       }

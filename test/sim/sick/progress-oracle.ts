@@ -1,11 +1,14 @@
 import type { VirtualTime } from '../../../src/testing/index.ts';
 import type { Journal } from '../world/journal.ts';
+import type { Customer } from './service-oracle.ts';
 
 /** While the disks of a majority are slow or paused: grants come in time (H6), and the log grows only for a reason (H7). */
 export class ProgressOracle {
   readonly #time: VirtualTime;
   readonly #journal: Journal;
   #grant: { readonly since: number; readonly withinMs: number; readonly repeats: boolean } | undefined;
+  #eachGrant: { readonly since: number; readonly withinMs: number } | undefined;
+  readonly #acquires = new Set<{ readonly customer: Customer; readonly beganAt: number }>();
   #excusedUntil = 0;
   #log: { readonly indexMax: number; readonly text: string } | undefined;
 
@@ -17,6 +20,21 @@ export class ProgressOracle {
   /** Some process must get a lock within this time from now. If it `repeats`, that also applies after each grant. */
   expectGrant(withinMs: number, { repeats = false } = {}): void {
     this.#grant = { since: this.#time.now, withinMs, repeats };
+  }
+
+  /** Each acquire of a healthy process must end within this time from now, or from its start if that is later. */
+  expectEachGrant(withinMs: number): void {
+    this.#eachGrant = { since: this.#time.now, withinMs };
+  }
+
+  /** Returns a function to call when the acquire has ended. */
+  beganAcquire(customer: Customer): () => void {
+    const acquire = { customer, beganAt: this.#time.now };
+    this.#acquires.add(acquire);
+    return () => {
+      this.#checkAcquires();
+      this.#acquires.delete(acquire);
+    };
   }
 
   /** The leader may change. No grant is due before this time has passed. */
@@ -44,8 +62,19 @@ export class ProgressOracle {
   /** Call it often, with the end of the longest log. */
   check(lastIndex: number): void {
     this.#checkGrant();
+    this.#checkAcquires();
     if (this.#log !== undefined && lastIndex > this.#log.indexMax)
       this.#journal.violate('H7', `the log has ${lastIndex} entries: ${this.#log.text}`);
+  }
+
+  #checkAcquires(): void {
+    if (this.#eachGrant === undefined) return;
+    const { since, withinMs } = this.#eachGrant;
+    for (const { customer, beganAt } of this.#acquires) {
+      if (!customer.isHealthy || this.#time.now <= Math.max(beganAt, since) + withinMs) continue;
+      const text = `${customer.name} waits for a free lock since ${beganAt.toFixed(0)}, and may take ${withinMs.toFixed(0)} ms`;
+      this.#journal.violate('H6', text);
+    }
   }
 
   #checkGrant(): void {
