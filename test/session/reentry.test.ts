@@ -102,6 +102,32 @@ describe('a reentry that is called while its hold is held', () => {
     expect(call.outcome).toMatchObject({ error: { code } });
   });
 
+  describe.each([
+    { lock: 'another holder', answer: { kind: 'queued' } },
+    { lock: 'no holder', answer: { kind: 'granted', token: 1_000, grantedAt: 0 } },
+  ] as const)('and finds $lock after the maxHold of that hold', ({ answer }) => {
+    it.each([
+      { release: 'is still on its way', isConfirmed: false, error: { code: 'LOCK_LOST', reason: 'overdue' } },
+      { release: 'was executed first', isConfirmed: true, error: { code: 'NOT_HELD' } },
+    ])('fails with $error.code if the release $release', ({ isConfirmed, error }) => {
+      const p = new ScriptedProcess();
+      const bounded = { ...again, parts: [{ ...again.parts[0], name: 'x' }], options: { holdMsMax: 5_000 } };
+      const first = p.acquire('x', bounded);
+      p.grantAll();
+      if (first.outcome?.kind !== 'granted') throw new Error('the lock was not granted');
+      p.answer(p.take(), { kind: 'begun' });
+      const call = p.acquire('x', bounded);
+      const request = p.take();
+      first.outcome.hold.release(() => undefined);
+      if (isConfirmed) p.answer(p.take(), { kind: 'released' });
+      p.clock.pass(5_000);
+
+      p.answer(request, answer);
+
+      expect(call.outcome).toMatchObject({ error });
+    });
+  });
+
   it('fails at the maxHold of that hold and leaves the lock free, while a later call gets a new hold', async () => {
     const cluster = await start({ nodes: 1 });
     const [client, options] = [cluster.client('app'), { owner: 'ann', reentrant: true }];

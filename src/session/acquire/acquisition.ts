@@ -300,7 +300,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
         { outcome },
       );
     }
-    const { reason, text, by } = hold.cause ?? unknownHold;
+    const { reason, text, by } = hold.causeByNow ?? unknownHold;
     return new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), {
       reason,
       by,

@@ -120,6 +120,17 @@ export class Grant implements ConvertedGrant {
     return this.#cause;
   }
 
+  /**
+   * Like `cause`, but also for a hold that has become overdue while its release is on its way. Only the clock shows that:
+   *
+   *   1. The holder calls a reentry, and then releases its last handle, which stops the timer.
+   *   2. Both requests are delayed. The cluster ends the hold at its maximum hold time, and sends no news of that.
+   *   3. The answer to the reentry comes before the refusal of the release.
+   */
+  get causeByNow(): TerminationCause | undefined {
+    return this.#cause ?? (!this.#isReleased && this.remainingMs <= 0 ? this.#overdue : undefined);
+  }
+
   /** Who else has ended it, if anybody. This process may have learned that after it had ended the grant itself. */
   get revocation(): TerminationCause | undefined {
     return this.#revocation;
@@ -187,7 +198,7 @@ export class Grant implements ConvertedGrant {
 
   /** Whether its holders have ended it. A request that is repeated after their release finds no hold, which is no loss. */
   get hasEndedByRelease(): boolean {
-    if (this.#cause === undefined) return !this.hasHolders;
+    if (this.causeByNow === undefined) return !this.hasHolders;
     return this.#isReleased && this.#cause === unknownHold && this.#revocation === undefined;
   }
 
