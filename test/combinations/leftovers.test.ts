@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { Call } from './call.ts';
-import { checkSettled } from './leftovers.ts';
+import { allLeftovers, checkSettled } from './leftovers.ts';
 import { ScenarioWorld } from './scenario-world.ts';
 
 it.each([
@@ -32,4 +32,37 @@ it.each([
 
   await world.settle(Promise.all(burst));
   expect([...journal.violations.keys()]).toEqual(rules);
+});
+
+it.each([
+  { call: 'a lost reentry', isReentry: true, code: 'LOCK_LOST', outcome: 'unknown', rules: [] },
+  { call: 'an unsent reentry', isReentry: true, code: 'LOCK_LOST', outcome: 'not-applied', rules: ['left-by-call'] },
+  { call: 'an aborted reentry', isReentry: true, code: 'CANCELLED', outcome: 'unknown', rules: ['left-by-call'] },
+  { call: 'a first acquire', isReentry: false, code: 'LOCK_LOST', outcome: 'unknown', rules: ['left-by-call'] },
+])('a hold that $call leaves violates $rules at once, and counts in the ending', async (row) => {
+  const { isReentry, code, outcome, rules } = row;
+  const world = new ScenarioWorld({
+    seed: 1,
+    sessionTtl: 2_000,
+    networkDelay: 1,
+    level: 1,
+    places: ['client', 'client', 'leader'],
+    polls: false,
+    steps: [],
+  });
+  const { journal } = world;
+  onTestFinished(() => world.close());
+  await world.begin();
+  const process = world.processAt(0);
+  await world.settle(process.provider.acquireLock('left'));
+  const call = new Call(journal, process, 'call', { kind: 'acquire', names: ['left'] });
+  world.calls.push(call);
+  call.enters = isReentry ? { token: 0 } : undefined;
+  call.ended = journal.moment();
+  call.failure = { code, outcome, cause: undefined, message: '' };
+
+  checkSettled(world, call);
+
+  expect([...journal.violations.keys()]).toEqual(rules);
+  expect(allLeftovers(world)).toHaveLength(1);
 });

@@ -82,7 +82,10 @@ function leftoversOf(
     const claims = unknown + queue.filter(({ label }) => label === process.host).length;
     // An upgrade fails with the loss of its hold, and leaves the queue when that hold is given back.
     const lostUpgrades = holds.filter(({ signal, upgrades }) => signal.aborted && upgrades.length > 0).length;
-    if (claims > calls.length + (options.sparesLostHolds ? lostUpgrades : 0))
+    const lostReentries = world.calls.filter(
+      (call) => call.process === process && concerns(call, name) && isLostReentry(call),
+    ).length;
+    if (claims > calls.length + (options.sparesLostHolds ? lostUpgrades + lostReentries : 0))
       left.push(`${process.name} has ${claims} holds or requests of ${name} for ${calls.length} calls`);
     return left;
   });
@@ -98,6 +101,15 @@ function isNeeded(
   return (
     entries.some(({ isSettled }) => !isSettled) || calls.some(({ terms }) => terms.reentrant || terms.localHandOff)
   );
+}
+
+/**
+ * A reentry that was sent fails as soon as its answer shows that its hold is lost. Only then does its process withdraw the
+ * request, or release the new hold that it was granted.
+ */
+function isLostReentry({ enters, mayEnter, hasWorked, failure }: Call): boolean {
+  const isReentry = enters !== undefined || mayEnter !== undefined;
+  return isReentry && !hasWorked && failure?.code === 'LOCK_LOST' && failure.outcome === 'unknown';
 }
 
 /** The cluster shows the new token of an upgrade before the handle does. */
