@@ -1,6 +1,7 @@
 import { maxHoldMargin } from '../../src/session/index.ts';
 import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts';
 import { mayShareErrorOf } from './flights.ts';
+import type { Hold } from './hold.ts';
 import { mayBeForced } from './hold-rules.ts';
 import { checkSettled } from './leftovers.ts';
 import { partitionLocks } from './partitions.ts';
@@ -226,23 +227,35 @@ function hasStartedLate(world: ScenarioWorld, call: Call, { code, message }: Fai
 /** Whether a reentry has failed because its hold is lost, or because a fault has let the release of that hold overtake it. */
 function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
   const handles = world.holds.filter((hold) => hold.process === call.process && hold.token === call.enters?.token);
-  const { mayEnter } = call;
-  const wasLostAtOnce = mayEnter !== undefined && mayEnter.lostAtMs === mayEnter.endedAtMs;
-  if (handles.length === 0) return code === 'LOCK_LOST' && wasLostAtOnce;
+  if (handles.length === 0) return code === 'LOCK_LOST' && hasMetLostHold(world, call);
   if (handles.some(({ signal }) => signal.reason?.code === 'LOCK_LOST')) return code === 'LOCK_LOST';
   const isReleased = handles.every(({ isEnding }) => isEnding);
   const blamesJump = isReleased && message.includes('the clocks jumped');
   // The answer to the reentry can come before the news of the loss, or after the last release.
   const mayBeEnded = handles.some((hold) => {
-    const { maxHold = Number.POSITIVE_INFINITY } = hold.call.terms;
-    if (blamesJump && Number.isFinite(maxHold) && hold.process.jumpedAtMs >= hold.grantedAtMs) return true;
-    return (
-      mayBeForced(world, hold) ||
-      world.now - hold.grantedAtMs >= maxHold - maxHoldMargin(maxHold, world.ttlMs) - slackMs
-    );
+    const hasJumped = hold.call.terms.maxHold !== undefined && hold.process.jumpedAtMs >= hold.grantedAtMs;
+    return (blamesJump && hasJumped) || mayBeForced(world, hold) || mayBeOverdue(world, hold);
   });
   if (code === 'LOCK_LOST') return mayBeEnded;
   return code === 'NOT_HELD' && isReleased && (mayBeEnded || world.wasDisturbed);
+}
+
+/**
+ * Whether a reentry that was called just as the work of a `use` ended has found that hold lost. Either the release noticed the
+ * loss at once, or the signal of the hold never aborts:
+ *
+ *   1. The reentry is called, and `use` releases the hold some microtasks later.
+ *   2. A block or a fault delays both requests until the `maxHold` has passed.
+ */
+function hasMetLostHold(world: ScenarioWorld, { mayEnter }: Call): boolean {
+  const hold = world.holds.find((each) => each === mayEnter);
+  if (hold === undefined) return false;
+  return hold.lostAtMs === hold.endedAtMs || (world.wasDisturbed && mayBeOverdue(world, hold));
+}
+
+function mayBeOverdue({ now, ttlMs }: ScenarioWorld, { call, grantedAtMs }: Hold): boolean {
+  const { maxHold } = call.terms;
+  return maxHold !== undefined && now - grantedAtMs >= maxHold - maxHoldMargin(maxHold, ttlMs) - slackMs;
 }
 
 /** Whether the cluster can rightly count another hold or request for the owner of this call. A lost hold is none. */

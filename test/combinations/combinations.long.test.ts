@@ -18,6 +18,16 @@ describe('random combinations of features and faults', () => {
     expect(new Map(counts).get('close while a release waits for a change of mode')).toBeGreaterThan(0);
   });
 
+  it.each([
+    { loss: 'a forced release', seed: 432_556_486 },
+    { loss: 'maxHold, just as the work of a use ends', seed: 432_552_922 },
+  ])('include a reentry that loses its hold to $loss', async ({ seed }) => {
+    const { failure, counts } = await simulateScenario(seed);
+
+    expect(failure?.report).toBeUndefined();
+    expect(new Map(counts).get('reentry that misses its hold')).toBeGreaterThan(0);
+  });
+
   it('run identically for the same seed', async () => {
     const [first, second] = [await simulateScenario(2), await simulateScenario(2)];
 

@@ -1,0 +1,42 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { Call } from './call.ts';
+import { checkFailure } from './call-rules.ts';
+import { Hold } from './hold.ts';
+import { ScenarioWorld } from './scenario-world.ts';
+
+it.each([
+  { code: 'LOCK_LOST', maxHold: 1_000, blockMs: 1_000, rules: [] },
+  { code: 'NOT_HELD', maxHold: 1_000, blockMs: 1_000, rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: 1_000, blockMs: 100, rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: undefined, blockMs: 1_000, rules: ['wrong-error'] },
+])(
+  '$code for a reentry at the end of a use with maxHold $maxHold, after a block of $blockMs ms, violates $rules',
+  async ({ code, maxHold, blockMs, rules }) => {
+    const world = new ScenarioWorld({
+      seed: 1,
+      sessionTtl: 2_000,
+      networkDelay: 1,
+      level: 1,
+      places: ['client', 'client', 'leader'],
+      polls: false,
+      steps: [],
+    });
+    const { journal } = world;
+    onTestFinished(() => world.close());
+    await world.begin();
+    const process = world.processAt(0);
+    const use = new Call(journal, process, 'use', { kind: 'use', names: ['x'], terms: maxHold ? { maxHold } : {} });
+    const handle = await world.settle(process.provider.acquireLock('x'));
+    const hold = new Hold('hold', use, handle, { nowMs: world.now, moment: journal.moment() });
+    world.holds.push(hold);
+    hold.endedAtMs = world.now;
+    const reentry = new Call(journal, process, 'reentry', { kind: 'acquire', names: ['x'] });
+    reentry.mayEnter = hold;
+    world.hadBlocks = true;
+    await world.advance(blockMs);
+
+    checkFailure(world, reentry, { code, outcome: 'unknown', cause: undefined, message: '' }, false);
+
+    expect([...journal.violations.keys()]).toEqual(rules);
+  },
+);
