@@ -5,13 +5,13 @@ import { Hold } from './hold.ts';
 import { ScenarioWorld } from './scenario-world.ts';
 
 it.each([
-  { code: 'LOCK_LOST', maxHold: 1_000, blockMs: 1_000, rules: [] },
-  { code: 'NOT_HELD', maxHold: 1_000, blockMs: 1_000, rules: ['wrong-error'] },
-  { code: 'LOCK_LOST', maxHold: 1_000, blockMs: 100, rules: ['wrong-error'] },
-  { code: 'LOCK_LOST', maxHold: undefined, blockMs: 1_000, rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 1_000, rules: [] },
+  { code: 'NOT_HELD', maxHold: 1_000, afterMs: 1_000, rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 100, rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: undefined, afterMs: 1_000, rules: ['wrong-error'] },
 ])(
-  '$code for a reentry at the end of a use with maxHold $maxHold, after a block of $blockMs ms, violates $rules',
-  async ({ code, maxHold, blockMs, rules }) => {
+  '$code for a reentry at the end of a use with maxHold $maxHold, after $afterMs ms, violates $rules',
+  async ({ code, maxHold, afterMs, rules }) => {
     const world = new ScenarioWorld({
       seed: 1,
       sessionTtl: 2_000,
@@ -32,8 +32,7 @@ it.each([
     hold.endedAtMs = world.now;
     const reentry = new Call(journal, process, 'reentry', { kind: 'acquire', names: ['x'] });
     reentry.mayEnter = hold;
-    world.hadBlocks = true;
-    await world.advance(blockMs);
+    await world.advance(afterMs);
 
     checkFailure(world, reentry, { code, outcome: 'unknown', cause: undefined, message: '' }, false);
 

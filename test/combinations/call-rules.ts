@@ -245,12 +245,12 @@ function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: F
  * loss at once, or the signal of the hold never aborts:
  *
  *   1. The reentry is called, and `use` releases the hold some microtasks later.
- *   2. A block or a fault delays both requests until the `maxHold` has passed.
+ *   2. The hold becomes overdue before the reentry is answered. A block can cause that, and so can one round trip.
  */
 function hasMetLostHold(world: ScenarioWorld, { mayEnter }: Call): boolean {
   const hold = world.holds.find((each) => each === mayEnter);
   if (hold === undefined) return false;
-  return hold.lostAtMs === hold.endedAtMs || (world.wasDisturbed && mayBeOverdue(world, hold));
+  return hold.lostAtMs === hold.endedAtMs || mayBeOverdue(world, hold);
 }
 
 function mayBeOverdue({ now, ttlMs }: ScenarioWorld, { call, grantedAtMs }: Hold): boolean {
