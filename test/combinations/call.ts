@@ -62,7 +62,7 @@ export class Call {
   /** The hold that its owner was using when this reentrant acquire was called. */
   enters: { readonly token: number } | undefined;
   /** The hold of a `use` whose work had ended at that very moment. */
-  mayEnter: { readonly endedAtMs: number | undefined; readonly lostAtMs: number | undefined } | undefined;
+  mayEnter: { readonly token: number } | undefined;
   readonly #journal: Journal;
   readonly #abort = new AbortController();
   #due: { readonly atMs: number; readonly rule: string } | undefined;

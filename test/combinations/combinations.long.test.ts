@@ -21,6 +21,7 @@ describe('random combinations of features and faults', () => {
   it.each([
     { loss: 'a forced release', seed: 432_556_486 },
     { loss: 'maxHold, just as the work of a use ends', seed: 432_552_922 },
+    { loss: 'maxHold, after the cluster has let it enter', seed: 747_948_477 },
   ])('include a reentry that loses its hold to $loss', async ({ seed }) => {
     const { failure, counts } = await simulateScenario(seed);
 

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { Call } from './call.ts';
+import { Hold } from './hold.ts';
 import { allLeftovers, checkSettled } from './leftovers.ts';
 import { ScenarioWorld } from './scenario-world.ts';
 
@@ -8,19 +9,8 @@ it.each([
   { when: 'after its own backlog', role: 0, afterMs: 500, rules: ['left-by-call'] },
   { when: 'during the backlog of another process', role: 1, afterMs: 0, rules: ['left-by-call'] },
 ] as const)('a hold that a process leaves behind $when violates $rules', async ({ role, afterMs, rules }) => {
-  const world = new ScenarioWorld({
-    seed: 1,
-    sessionTtl: 2_000,
-    networkDelay: 1,
-    level: 1,
-    places: ['client', 'client', 'leader'],
-    polls: false,
-    hasSmallBounds: true,
-    steps: [],
-  });
+  const world = await begin({ hasSmallBounds: true });
   const { journal } = world;
-  onTestFinished(() => world.close());
-  await world.begin();
   const process = world.processAt(role);
   // The world knows of no call or handle that needs this hold.
   await world.settle(process.provider.acquireLock('left'));
@@ -41,18 +31,8 @@ it.each([
   { call: 'a first acquire', isReentry: false, code: 'LOCK_LOST', outcome: 'unknown', rules: ['left-by-call'] },
 ])('a hold that $call leaves violates $rules at once, and counts in the ending', async (row) => {
   const { isReentry, code, outcome, rules } = row;
-  const world = new ScenarioWorld({
-    seed: 1,
-    sessionTtl: 2_000,
-    networkDelay: 1,
-    level: 1,
-    places: ['client', 'client', 'leader'],
-    polls: false,
-    steps: [],
-  });
+  const world = await begin();
   const { journal } = world;
-  onTestFinished(() => world.close());
-  await world.begin();
   const process = world.processAt(0);
   await world.settle(process.provider.acquireLock('left'));
   const call = new Call(journal, process, 'call', { kind: 'acquire', names: ['left'] });
@@ -66,3 +46,43 @@ it.each([
   expect([...journal.violations.keys()]).toEqual(rules);
   expect(allLeftovers(world)).toHaveLength(1);
 });
+
+it.each([
+  { hold: 'that hold', later: 0, rules: [] },
+  { hold: 'another hold', later: 1, rules: ['left-by-call'] },
+])('a released hold that stays after a lost reentry of $hold violates $rules at once', async ({ later, rules }) => {
+  const world = await begin();
+  const { journal } = world;
+  const process = world.processAt(0);
+  const handle = await world.settle(process.provider.acquireLock('left'));
+  const use = new Call(journal, process, 'use', { kind: 'use', names: ['left'] });
+  const hold = new Hold('hold', use, handle, { nowMs: world.now, moment: journal.moment() });
+  hold.isSettled = true;
+  world.holds.push(hold);
+  const reentry = new Call(journal, process, 'reentry', { kind: 'acquire', names: ['left'] });
+  world.calls.push(reentry);
+  reentry.enters = { token: hold.token + later };
+  reentry.ended = journal.moment();
+  reentry.failure = { code: 'LOCK_LOST', outcome: 'unknown', cause: undefined, message: '' };
+
+  checkSettled(world, use);
+
+  expect([...journal.violations.keys()]).toEqual(rules);
+  expect(allLeftovers(world)).toHaveLength(1);
+});
+
+async function begin({ hasSmallBounds = false } = {}): Promise<ScenarioWorld> {
+  const world = new ScenarioWorld({
+    seed: 1,
+    sessionTtl: 2_000,
+    networkDelay: 1,
+    level: 1,
+    places: ['client', 'client', 'leader'],
+    polls: false,
+    hasSmallBounds,
+    steps: [],
+  });
+  onTestFinished(() => world.close());
+  await world.begin();
+  return world;
+}

@@ -71,21 +71,23 @@ function leftoversOf(
   return views.list().flatMap(({ name, holders, waiting }) => {
     const calls = pending.filter((call) => concerns(call, name));
     const holds = world.holds.filter((hold) => hold.process === process && hold.lock === name);
+    const lostReentries = world.calls.filter(
+      (call) => options.sparesLostHolds && call.process === process && concerns(call, name) && isLostReentry(call),
+    );
     const left: string[] = [];
     let unknown = 0;
     for (const holder of holders.filter((each) => each.label === process.host && !outlivesCalls(world, each))) {
       const entries = holds.filter(({ token }) => token === holder.token);
+      const isGivenBack = lostReentries.some(({ enters, mayEnter }) => (enters ?? mayEnter)?.token === holder.token);
       if (entries.length === 0) unknown += Number(!holds.some(mayBeUpgraded));
-      else if (!isNeeded(entries, calls, options)) left.push(`the cluster still has ${entries[0]?.name}`);
+      else if (!isGivenBack && !isNeeded(entries, calls, options))
+        left.push(`the cluster still has ${entries[0]?.name}`);
     }
     const queue = waiting === 0 ? [] : (views.inspect(name)?.queue ?? []);
     const claims = unknown + queue.filter(({ label }) => label === process.host).length;
     // An upgrade fails with the loss of its hold, and leaves the queue when that hold is given back.
     const lostUpgrades = holds.filter(({ signal, upgrades }) => signal.aborted && upgrades.length > 0).length;
-    const lostReentries = world.calls.filter(
-      (call) => call.process === process && concerns(call, name) && isLostReentry(call),
-    ).length;
-    if (claims > calls.length + (options.sparesLostHolds ? lostUpgrades + lostReentries : 0))
+    if (claims > calls.length + lostReentries.length + (options.sparesLostHolds ? lostUpgrades : 0))
       left.push(`${process.name} has ${claims} holds or requests of ${name} for ${calls.length} calls`);
     return left;
   });
@@ -105,7 +107,7 @@ function isNeeded(
 
 /**
  * A reentry that was sent fails as soon as its answer shows that its hold is lost. Only then does its process withdraw the
- * request, or release the new hold that it was granted.
+ * request, or give back what it was granted: a new hold, or a further entry of the overdue one.
  */
 function isLostReentry({ enters, mayEnter, hasWorked, failure }: Call): boolean {
   const isReentry = enters !== undefined || mayEnter !== undefined;
