@@ -22,15 +22,15 @@ const holdOf = (token: number, share = 1, isHeld = true): Hold => ({
 const call = { id: 'call', host: 'p1' };
 const timedOut = { code: 'TIMEOUT', outcome: 'not-applied', message: 'too late' } as const;
 
-/** Judges a calm from 1 s to 3 s, with ten attempts in each second from 0 s on, and ten grants of the popular lock. */
-function judge(successes: readonly number[], usedGrants: number): readonly string[] {
+/** Judges a calm from 1 s to 3 s, with ten attempts in each second from 0 s on, and grants of the popular lock. */
+function judge(successes: readonly number[], usedGrants: number, grants = 10): readonly string[] {
   const { oracle, time, rules } = setUp();
   for (const [second, count] of successes.entries()) {
     time.now = 1_000 * second;
     for (const succeeded of Array.from({ length: 10 }, () => oracle.attempted()).slice(0, count)) succeeded();
   }
   time.now = 1_500;
-  for (let token = 1; token <= 10; token += 1) {
+  for (let token = 1; token <= grants; token += 1) {
     oracle.grantedPopular(token);
     if (token <= usedGrants) oracle.received(holdOf(token))();
   }
@@ -55,6 +55,12 @@ it('a calm without attempts and grants does not pass', () => {
 it('seven of ten grants of the popular lock must reach a caller', () => {
   expect(judge([10, 10, 10], 7)).toEqual([]);
   expect(judge([10, 10, 10], 6)).toEqual(['R2']);
+});
+
+it('of fewer than ten grants of the popular lock, three may reach nobody, but not all', () => {
+  expect(judge([10, 10, 10], 3, 6)).toEqual([]);
+  expect(judge([10, 10, 10], 2, 6)).toEqual(['R2']);
+  expect(judge([10, 10, 10], 0, 3)).toEqual(['R2']);
 });
 
 it('holds conflict beyond a whole lock, unless they were released or lost, or their process has died', () => {

@@ -9,6 +9,12 @@ const drainingShareMin = 0.7;
 /** Of the grants of the popular lock, at least this part must reach a caller. */
 const usedShareMin = 0.7;
 
+/**
+ * Fewer grants count as this many, and the missing ones as used. When answers suddenly get slower, a few grants in a row cross
+ * their cancels, and long holds leave no time for others to make up for them.
+ */
+const grantsMin = 10;
+
 export interface OracleDeps {
   readonly time: { readonly now: number };
   readonly journal: { violate(rule: string, text: string): void };
@@ -159,7 +165,8 @@ export class OverloadOracle {
     }
     const grants = this.#popularGrants.filter(({ at }) => at >= from + popularDelayMs && at < to + popularDelayMs);
     const used = grants.filter(({ token }) => this.#received.has(token)).length;
-    if (used === 0 || used < usedShareMin * grants.length)
+    const missing = Math.max(0, grantsMin - grants.length);
+    if (used === 0 || used + missing < usedShareMin * (grants.length + missing))
       journal.violate('R2', `${used} of ${grants.length} grants of the popular lock reach a caller after ${after}`);
   }
 
