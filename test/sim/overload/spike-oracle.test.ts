@@ -26,6 +26,13 @@ it('no kind of call may starve in a spike', () => {
   expect(judge({ 'own lock': [60, 1], lease: [0, 1] })).toEqual(['R9']);
 });
 
+it('own locks are measured only against jobs, and a shared lock also against another', () => {
+  expect(judge({ 'own lock': [20, 1], job: [17, 1], 'busy semaphore': [74, 1] })).toEqual([]);
+  expect(judge({ 'own lock': [20, 1], job: [74, 1] })).toEqual(['R9']);
+  expect(judge({ 'own lock': [20, 1], 'busy semaphore': [20, 1], 'read lock': [74, 1] })).toEqual(['R9']);
+  expect(judge({ 'own lock': [0, 1], job: [0, 1], 'busy semaphore': [74, 1] })).toEqual(['R9', 'R9']);
+});
+
 it('the writes and releases of holders must succeed in a spike, and not take far longer than a plain release', () => {
   expect(judge({ 'release of own lock': [100, 300], 'write of job': [100, 1_099] })).toEqual([]);
   expect(judge({ 'release of own lock': [100, 300], 'write of job': [100, 1_100] })).toEqual(['R10']);

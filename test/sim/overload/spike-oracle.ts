@@ -1,8 +1,11 @@
 /** Fewer calls of a kind say nothing about its share of successes. */
 const callsMin = 50;
 
-/** These need one answer and never wait at their lock, so they must fare alike. */
-const uncontended: readonly string[] = ['own lock', 'busy semaphore', 'read lock', 'job'];
+/** Each of these calls has a lock to itself, so its requests follow no others out of its process. */
+const unshared: readonly string[] = ['own lock', 'job'];
+
+/** These need one answer and never wait at their lock. */
+const uncontended: readonly string[] = [...unshared, 'busy semaphore', 'read lock'];
 
 interface CallRecord {
   readonly kind: string;
@@ -51,11 +54,12 @@ export class SpikeOracle {
       if (own.length < callsMin || kind === 'popular lock') continue;
       shares.set(kind, own.filter(({ tookMs }) => Number.isFinite(tookMs)).length / own.length);
     }
-    const best = Math.max(...uncontended.map((kind) => shares.get(kind) ?? 0));
     for (const [kind, share] of shares) {
       this.#deps.count(`judged in a spike: ${kind}`);
+      // A shared lock is no measure for an unshared one: when its newest call has its turn, the older ones leave too.
+      const best = Math.max(...(unshared.includes(kind) ? unshared : uncontended).map((each) => shares.get(each) ?? 0));
       if (share > (uncontended.includes(kind) ? best / 3 : 0)) continue;
-      const text = `${percent(share)} of the calls "${kind}" succeed in a spike, and ${percent(best)} of the best kind`;
+      const text = `${percent(share)} of the calls "${kind}" succeed in a spike, and ${percent(best)} of a comparable kind`;
       this.#deps.journal.violate('R9', text);
     }
   }
