@@ -25,7 +25,9 @@ const coverage: Coverage = {
   rare: [
     ...overloadFaults,
     ...populations,
-    ...['own lock', 'busy semaphore', 'read lock', 'write of job'].map((kind) => `judged in a spike: ${kind}`),
+    ...['own lock', 'busy semaphore', 'read lock', 'single flight', 'write of job'].map(
+      (kind) => `judged in a spike: ${kind}`,
+    ),
     ...['nodes', 'clients'].flatMap((hosts) => [`${hosts} with a thread`, `${hosts} without a thread`]),
     'locks lost in a long outage',
   ],

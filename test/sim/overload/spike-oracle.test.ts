@@ -7,6 +7,7 @@ function judge(kinds: Record<string, [successes: number, tookMs: number]>): read
   const rules: string[] = [];
   const oracle = new SpikeOracle({
     time,
+    conditions: { timeoutMs: 900 },
     journal: { violate: (rule) => void rules.push(rule) },
     count: () => undefined,
   });
@@ -31,6 +32,12 @@ it('own locks are measured only against jobs, and a shared lock also against ano
   expect(judge({ 'own lock': [20, 1], job: [74, 1] })).toEqual(['R9']);
   expect(judge({ 'own lock': [20, 1], 'busy semaphore': [20, 1], 'read lock': [74, 1] })).toEqual(['R9']);
   expect(judge({ 'own lock': [0, 1], job: [0, 1], 'busy semaphore': [74, 1] })).toEqual(['R9', 'R9']);
+});
+
+it('single flights must succeed only if fifty own locks took at most a third of the timeout', () => {
+  expect(judge({ 'own lock': [50, 300], 'single flight': [0, 1] })).toEqual(['R9']);
+  expect(judge({ 'own lock': [49, 300], 'single flight': [0, 1] })).toEqual([]);
+  expect(judge({ 'own lock': [100, 301], 'single flight': [0, 1] })).toEqual([]);
 });
 
 it('the writes and releases of holders must succeed in a spike, and not take far longer than a plain release', () => {

@@ -15,6 +15,8 @@ interface CallRecord {
 }
 
 export interface SpikeOracleDeps {
+  /** After `timeoutMs`, callers give up. */
+  readonly conditions: { readonly timeoutMs: number };
   readonly time: { readonly now: number };
   readonly journal: { violate(rule: string, text: string): void };
   count(event: string): void;
@@ -52,6 +54,7 @@ export class SpikeOracle {
       const own = calls.filter((call) => call.kind === kind);
       // The popular lock can be held for most of a spike.
       if (own.length < callsMin || kind === 'popular lock') continue;
+      if (kind === 'single flight' && !this.#hadTimeForFlights(calls)) continue;
       shares.set(kind, own.filter(({ tookMs }) => Number.isFinite(tookMs)).length / own.length);
     }
     for (const [kind, share] of shares) {
@@ -62,6 +65,12 @@ export class SpikeOracle {
       const text = `${percent(share)} of the calls "${kind}" succeed in a spike, and ${percent(best)} of a comparable kind`;
       this.#deps.journal.violate('R9', text);
     }
+  }
+
+  /** A single flight reads, acquires and reads again within one timeout. Own locks show how often answers were that fast. */
+  #hadTimeForFlights(calls: readonly CallRecord[]): boolean {
+    const answerMsMax = this.#deps.conditions.timeoutMs / 3;
+    return calls.filter(({ kind, tookMs }) => kind === 'own lock' && tookMs <= answerMsMax).length >= callsMin;
   }
 
   /** The release of an own lock leaves its process at once, so it shows how long the cluster takes. */
