@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import { SpikeOracle } from './spike-oracle.ts';
 
+type Kinds = Record<string, [successes: number, tookMs: number]>;
+
 /** Makes a hundred calls of each kind, of which so many succeed after this time. Returns the violated rules. */
-function judge(kinds: Record<string, [successes: number, tookMs: number]>): readonly string[] {
+function judge(kinds: Kinds): readonly string[] {
   const time = { now: 0 };
   const rules: string[] = [];
   const oracle = new SpikeOracle({
@@ -44,4 +46,22 @@ it('the writes and releases of holders must succeed in a spike, and not take far
   expect(judge({ 'release of own lock': [100, 300], 'write of job': [100, 1_099] })).toEqual([]);
   expect(judge({ 'release of own lock': [100, 300], 'write of job': [100, 1_100] })).toEqual(['R10']);
   expect(judge({ 'release of own lock': [99, 300] })).toEqual(['R10']);
+});
+
+it('the release of a job also shows how long the cluster takes, and that of a shared lock does not', () => {
+  const releases: Kinds = { 'release of own lock': [100, 300], 'release of job': [100, 1_000] };
+
+  expect(judge({ ...releases, 'write of job': [100, 2_499] })).toEqual([]);
+  expect(judge({ ...releases, 'write of job': [100, 2_500] })).toEqual(['R10']);
+  expect(judge({ ...releases, 'release of read lock': [100, 2_500] })).toEqual(['R10']);
+  expect(judge({ ...releases, 'release of job': [99, 1_000] })).toEqual(['R10']);
+});
+
+it('if a write has given up, the write of a job may take two timeouts longer, but a release may not', () => {
+  const givenUp: Kinds = { 'release of own lock': [100, 300], 'write of guarded write': [99, 300] };
+
+  expect(judge({ ...givenUp, 'write of job': [100, 2_899] })).toEqual([]);
+  expect(judge({ ...givenUp, 'write of job': [100, 2_900] })).toEqual(['R10']);
+  expect(judge({ ...givenUp, 'release of read lock': [100, 1_100] })).toEqual(['R10']);
+  expect(judge({ ...givenUp, 'write of guarded write': [100, 300], 'write of job': [100, 1_100] })).toEqual(['R10']);
 });

@@ -73,17 +73,26 @@ export class SpikeOracle {
     return calls.filter(({ kind, tookMs }) => kind === 'own lock' && tookMs <= answerMsMax).length >= callsMin;
   }
 
-  /** The release of an own lock leaves its process at once, so it shows how long the cluster takes. */
+  /**
+   * The release of an unshared lock leaves its process at once, so it shows how long the cluster takes. At the height of a spike
+   * only jobs may have a lock to release.
+   */
   #judgeHolders(calls: readonly CallRecord[]): void {
-    const slowestMs = (kind: string): number =>
-      Math.max(0, ...calls.filter((call) => call.kind === kind).map(({ tookMs }) => tookMs));
-    const limitMs = 2 * slowestMs('release of own lock') + 500;
+    const answerMs = Math.max(...unshared.map((kind) => slowestMs(calls, `release of ${kind}`)));
+    // Once a write has given up, newer writes go first, until an older one has waited twice as long as that one did.
+    const hasWriteGivenUp = !Number.isFinite(slowestMs(calls, 'write of guarded write'));
+    const overtakenMs = hasWriteGivenUp ? 2 * this.#deps.conditions.timeoutMs : 0;
     for (const kind of ['write of job', ...uncontended.map((each) => `release of ${each}`)]) {
-      const ms = slowestMs(kind);
+      const ms = slowestMs(calls, kind);
+      const limitMs = 2 * answerMs + 500 + (kind === 'write of job' ? overtakenMs : 0);
       if (ms >= limitMs)
         this.#deps.journal.violate('R10', `a "${kind}" takes ${ms.toFixed(0)} ms in a spike, of ${limitMs.toFixed(0)}`);
     }
   }
 }
+
+/** Infinite unless all calls of this kind have succeeded. */
+const slowestMs = (calls: readonly CallRecord[], kind: string): number =>
+  Math.max(0, ...calls.filter((call) => call.kind === kind).map(({ tookMs }) => tookMs));
 
 const percent = (share: number): string => `${Math.round(100 * share)} %`;
