@@ -1,4 +1,5 @@
 import { commitNotice } from '../../../raft/index.ts';
+import type { Query } from '../../../src/gateway/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
@@ -58,7 +59,7 @@ export class OverloadWorld extends ProviderWorld {
     const runtime = this.cluster.runtime(nodeId);
     const query = runtime.query.bind(runtime);
     runtime.query = (asked, done) => {
-      processor.spend(this.conditions.workMs);
+      if (!comparesNodes(asked)) processor.spend(this.conditions.workMs);
       query(asked, done);
     };
     if (this.conditions.nodesCall) runtime.whenReady(() => this.#add(nodeId, this.hosts.node(nodeId)));
@@ -110,4 +111,13 @@ export class OverloadWorld extends ProviderWorld {
     };
     return { began: ignore, stepped: ignore, asked: ignore, installed: ignore, applied };
   }
+}
+
+/**
+ * Whether a client with late results sends this read to compare its nodes. Like heartbeats, such reads grow with the number of
+ * clients and not with their calls, and clients space them for the speed of real nodes. At the price of a command, those of fifty
+ * clients would take a quarter of the leader's time, and so keep the results late.
+ */
+function comparesNodes(query: Query): boolean {
+  return query.kind === 'position' && query.session === 0;
 }
