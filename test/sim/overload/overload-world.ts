@@ -1,4 +1,4 @@
-import { commitNotice } from '../../../raft/index.ts';
+import { type Core, commitNotice } from '../../../raft/index.ts';
 import type { Query } from '../../../src/gateway/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
@@ -9,6 +9,7 @@ import { Threads } from '../world/threads.ts';
 import type { OverloadConditions } from './conditions.ts';
 import { OverloadOracle } from './oracle.ts';
 import { Processor } from './processor.ts';
+import { RefusalWatch } from './refusal-watch.ts';
 import { SpikeOracle } from './spike-oracle.ts';
 import { TableWatch } from './table-watch.ts';
 
@@ -109,7 +110,14 @@ export class OverloadWorld extends ProviderWorld {
         this.processors.get(nodeId)?.spend(commands.length * this.conditions.workMs);
       this.watch.applied(entry.index, commands, events, table);
     };
-    return { began: ignore, stepped: ignore, asked: ignore, installed: ignore, applied };
+    const refusals = new RefusalWatch();
+    return {
+      began: ignore,
+      stepped: (_input, core) => refusals.watch(core as Core),
+      asked: (effects) => this.watch.refused(refusals.refusedIn(effects)),
+      installed: ignore,
+      applied,
+    };
   }
 }
 
