@@ -56,8 +56,8 @@ export class Absences implements Duty {
   #recentSuspects = 0;
   /** Commands that were proposed and not executed yet. Decisions wait for them, because they read the table. */
   #undecided = 0;
-  /** What the last roll call has found, if the core has refused to log it, as it does while the disk has stalled. */
-  #refused: MarkSessions[] = [];
+  /** The sessions of the last roll call whose `disconnected` the core has refused, as it does while the disk has stalled. */
+  #refused: SessionId[] = [];
   #hasCaughtUp = false;
   #delaysUntil: number | undefined;
   #flushedAt = Number.NEGATIVE_INFINITY;
@@ -154,10 +154,8 @@ export class Absences implements Duty {
   /** A release that is repeated just after a stall must not pass the marks that were refused in it. */
   beforeProposing(): void {
     if (this.#refused.length === 0) return;
-    for (const { kind, sessions } of this.#refused.splice(0)) {
-      const stillMissing = sessions.filter((session) => this.#suspects.has(session));
-      this.#log(kind, stillMissing);
-    }
+    const stillMissing = this.#refused.splice(0).filter((session) => this.#suspects.has(session));
+    this.#log('disconnected', stillMissing);
   }
 
   flush(now: number): void {
@@ -285,7 +283,7 @@ export class Absences implements Duty {
       this.#undecided += 1;
       this.#deps.propose(command, () => {
         this.#undecided -= 1;
-        if (kind !== 'returned') this.#refused.push(command);
+        if (kind === 'disconnected') this.#refused.push(...command.sessions);
       });
     }
   }
