@@ -5,13 +5,14 @@ import { Hold } from './hold.ts';
 import { ScenarioWorld } from './scenario-world.ts';
 
 it.each([
-  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 1_000, rules: [] },
-  { code: 'NOT_HELD', maxHold: 1_000, afterMs: 1_000, rules: ['wrong-error'] },
-  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 100, rules: ['wrong-error'] },
-  { code: 'LOCK_LOST', maxHold: undefined, afterMs: 1_000, rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 1_000, release: 'open', rules: [] },
+  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 1_000, release: 'confirmed', rules: ['wrong-error'] },
+  { code: 'NOT_HELD', maxHold: 1_000, afterMs: 1_000, release: 'open', rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: 1_000, afterMs: 100, release: 'open', rules: ['wrong-error'] },
+  { code: 'LOCK_LOST', maxHold: undefined, afterMs: 1_000, release: 'open', rules: ['wrong-error'] },
 ])(
-  '$code for a reentry at the end of a use with maxHold $maxHold, after $afterMs ms, violates $rules',
-  async ({ code, maxHold, afterMs, rules }) => {
+  '$code for a reentry at the end of a use with maxHold $maxHold, after $afterMs ms, with the release $release, violates $rules',
+  async ({ code, maxHold, afterMs, release, rules }) => {
     const world = new ScenarioWorld({
       seed: 1,
       sessionTtl: 2_000,
@@ -30,6 +31,7 @@ it.each([
     const hold = new Hold('hold', use, handle, { nowMs: world.now, moment: journal.moment() });
     world.holds.push(hold);
     hold.endedAtMs = world.now;
+    if (release === 'confirmed') hold.over = journal.moment();
     const reentry = new Call(journal, process, 'reentry', { kind: 'acquire', names: ['x'] });
     reentry.mayEnter = hold;
     await world.advance(afterMs);

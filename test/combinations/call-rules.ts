@@ -250,7 +250,8 @@ function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: F
 function hasMetLostHold(world: ScenarioWorld, { mayEnter }: Call): boolean {
   const hold = world.holds.find((each) => each === mayEnter);
   if (hold === undefined) return false;
-  return hold.lostAtMs === hold.endedAtMs || mayBeOverdue(world, hold);
+  const isReleaseConfirmed = hold.over !== undefined && !hold.signal.aborted;
+  return hold.lostAtMs === hold.endedAtMs || (!isReleaseConfirmed && mayBeOverdue(world, hold));
 }
 
 function mayBeOverdue({ now, ttlMs }: ScenarioWorld, { call, grantedAtMs }: Hold): boolean {

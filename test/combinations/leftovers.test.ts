@@ -71,6 +71,27 @@ it.each([
   expect(allLeftovers(world)).toHaveLength(1);
 });
 
+it('a lost reentry explains no hold that is left after its own clean-up', async () => {
+  const world = await begin();
+  const { journal } = world;
+  const process = world.processAt(0);
+  const settle = (name: string) => {
+    const call = new Call(journal, process, name, { kind: 'acquire', names: ['left'] });
+    call.ended = journal.moment();
+    return call;
+  };
+  const reentry = settle('reentry');
+  reentry.enters = { token: 0 };
+  reentry.failure = { code: 'LOCK_LOST', outcome: 'unknown', cause: undefined, message: '' };
+  world.calls.push(reentry);
+  checkSettled(world, settle('clean call'));
+
+  await world.settle(process.provider.acquireLock('left'));
+  checkSettled(world, settle('later call'));
+
+  expect([...journal.violations.keys()]).toEqual(['left-by-call']);
+});
+
 async function begin({ hasSmallBounds = false } = {}): Promise<ScenarioWorld> {
   const world = new ScenarioWorld({
     seed: 1,

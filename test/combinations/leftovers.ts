@@ -13,12 +13,24 @@ import type { ScenarioWorld } from './scenario-world.ts';
 export function checkSettled(world: ScenarioWorld, call: Call): void {
   const { journal } = world;
   const [leftover] = leftoversOf(world, call.process, { sparesLostHolds: true });
+  noteCleanUps(world, call);
   if (world.wasDisturbed) return journal.count(leftover ? 'clean-up that follows a fault' : 'clean after a fault');
   if (leftover !== undefined && world.backlogs.delays(call.process.host)) {
     return journal.count('clean-up behind a backlog');
   }
   journal.count(`clean at once: ${call.kind}`);
   if (leftover !== undefined) journal.violate('left-by-call', `${call.name} (${call.kind}) has settled; ${leftover}`);
+}
+
+/** Lost reentries whose clean-up was seen to be over. They explain nothing any more. */
+const cleanedUp = new WeakSet<Call>();
+
+/** The request of the call that has just settled may not have reached the table yet. */
+function noteCleanUps(world: ScenarioWorld, settled: Call): void {
+  const { process } = settled;
+  const open = world.calls.filter((call) => call !== settled && call.process === process && isLostReentry(call));
+  if (open.length === 0 || leftoversOf(world, process, { sparesLostHolds: false }).length > 0) return;
+  for (const call of open) cleanedUp.add(call);
 }
 
 /** What the cluster has for any process, although none of its calls or handles needs it. */
@@ -76,18 +88,20 @@ function leftoversOf(
     );
     const left: string[] = [];
     let unknown = 0;
+    let givenBack = 0;
     for (const holder of holders.filter((each) => each.label === process.host && !outlivesCalls(world, each))) {
       const entries = holds.filter(({ token }) => token === holder.token);
       const isGivenBack = lostReentries.some(({ enters, mayEnter }) => (enters ?? mayEnter)?.token === holder.token);
       if (entries.length === 0) unknown += Number(!holds.some(mayBeUpgraded));
-      else if (!isGivenBack && !isNeeded(entries, calls, options))
-        left.push(`the cluster still has ${entries[0]?.name}`);
+      else if (isNeeded(entries, calls, options)) continue;
+      else if (isGivenBack) givenBack += 1;
+      else left.push(`the cluster still has ${entries[0]?.name}`);
     }
     const queue = waiting === 0 ? [] : (views.inspect(name)?.queue ?? []);
     const claims = unknown + queue.filter(({ label }) => label === process.host).length;
     // An upgrade fails with the loss of its hold, and leaves the queue when that hold is given back.
     const lostUpgrades = holds.filter(({ signal, upgrades }) => signal.aborted && upgrades.length > 0).length;
-    if (claims > calls.length + lostReentries.length + (options.sparesLostHolds ? lostUpgrades : 0))
+    if (claims + givenBack > calls.length + lostReentries.length + (options.sparesLostHolds ? lostUpgrades : 0))
       left.push(`${process.name} has ${claims} holds or requests of ${name} for ${calls.length} calls`);
     return left;
   });
@@ -109,8 +123,9 @@ function isNeeded(
  * A reentry that was sent fails as soon as its answer shows that its hold is lost. Only then does its process withdraw the
  * request, or give back what it was granted: a new hold, or a further entry of the overdue one.
  */
-function isLostReentry({ enters, mayEnter, hasWorked, failure }: Call): boolean {
-  const isReentry = enters !== undefined || mayEnter !== undefined;
+function isLostReentry(call: Call): boolean {
+  const { enters, mayEnter, hasWorked, failure } = call;
+  const isReentry = (enters !== undefined || mayEnter !== undefined) && !cleanedUp.has(call);
   return isReentry && !hasWorked && failure?.code === 'LOCK_LOST' && failure.outcome === 'unknown';
 }
 
