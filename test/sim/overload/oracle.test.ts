@@ -57,10 +57,10 @@ it('seven of ten grants of the popular lock must reach a caller', () => {
   expect(judge([10, 10, 10], 6)).toEqual(['R2']);
 });
 
-it('of fewer than ten grants of the popular lock, three may reach nobody, but not all', () => {
-  expect(judge([10, 10, 10], 3, 6)).toEqual([]);
-  expect(judge([10, 10, 10], 2, 6)).toEqual(['R2']);
-  expect(judge([10, 10, 10], 0, 3)).toEqual(['R2']);
+it('of few grants of the popular lock, two may reach nobody, but not all', () => {
+  expect(judge([10, 10, 10], 4, 6)).toEqual([]);
+  expect(judge([10, 10, 10], 3, 6)).toEqual(['R2']);
+  expect(judge([10, 10, 10], 0, 2)).toEqual(['R2']);
 });
 
 it('holds conflict beyond a whole lock, unless they were released or lost, or their process has died', () => {

@@ -9,11 +9,8 @@ const drainingShareMin = 0.7;
 /** Of the grants of the popular lock, at least this part must reach a caller. */
 const usedShareMin = 0.7;
 
-/**
- * Fewer grants count as this many, and the missing ones as used. When answers suddenly get slower, a few grants in a row cross
- * their cancels, and long holds leave no time for others to make up for them.
- */
-const grantsMin = 10;
+/** When answers suddenly get slower, this many grants in a row can cross their cancels, however few there are in a calm. */
+const unusedGrantsMax = 2;
 
 export interface OracleDeps {
   readonly time: { readonly now: number };
@@ -173,8 +170,7 @@ export class OverloadOracle {
     }
     const grants = this.#popularGrants.filter(({ at }) => at >= from + popularDelayMs && at < to + popularDelayMs);
     const used = grants.filter(({ token }) => this.#received.has(token)).length;
-    const missing = Math.max(0, grantsMin - grants.length);
-    if (used === 0 || used + missing < usedShareMin * (grants.length + missing))
+    if (used === 0 || used < Math.min(usedShareMin * grants.length, grants.length - unusedGrantsMax))
       journal.violate('R2', `${used} of ${grants.length} grants of the popular lock reach a caller after ${after}`);
   }
 

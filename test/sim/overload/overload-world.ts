@@ -60,7 +60,7 @@ export class OverloadWorld extends ProviderWorld {
     const runtime = this.cluster.runtime(nodeId);
     const query = runtime.query.bind(runtime);
     runtime.query = (asked, done) => {
-      if (!comparesNodes(asked)) processor.spend(this.conditions.workMs);
+      processor.spend(this.conditions.workMs / (comparesNodes(asked) ? realSpeedup : 1));
       query(asked, done);
     };
     if (this.conditions.nodesCall) runtime.whenReady(() => this.#add(nodeId, this.hosts.node(nodeId)));
@@ -121,10 +121,12 @@ export class OverloadWorld extends ProviderWorld {
   }
 }
 
+/** About how many times faster real nodes serve many small clients. */
+const realSpeedup = 25;
+
 /**
- * Whether a client with late results sends this read to compare its nodes. Like heartbeats, such reads grow with the number of
- * clients and not with their calls, and clients space them for the speed of real nodes. At the price of a command, those of fifty
- * clients would take a quarter of the leader's time, and so keep the results late.
+ * Whether a client with late results sends this read to compare its nodes. Clients space such reads for the speed of real nodes,
+ * so they cost what they do there. At the price of a command, those of fifty clients would take a quarter of the leader's time.
  */
 function comparesNodes(query: Query): boolean {
   return query.kind === 'position' && query.session === 0;

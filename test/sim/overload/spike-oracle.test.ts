@@ -1,21 +1,22 @@
 import { expect, it } from 'vitest';
+import type { OverloadConditions } from './conditions.ts';
 import { SpikeOracle } from './spike-oracle.ts';
 
-type Kinds = Record<string, [successes: number, tookMs: number]>;
+type Kinds = Record<string, [successes: number, tookMs: number, host?: string]>;
 
 /** Makes a hundred calls of each kind, of which so many succeed after this time. Returns the violated rules. */
-function judge(kinds: Kinds): readonly string[] {
+function judge(kinds: Kinds, conditions: Partial<OverloadConditions> = {}): readonly string[] {
   const time = { now: 0 };
   const rules: string[] = [];
   const oracle = new SpikeOracle({
     time,
-    conditions: { timeoutMs: 900 },
+    conditions: { timeoutMs: 900, population: 'few clients', ...conditions },
     journal: { violate: (rule) => void rules.push(rule) },
     count: () => undefined,
   });
-  for (const [kind, [successes, tookMs]] of Object.entries(kinds)) {
+  for (const [kind, [successes, tookMs, host = 'p1']] of Object.entries(kinds)) {
     time.now = 0;
-    const calls = Array.from({ length: 100 }, (_, at) => oracle.called(`${kind} ${at}`));
+    const calls = Array.from({ length: 100 }, (_, at) => oracle.called(`${kind} ${at}`, host));
     time.now = tookMs;
     for (const succeeded of calls.slice(0, successes)) succeeded();
   }
@@ -29,17 +30,19 @@ it('no kind of call may starve in a spike', () => {
   expect(judge({ 'own lock': [60, 1], lease: [0, 1] })).toEqual(['R9']);
 });
 
-it('own locks are measured only against jobs, and a shared lock also against another', () => {
-  expect(judge({ 'own lock': [20, 1], job: [17, 1], 'busy semaphore': [74, 1] })).toEqual([]);
+it('own locks must succeed a third as often as jobs, and a tenth as often as a shared lock', () => {
+  expect(judge({ 'own lock': [8, 1], job: [20, 1], 'busy semaphore': [74, 1] })).toEqual([]);
+  expect(judge({ 'own lock': [7, 1], 'busy semaphore': [74, 1] })).toEqual(['R9']);
   expect(judge({ 'own lock': [20, 1], job: [74, 1] })).toEqual(['R9']);
   expect(judge({ 'own lock': [20, 1], 'busy semaphore': [20, 1], 'read lock': [74, 1] })).toEqual(['R9']);
-  expect(judge({ 'own lock': [0, 1], job: [0, 1], 'busy semaphore': [74, 1] })).toEqual(['R9', 'R9']);
 });
 
-it('single flights must succeed only if fifty own locks took at most a third of the timeout', () => {
-  expect(judge({ 'own lock': [50, 300], 'single flight': [0, 1] })).toEqual(['R9']);
-  expect(judge({ 'own lock': [49, 300], 'single flight': [0, 1] })).toEqual([]);
-  expect(judge({ 'own lock': [100, 301], 'single flight': [0, 1] })).toEqual([]);
+it('single flights may all fail only among many clients with the shortest timeout', () => {
+  const starved: Kinds = { 'own lock': [50, 300], 'single flight': [0, 1] };
+
+  expect(judge(starved, { population: 'many clients', timeoutMs: 500 })).toEqual([]);
+  expect(judge(starved, { population: 'many clients', timeoutMs: 1_000 })).toEqual(['R9']);
+  expect(judge(starved, { population: 'few clients', timeoutMs: 500 })).toEqual(['R9']);
 });
 
 it('the writes and releases of holders must succeed in a spike, and not take far longer than a plain release', () => {
@@ -57,11 +60,12 @@ it('the release of a job also shows how long the cluster takes, and that of a sh
   expect(judge({ ...releases, 'release of job': [99, 1_000] })).toEqual(['R10']);
 });
 
-it('if a write has given up, the write of a job may take two timeouts longer, but a release may not', () => {
+it('if a write of its process has given up, the write of a job may take two timeouts longer, but a release may not', () => {
   const givenUp: Kinds = { 'release of own lock': [100, 300], 'write of guarded write': [99, 300] };
 
   expect(judge({ ...givenUp, 'write of job': [100, 2_899] })).toEqual([]);
   expect(judge({ ...givenUp, 'write of job': [100, 2_900] })).toEqual(['R10']);
+  expect(judge({ ...givenUp, 'write of job': [100, 1_100, 'p2'] })).toEqual(['R10']);
   expect(judge({ ...givenUp, 'release of read lock': [100, 1_100] })).toEqual(['R10']);
   expect(judge({ ...givenUp, 'write of guarded write': [100, 300], 'write of job': [100, 1_100] })).toEqual(['R10']);
 });

@@ -1,3 +1,5 @@
+import type { OverloadConditions } from './conditions.ts';
+
 /** Fewer calls of a kind say nothing about its share of successes. */
 const callsMin = 50;
 
@@ -9,14 +11,14 @@ const uncontended: readonly string[] = [...unshared, 'busy semaphore', 'read loc
 
 interface CallRecord {
   readonly kind: string;
+  readonly host: string;
   readonly at: number;
   /** Infinite unless it has succeeded. */
   tookMs: number;
 }
 
 export interface SpikeOracleDeps {
-  /** After `timeoutMs`, callers give up. */
-  readonly conditions: { readonly timeoutMs: number };
+  readonly conditions: Pick<OverloadConditions, 'timeoutMs' | 'population'>;
   readonly time: { readonly now: number };
   readonly journal: { violate(rule: string, text: string): void };
   count(event: string): void;
@@ -32,9 +34,9 @@ export class SpikeOracle {
   }
 
   /** `id`: the kind of the call and a number, such as `write of job 7`. Returns a function to call if it succeeds. */
-  called(id: string): () => void {
+  called(id: string, host: string): () => void {
     const { time } = this.#deps;
-    const call = { kind: id.replace(/ \d+$/, ''), at: time.now, tookMs: Number.POSITIVE_INFINITY };
+    const call = { kind: id.replace(/ \d+$/, ''), host, at: time.now, tookMs: Number.POSITIVE_INFINITY };
     this.#calls.push(call);
     return () => {
       call.tookMs = time.now - call.at;
@@ -54,23 +56,25 @@ export class SpikeOracle {
       const own = calls.filter((call) => call.kind === kind);
       // The popular lock can be held for most of a spike.
       if (own.length < callsMin || kind === 'popular lock') continue;
-      if (kind === 'single flight' && !this.#hadTimeForFlights(calls)) continue;
+      if (kind === 'single flight' && this.#lacksTimeForFlights) continue;
       shares.set(kind, own.filter(({ tookMs }) => Number.isFinite(tookMs)).length / own.length);
     }
+    const bestOf = (kinds: readonly string[]): number => Math.max(...kinds.map((kind) => shares.get(kind) ?? 0));
+    const best = bestOf(uncontended);
+    // When the newest call for a shared lock has its turn, the older ones leave too. So unshared locks fare worse.
+    const unsharedMin = Math.max(bestOf(unshared) / 3, best / 10);
     for (const [kind, share] of shares) {
       this.#deps.count(`judged in a spike: ${kind}`);
-      // A shared lock is no measure for an unshared one: when its newest call has its turn, the older ones leave too.
-      const best = Math.max(...(unshared.includes(kind) ? unshared : uncontended).map((each) => shares.get(each) ?? 0));
-      if (share > (uncontended.includes(kind) ? best / 3 : 0)) continue;
-      const text = `${percent(share)} of the calls "${kind}" succeed in a spike, and ${percent(best)} of a comparable kind`;
+      if (share > (unshared.includes(kind) ? unsharedMin : uncontended.includes(kind) ? best / 3 : 0)) continue;
+      const text = `${percent(share)} of the calls "${kind}" succeed in a spike, and ${percent(best)} of the best kind`;
       this.#deps.journal.violate('R9', text);
     }
   }
 
-  /** A single flight reads, acquires and reads again within one timeout. Own locks show how often answers were that fast. */
-  #hadTimeForFlights(calls: readonly CallRecord[]): boolean {
-    const answerMsMax = this.#deps.conditions.timeoutMs / 3;
-    return calls.filter(({ kind, tookMs }) => kind === 'own lock' && tookMs <= answerMsMax).length >= callsMin;
+  /** A single flight needs three answers within one timeout, and many small clients shed load too late for the shortest. */
+  get #lacksTimeForFlights(): boolean {
+    const { population, timeoutMs } = this.#deps.conditions;
+    return population === 'many clients' && timeoutMs <= 500;
   }
 
   /**
@@ -78,16 +82,24 @@ export class SpikeOracle {
    * only jobs may have a lock to release.
    */
   #judgeHolders(calls: readonly CallRecord[]): void {
-    const answerMs = Math.max(...unshared.map((kind) => slowestMs(calls, `release of ${kind}`)));
-    // Once a write has given up, newer writes go first, until an older one has waited twice as long as that one did.
-    const hasWriteGivenUp = !Number.isFinite(slowestMs(calls, 'write of guarded write'));
-    const overtakenMs = hasWriteGivenUp ? 2 * this.#deps.conditions.timeoutMs : 0;
-    for (const kind of ['write of job', ...uncontended.map((each) => `release of ${each}`)]) {
-      const ms = slowestMs(calls, kind);
-      const limitMs = 2 * answerMs + 500 + (kind === 'write of job' ? overtakenMs : 0);
-      if (ms >= limitMs)
-        this.#deps.journal.violate('R10', `a "${kind}" takes ${ms.toFixed(0)} ms in a spike, of ${limitMs.toFixed(0)}`);
-    }
+    const usualMs = 2 * Math.max(...unshared.map((kind) => slowestMs(calls, `release of ${kind}`))) + 500;
+    const kinds = ['write of job', ...uncontended.map((each) => `release of ${each}`)];
+    const late = calls.filter(({ kind, tookMs }) => kinds.includes(kind) && tookMs >= usualMs);
+    const worst = late.find((call) => call.tookMs >= usualMs + this.#overtakenMs(call, calls));
+    if (worst === undefined) return;
+    const text = `a "${worst.kind}" takes ${worst.tookMs.toFixed(0)} ms in a spike, of ${usualMs.toFixed(0)}`;
+    this.#deps.journal.violate('R10', text);
+  }
+
+  /** Once a write has given up, newer writes of its process go first, until an older one has waited twice as long as it did. */
+  #overtakenMs({ kind, host, at, tookMs }: CallRecord, calls: readonly CallRecord[]): number {
+    const { timeoutMs } = this.#deps.conditions;
+    const hasGivenUpNearby = (other: CallRecord): boolean => {
+      const gaveUpAt = other.at + timeoutMs;
+      const hasFailed = other.kind === 'write of guarded write' && !Number.isFinite(other.tookMs);
+      return hasFailed && other.host === host && gaveUpAt >= at - timeoutMs && gaveUpAt <= at + tookMs;
+    };
+    return kind === 'write of job' && calls.some(hasGivenUpNearby) ? 2 * timeoutMs : 0;
   }
 }
 
