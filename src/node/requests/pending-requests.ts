@@ -25,6 +25,7 @@ import type { Table } from '../../table/index.ts';
 import type { NodeLimits, Timings } from '../options.ts';
 import { withOwnStrings } from '../state/own-strings.ts';
 import { type Lane, RequestLanes } from './request-lanes.ts';
+import { beatRepeatMs, retryBackoff, retryMs, slowDownBackoffFor } from './retry-times.ts';
 
 /** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
 export interface PendingRequest {
@@ -99,24 +100,6 @@ interface Opening {
  * same, because its disk is almost full.
  */
 export type Receipt = 'accepted' | 'try-there' | 'slow-down' | 'no-space';
-
-/** When a request without an outcome is sent again, after these receipts. */
-const retryMs = { accepted: 2_000, tryThere: 50 };
-
-/** The same without a receipt, and when the leader has no space. It doubles each time. */
-const retryBackoff: BackoffRange = { minMs: 250, maxMs: 4_000 };
-
-/**
- * The back-off after `slow-down`. A leader with a slow disk accepts requests only for `diskStallTimeoutMs` from the start of each
- * write. If attempts were further apart than that, each could come too late in its write, again and again.
- */
-const slowDownBackoffFor = ({ diskStallTimeoutMs }: PendingRequestsDeps['timings']): BackoffRange => ({
-  ...retryBackoff,
-  maxMs: Math.min(retryBackoff.maxMs, diskStallTimeoutMs / 2),
-});
-
-/** An older heartbeat is not repeated: its sender may be dead, and the session would last longer. Milliseconds. */
-const beatRepeatMs = 2_000;
 
 /**
  * The open requests of all sessions attached to this node. Outcomes come only from the events of the local table, by
