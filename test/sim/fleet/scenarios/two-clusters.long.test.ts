@@ -107,8 +107,13 @@ describe('a member of an earlier cluster', () => {
     restartEmpty(founders);
     fleet.run(5_000);
     const { grants } = fleet.oracle;
+    // The wait begins only if p3 looks for a cluster in the seconds between the end of one and the founding of the next.
+    const hasEnded = fleet.run(130_000, () => fleet.table.some((line) => line.startsWith('p4 client')), 100);
+    fleet.kill('p3');
+    fleet.start('p3');
 
-    expect(fleet.run(235_000, () => fleet.oracle.grants > grants, 1_000)).toBe(false);
+    expect(hasEnded).toBe(true);
+    expect(fleet.run(115_000, () => fleet.oracle.grants > grants, 1_000)).toBe(false);
     expect(grantsAgain(fleet), fleet.table.join('\n')).toBe(true);
     expect(fleet.oracle.clusterIds).toHaveLength(3);
   });
