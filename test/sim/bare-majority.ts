@@ -32,7 +32,7 @@ export class BareMajority {
   #committed: { readonly index: number; readonly configuration: Configuration };
   /** The last entry that any member has applied. */
   #appliedIndex = 0;
-  /** The last entry that was applied while `#waitsForLeaderDisk` held. */
+  /** The last entry that the leader had stored while `#waitsForLeaderDisk` held. */
   #backlogIndex = 0;
   #served = 0;
 
@@ -65,7 +65,7 @@ export class BareMajority {
     let truncations = 0;
     while (this.#served < writesServed) {
       this.#healMajorities(order);
-      if (this.#waitsForLeaderDisk(end)) this.#backlogIndex = this.#appliedIndex;
+      if (this.#waitsForLeaderDisk(end)) this.#backlogIndex = this.#simulation.leader?.disk.log.last.index ?? 0;
       const progress = this.#progress(end);
       // A member has dropped entries that were never committed, and has to fetch others. Each may need that once.
       if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
@@ -154,15 +154,19 @@ export class BareMajority {
     }
   }
 
-  /** A leader outside the majority keeps its slow disk. Without group commit, that can be hundreds of writes behind. */
+  /**
+   * A leader outside the majority keeps its slow disk. Without group commit, that can be hundreds of writes behind. It first writes
+   * the entries that the others had committed without it, and then each write commits one more.
+   */
   #waitsForLeaderDisk(end: number): boolean {
     const { conditions, leader } = this.#simulation;
     if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return false;
     const stored = leader.disk.log.last.index;
-    return leader.disk.isWriting && stored === this.#appliedIndex && stored < Math.min(end, leader.status.lastIndex);
+    const applied = this.#appliedIndex;
+    return leader.disk.isWriting && stored <= applied && applied < Math.min(end, leader.status.lastIndex);
   }
 
-  /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader commits them. */
+  /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader stores them. */
   #progress(end: number): number {
     const entries = [...this.#healed].map(({ disk }) => 1 + Math.min(end, disk.log.last.index));
     return entries.reduce((sum, count) => sum + count, this.#backlogIndex + this.#served * (end + 1));

@@ -86,7 +86,7 @@ it.each([
   expect(() => checkMajority({ lastIndex, storedAt: (step) => (step === 0 ? onDisk : step) })).not.toThrow();
 });
 
-it('L7 takes commits for progress only while a leader outside the majority writes its backlog without group commit', () => {
+it('L7 takes the writes of a leader outside the majority for progress only while it stores its backlog without group commit', () => {
   const backlog = {
     lastIndex: steps,
     storedAt: () => steps,
@@ -96,6 +96,8 @@ it('L7 takes commits for progress only while a leader outside the majority write
   };
 
   expect(() => checkMajority(backlog)).not.toThrow();
+  // The others had committed most of the backlog before one of them was cut off from the leader.
+  expect(() => checkMajority({ ...backlog, appliedAt: () => steps - 1 })).not.toThrow();
   expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
   for (const stored of [1, steps - 1, steps])
     expect(() => checkMajority({ ...backlog, leaderStoredAt: () => stored })).toThrow('L7');
