@@ -107,9 +107,10 @@ describe('a member of an earlier cluster', () => {
     restartEmpty(founders);
     fleet.run(5_000);
     const { grants } = fleet.oracle;
-    // The wait begins only if p3 looks for a cluster in the seconds between the end of one and the founding of the next.
+    // The second wait begins only if p3 starts its node around the next founding, which follows 3 s after p4 has given up.
     const hasEnded = fleet.run(130_000, () => fleet.table.some((line) => line.startsWith('p4 client')), 100);
     fleet.kill('p3');
+    fleet.run(2_000);
     fleet.start('p3');
 
     expect(hasEnded).toBe(true);
