@@ -32,7 +32,7 @@ export class BareMajority {
   #committed: { readonly index: number; readonly configuration: Configuration };
   /** The last entry that any member has applied. */
   #appliedIndex = 0;
-  /** The last entry that the leader had stored while `#waitsForLeaderDisk` held. */
+  /** The highest index that a leader had stored while `#waitsForLeaderDisk` held. */
   #backlogIndex = 0;
   #served = 0;
 
@@ -65,7 +65,9 @@ export class BareMajority {
     let truncations = 0;
     while (this.#served < writesServed) {
       this.#healMajorities(order);
-      if (this.#waitsForLeaderDisk(end)) this.#backlogIndex = this.#simulation.leader?.disk.log.last.index ?? 0;
+      if (this.#waitsForLeaderDisk(end)) {
+        this.#backlogIndex = Math.max(this.#backlogIndex, this.#simulation.leader?.disk.log.last.index ?? 0);
+      }
       const progress = this.#progress(end);
       // A member has dropped entries that were never committed, and has to fetch others. Each may need that once.
       if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
