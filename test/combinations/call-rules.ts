@@ -250,7 +250,7 @@ function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: F
 function hasMetLostHold(world: ScenarioWorld, { mayEnter }: Call): boolean {
   const hold = world.holds.find((each) => each === mayEnter);
   if (hold === undefined) return false;
-  const isReleaseConfirmed = hold.over !== undefined && !hold.signal.aborted;
+  const isReleaseConfirmed = hold.over !== undefined && !hold.signal.aborted && !hold.isReportedLost;
   return hold.lostAtMs === hold.endedAtMs || (!isReleaseConfirmed && mayBeOverdue(world, hold));
 }
 

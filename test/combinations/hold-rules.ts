@@ -148,6 +148,7 @@ export function expectResult(world: ScenarioWorld, holds: readonly Hold[]): (fai
       const isConfirmed = world.now < releasedAt + world.ttlMs;
       if (isConfirmed) for (const hold of holds) hold.over ??= journal.moment();
     }
+    if (failure?.code === 'LOCK_LOST') for (const hold of holds) hold.isReportedLost = true;
     if (failure?.code === 'LOCK_LOST' || failure?.code === 'AbortError') return journal.count('release reports a loss');
     // A holder that is not told of a forced release can pass the lock on, or wait in vain for the answer to its release.
     const cannotKnow = (hold: Hold): boolean =>

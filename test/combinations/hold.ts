@@ -38,6 +38,8 @@ export class Hold {
   isSettled = false;
   /** See `Journal.moment`: when its release was confirmed or its loss was seen. */
   over: number | undefined;
+  /** Whether the call that releases it has reported a loss. */
+  isReportedLost = false;
   lostAtMs: number | undefined;
   /** The last time at which the cluster certainly had it, unless it was forced. */
   heldAtMs: number;

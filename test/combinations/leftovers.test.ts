@@ -1,15 +1,15 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { Call } from './call.ts';
 import { Hold } from './hold.ts';
 import { allLeftovers, checkSettled } from './leftovers.ts';
-import { ScenarioWorld } from './scenario-world.ts';
+import { beginSmallWorld } from './small-world.ts';
 
 it.each([
   { when: 'during its own backlog', role: 0, afterMs: 0, rules: [] },
   { when: 'after its own backlog', role: 0, afterMs: 500, rules: ['left-by-call'] },
   { when: 'during the backlog of another process', role: 1, afterMs: 0, rules: ['left-by-call'] },
 ] as const)('a hold that a process leaves behind $when violates $rules', async ({ role, afterMs, rules }) => {
-  const world = await begin({ hasSmallBounds: true });
+  const world = await beginSmallWorld({ hasSmallBounds: true });
   const { journal } = world;
   const process = world.processAt(role);
   // The world knows of no call or handle that needs this hold.
@@ -31,7 +31,7 @@ it.each([
   { call: 'a first acquire', isReentry: false, code: 'LOCK_LOST', outcome: 'unknown', rules: ['left-by-call'] },
 ])('a hold that $call leaves violates $rules at once, and counts in the ending', async (row) => {
   const { isReentry, code, outcome, rules } = row;
-  const world = await begin();
+  const world = await beginSmallWorld();
   const { journal } = world;
   const process = world.processAt(0);
   await world.settle(process.provider.acquireLock('left'));
@@ -51,7 +51,7 @@ it.each([
   { hold: 'that hold', later: 0, rules: [] },
   { hold: 'another hold', later: 1, rules: ['left-by-call'] },
 ])('a released hold that stays after a lost reentry of $hold violates $rules at once', async ({ later, rules }) => {
-  const world = await begin();
+  const world = await beginSmallWorld();
   const { journal } = world;
   const process = world.processAt(0);
   const handle = await world.settle(process.provider.acquireLock('left'));
@@ -71,8 +71,8 @@ it.each([
   expect(allLeftovers(world)).toHaveLength(1);
 });
 
-it('a lost reentry explains no hold that is left after its own clean-up', async () => {
-  const world = await begin();
+it('a lost reentry explains no hold that is left after its own clean-up, even beside a pending query', async () => {
+  const world = await beginSmallWorld();
   const { journal } = world;
   const process = world.processAt(0);
   const settle = (name: string) => {
@@ -83,7 +83,7 @@ it('a lost reentry explains no hold that is left after its own clean-up', async 
   const reentry = settle('reentry');
   reentry.enters = { token: 0 };
   reentry.failure = { code: 'LOCK_LOST', outcome: 'unknown', cause: undefined, message: '' };
-  world.calls.push(reentry);
+  world.calls.push(reentry, new Call(journal, process, 'query', { kind: 'query', names: ['left'] }));
   checkSettled(world, settle('clean call'));
 
   await world.settle(process.provider.acquireLock('left'));
@@ -92,18 +92,21 @@ it('a lost reentry explains no hold that is left after its own clean-up', async 
   expect([...journal.violations.keys()]).toEqual(['left-by-call']);
 });
 
-async function begin({ hasSmallBounds = false } = {}): Promise<ScenarioWorld> {
-  const world = new ScenarioWorld({
-    seed: 1,
-    sessionTtl: 2_000,
-    networkDelay: 1,
-    level: 1,
-    places: ['client', 'client', 'leader'],
-    polls: false,
-    hasSmallBounds,
-    steps: [],
-  });
-  onTestFinished(() => world.close());
-  await world.begin();
-  return world;
-}
+it('a lost reentry still explains its hold after a further call that could have explained it too', async () => {
+  const world = await beginSmallWorld();
+  const { journal } = world;
+  const process = world.processAt(0);
+  const acquire = (name: string) => new Call(journal, process, name, { kind: 'acquire', names: ['left'] });
+  const [reentry, pending, other] = [acquire('reentry'), acquire('pending call'), acquire('other call')];
+  await world.settle(process.provider.acquireLock('left'));
+  reentry.enters = { token: 0 };
+  reentry.ended = journal.moment();
+  reentry.failure = { code: 'LOCK_LOST', outcome: 'unknown', cause: undefined, message: '' };
+  world.calls.push(reentry, pending);
+  checkSettled(world, other);
+
+  pending.ended = journal.moment();
+  checkSettled(world, pending);
+
+  expect([...journal.violations.keys()]).toEqual([]);
+});

@@ -25,12 +25,19 @@ export function checkSettled(world: ScenarioWorld, call: Call): void {
 /** Lost reentries whose clean-up was seen to be over. They explain nothing any more. */
 const cleanedUp = new WeakSet<Call>();
 
-/** The request of the call that has just settled may not have reached the table yet. */
+/**
+ * The request of the call that has just settled may not have reached the table yet. And a pending request may explain what a lost
+ * reentry has left, so the clean-up is only seen to be over while no request for its locks is pending.
+ */
 function noteCleanUps(world: ScenarioWorld, settled: Call): void {
   const { process } = settled;
   const open = world.calls.filter((call) => call !== settled && call.process === process && isLostReentry(call));
-  if (open.length === 0 || leftoversOf(world, process, { sparesLostHolds: false }).length > 0) return;
-  for (const call of open) cleanedUp.add(call);
+  if (open.length === 0 || world.probe.views === undefined) return;
+  if (leftoversOf(world, process, { sparesLostHolds: false }).length > 0) return;
+  const pending = pendingRequests(world, process);
+  for (const call of open) {
+    if (!pending.some((other) => call.names.some((name) => concerns(other, name)))) cleanedUp.add(call);
+  }
 }
 
 /** What the cluster has for any process, although none of its calls or handles needs it. */
@@ -66,6 +73,10 @@ const concerns = ({ names }: Call, lock: string): boolean => names.includes(lock
 const pendingCalls = ({ calls }: ScenarioWorld, process: Process): readonly Call[] =>
   calls.filter((call) => call.process === process && call.isPending);
 
+/** The pending calls that can have a place in a queue, or a hold. */
+const pendingRequests = (world: ScenarioWorld, process: Process): readonly Call[] =>
+  pendingCalls(world, process).filter((call) => call.isRequest || call.converted !== undefined);
+
 /**
  * Each pending call explains one request or unknown hold of each of its locks. `sparesLostHolds`: the release of a lost hold
  * only reports the loss, so the cluster may learn of it later.
@@ -79,7 +90,7 @@ function leftoversOf(
   // A `close` rejects the other calls, and cleans up for all of them.
   const isClosing = pendingCalls(world, process).some(({ kind }) => kind === 'close');
   if (views === undefined || process.end === 'killed' || isClosing) return [];
-  const pending = pendingCalls(world, process).filter((call) => call.isRequest || call.converted !== undefined);
+  const pending = pendingRequests(world, process);
   return views.list().flatMap(({ name, holders, waiting }) => {
     const calls = pending.filter((call) => concerns(call, name));
     const holds = world.holds.filter((hold) => hold.process === process && hold.lock === name);
@@ -102,7 +113,7 @@ function leftoversOf(
     // An upgrade fails with the loss of its hold, and leaves the queue when that hold is given back.
     const lostUpgrades = holds.filter(({ signal, upgrades }) => signal.aborted && upgrades.length > 0).length;
     if (claims + givenBack > calls.length + lostReentries.length + (options.sparesLostHolds ? lostUpgrades : 0))
-      left.push(`${process.name} has ${claims} holds or requests of ${name} for ${calls.length} calls`);
+      left.push(`${process.name} has ${claims + givenBack} holds or requests of ${name} for ${calls.length} calls`);
     return left;
   });
 }
