@@ -108,7 +108,9 @@ describe('a member of an earlier cluster', () => {
     fleet.run(5_000);
     const { grants } = fleet.oracle;
     // The second wait begins only if p3 starts its node around the next founding, which follows 3 s after p4 has given up.
-    const hasEnded = fleet.run(130_000, () => fleet.table.some((line) => line.startsWith('p4 client')), 100);
+    const hasGivenUp = (): boolean => fleet.table.some((line) => line.startsWith('p4 client'));
+    expect(fleet.run(110_000, hasGivenUp, 100)).toBe(false);
+    const hasEnded = fleet.run(20_000, hasGivenUp, 100);
     fleet.kill('p3');
     fleet.run(2_000);
     fleet.start('p3');
