@@ -1,3 +1,4 @@
+import { refusedMarkEvents } from '../sim/disconnects/refused-marks.ts';
 import { fleetWorkloadEvents } from '../sim/fleet/counts.ts';
 import { diskEvents, nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
 import { majorityEvents } from '../sim/sick/simulate.ts';
@@ -25,7 +26,13 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
     seeds: [
       3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183, 104, 132, 276, 281, 839,
     ],
-    required: [...nodeWorkloadEvents, ...queueEvents, ...diskEvents, 'reads that hung'],
+    required: [
+      ...nodeWorkloadEvents,
+      ...queueEvents,
+      ...diskEvents,
+      ...Object.values(refusedMarkEvents),
+      'reads that hung',
+    ],
   },
   fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
   sick: {

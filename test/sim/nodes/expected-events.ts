@@ -1,4 +1,5 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
+import { refusedMarkEvents } from '../disconnects/refused-marks.ts';
 import { sicknessKinds } from '../sickness.ts';
 import { featureEvents } from '../workloads/workloads.ts';
 import { queueEvents } from '../world/dialling.ts';
@@ -108,6 +109,7 @@ export const diskEvents: readonly string[] = [
 export const rareEvents: readonly string[] = [
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
+  ...Object.values(refusedMarkEvents),
   ...queueEvents,
   'checkpoints after many commands in few entries',
   'checkpoints whose rows changed while they were encoded',

@@ -7,6 +7,7 @@ import type { Hello, Packet } from '../../../src/transport/index.ts';
 import type { Checkpoint } from '../../../storage/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
+import { countRefusedMarks } from '../disconnects/refused-marks.ts';
 import { InvariantChecker } from '../invariant-checker.ts';
 import { levelPlanOf } from '../level-plan.ts';
 import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
@@ -429,6 +430,7 @@ export class NodeSimulation extends World {
           this.journal.fail(error);
         },
       });
+      countRefusedMarks(observer, (event) => this.count(event));
       this.observers.set(nodeId, observer);
       return observer;
     };

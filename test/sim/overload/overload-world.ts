@@ -5,11 +5,11 @@ import type { Observer } from '../../../src/node/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import type { NodeClock } from '../../../src/testing/index.ts';
 import { ProviderWorld } from '../world/provider-world.ts';
+import { RefusalWatch } from '../world/refusal-watch.ts';
 import { Threads } from '../world/threads.ts';
 import type { OverloadConditions } from './conditions.ts';
 import { OverloadOracle } from './oracle.ts';
 import { Processor } from './processor.ts';
-import { RefusalWatch } from './refusal-watch.ts';
 import { SpikeOracle } from './spike-oracle.ts';
 import { TableWatch } from './table-watch.ts';
 
