@@ -32,8 +32,8 @@ export class BareMajority {
   #committed: { readonly index: number; readonly configuration: Configuration };
   /** The last entry that any member has applied. */
   #appliedIndex = 0;
-  /** The highest index that a leader had stored while `#waitsForLeaderDisk` held. */
-  #backlogIndex = 0;
+  /** Up to which index a leader outside the majority has worked off the backlog of its disk. See `#noteBacklog`. */
+  readonly #backlog = { stored: 0, compacted: 0 };
   #served = 0;
 
   /** Call it before the first step of the simulation. */
@@ -65,9 +65,7 @@ export class BareMajority {
     let truncations = 0;
     while (this.#served < writesServed) {
       this.#healMajorities(order);
-      if (this.#waitsForLeaderDisk(end)) {
-        this.#backlogIndex = Math.max(this.#backlogIndex, this.#simulation.leader?.disk.log.last.index ?? 0);
-      }
+      this.#noteBacklog(end);
       const progress = this.#progress(end);
       // A member has dropped entries that were never committed, and has to fetch others. Each may need that once.
       if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
@@ -158,20 +156,25 @@ export class BareMajority {
 
   /**
    * A leader outside the majority keeps its slow disk. Without group commit, that can be hundreds of writes behind. It first writes
-   * the entries that the others had committed without it, and then each write commits one more.
+   * the entries that the others had committed without it, and then each write commits one more. Those commits
+   * add compactions to the same queue, so a new entry can wait behind hundreds of them.
    */
-  #waitsForLeaderDisk(end: number): boolean {
+  #noteBacklog(end: number): void {
     const { conditions, leader } = this.#simulation;
-    if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return false;
-    const stored = leader.disk.log.last.index;
-    const applied = this.#appliedIndex;
-    return leader.disk.isWriting && stored <= applied && applied < Math.min(end, leader.status.lastIndex);
+    if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return;
+    const { base, last } = leader.disk.log;
+    const [applied, backlog] = [this.#appliedIndex, this.#backlog];
+    const waitsForDisk = leader.disk.isWriting && last.index <= applied && applied < leader.status.lastIndex;
+    if (!waitsForDisk) return;
+    if (applied < end) backlog.stored = Math.max(backlog.stored, last.index);
+    backlog.compacted = Math.max(backlog.compacted, Math.min(end, base.index));
   }
 
-  /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader stores them. */
+  /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader stores or compacts them. */
   #progress(end: number): number {
+    const { stored, compacted } = this.#backlog;
     const entries = [...this.#healed].map(({ disk }) => 1 + Math.min(end, disk.log.last.index));
-    return entries.reduce((sum, count) => sum + count, this.#backlogIndex + this.#served * (end + 1));
+    return entries.reduce((sum, count) => sum + count, stored + compacted + this.#served * (end + 1));
   }
 
   /** Any leader may serve, also one outside the majority: each of its commits needs a member of the majority. */

@@ -33,6 +33,7 @@ interface SlowMember {
   readonly groupCommit?: boolean;
   /** What a leader outside the majority has on its disk. Default: the member itself leads. */
   readonly leaderStoredAt?: ((step: number) => number) | undefined;
+  readonly leaderBaseAt?: (step: number) => number;
   readonly leaderLastAt?: (step: number) => number;
   readonly isWriting?: boolean;
 }
@@ -44,6 +45,7 @@ function checkMajority({
   appliedAt = () => 0,
   groupCommit = true,
   leaderStoredAt,
+  leaderBaseAt = () => 0,
   leaderLastAt = () => lastIndex,
   isWriting = true,
 }: SlowMember): void {
@@ -61,7 +63,7 @@ function checkMajority({
     processes: new Map([['a', member]]),
     get leader() {
       if (leaderStoredAt === undefined) return member;
-      const disk = { isWriting, log: { last: { index: leaderStoredAt(step) } } };
+      const disk = { isWriting, log: { base: { index: leaderBaseAt(step) }, last: { index: leaderStoredAt(step) } } };
       return { status: { lastIndex: leaderLastAt(step) }, disk };
     },
     onApplied,
@@ -99,6 +101,20 @@ it('L7 takes the writes of a leader outside the majority for progress only while
   // The others had committed most of the backlog before one of them was cut off from the leader.
   expect(() => checkMajority({ ...backlog, appliedAt: () => steps - 1 })).not.toThrow();
   expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
+  // The backlog is committed, and the write of a new entry waits behind its compactions.
+  const compacts = {
+    ...backlog,
+    appliedAt: () => steps,
+    leaderStoredAt: () => steps,
+    leaderLastAt: () => steps + 1,
+    leaderBaseAt: (step: number) => step,
+  };
+  expect(() => checkMajority(compacts)).not.toThrow();
+  expect(() => checkMajority({ ...compacts, groupCommit: true })).toThrow('L7');
+  expect(() => checkMajority({ ...compacts, leaderBaseAt: () => 1 })).toThrow('L7');
+  expect(() => checkMajority({ ...compacts, leaderBaseAt: (step) => steps + step })).toThrow('L7');
+  expect(() => checkMajority({ ...compacts, leaderStoredAt: () => steps + 1 })).toThrow('L7');
+  expect(() => checkMajority({ ...compacts, leaderLastAt: () => steps })).toThrow('L7');
   for (const stored of [1, steps - 1, steps])
     expect(() => checkMajority({ ...backlog, leaderStoredAt: () => stored })).toThrow('L7');
   expect(() => checkMajority({ ...backlog, appliedAt: () => 1 })).toThrow('L7');
