@@ -95,7 +95,10 @@ export class MajorityRun {
     this.#watchFor(lastMs);
     if (isIdle) this.#probes.at(-1)?.startPair();
     this.#watchFor(noticeMs);
-    if (mustStay) this.#progress.limitLog(this.#lastIndex(), testEntriesMax);
+    // A transfer just before the pause can give the cluster a leader whose disk works. That one goes on taking requests.
+    const leader = simulation.leader();
+    const hasWorkingLeader = disturbance?.kind === 'transfers' && leader !== undefined && !delays.has(leader);
+    if (mustStay && !hasWorkingLeader) this.#progress.limitLog(this.#lastIndex(), testEntriesMax);
     // The disk that has paused first also works again first.
     this.#watchFor(this.#endsAt - lastMs - simulation.now);
     this.#progress.liftLogLimit();
