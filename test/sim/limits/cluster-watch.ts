@@ -118,7 +118,8 @@ export class ClusterWatch {
     for (const command of commands) if (command.kind === 'time-passed') this.#onTimeRecord(command);
     if (this.#world.faults.stopping.size === 0 && commands.some(({ kind }) => kind === 'started'))
       this.#stopTimeRecords = 0;
-    for (const event of events) this.#onEvent(event, commands, table);
+    const effective = commands.filter((command) => !hasMissedItsHold(command, commands, events));
+    for (const event of events) this.#onEvent(event, effective, table);
     for (const command of commands) {
       if (command.kind === 'overdue' && table.views.isCurrent(command))
         this.#world.count('extensions that raced an expiry');
@@ -240,4 +241,23 @@ export class ClusterWatch {
         this.#world.journal.violate('T5', `${name} (token ${token}) has ended, and its holder relies on it`);
     });
   }
+}
+
+/**
+ * Whether this is an `overdue` that has left its hold in place, as after an extension, so that the holder has given it up in the same
+ * entry. Both end a hold with the same event, but an `abandon` is only answered with `released` if it finds the hold.
+ */
+function hasMissedItsHold(
+  command: UnguardedCommand,
+  commands: readonly UnguardedCommand[],
+  events: readonly TableEvent[],
+): boolean {
+  if (command.kind !== 'overdue') return false;
+  const releases = events.flatMap((each) => (each.kind === 'answered' && each.answer.kind === 'released' ? each : []));
+  return commands.some(
+    (each) =>
+      each.kind === 'abandon' &&
+      each.token === command.token &&
+      releases.some(({ session, sequence }) => session === each.session && sequence === each.sequence),
+  );
 }
