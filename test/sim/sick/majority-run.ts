@@ -95,7 +95,7 @@ export class MajorityRun {
     this.#watchFor(lastMs);
     if (isIdle) this.#probes.at(-1)?.startPair();
     this.#watchFor(noticeMs);
-    // A transfer just before the pause can give the cluster a leader whose disk works. That one goes on taking requests.
+    // A transfer just before the pause can give the cluster a leader whose disk works. Such a leader continues to accept requests.
     const leader = simulation.leader();
     const hasWorkingLeader = disturbance?.kind === 'transfers' && leader !== undefined && !delays.has(leader);
     if (mustStay && !hasWorkingLeader) this.#progress.limitLog(this.#lastIndex(), testEntriesMax);
