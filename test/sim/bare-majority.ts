@@ -32,7 +32,7 @@ export class BareMajority {
   #committed: { readonly index: number; readonly configuration: Configuration };
   /** The last entry that any member has applied. */
   #appliedIndex = 0;
-  /** Up to which index a leader outside the majority has worked off the backlog of its disk. See `#noteBacklog`. */
+  /** Up to which index a leader outside the majority has processed the backlog of its disk. See `#noteBacklog`. */
   readonly #backlog = { stored: 0, compacted: 0 };
   #served = 0;
 
