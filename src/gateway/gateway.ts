@@ -191,7 +191,7 @@ export type Query =
       readonly from: number;
       readonly consistency: Consistency;
     }
-  /** The queue position of a request, from 1 on; null if it does not wait. */
+  /** The queue position of a request, from 1 on; null if it does not wait. See also `sessionQuery`. */
   | {
       readonly kind: 'position';
       readonly session: SessionId;

@@ -123,5 +123,6 @@ export { defaultPageLimits, type PageLimits } from './page-limits.ts';
 export { quotaShortageOf } from './quotas.ts';
 export { type Continuation, continuationOf, positionOfPages, type ReadPosition } from './read-position.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
+export { sessionQuery, wholeSession } from './session-query.ts';
 export { type MemberBelow, upgradePending } from './upgrade-pending.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

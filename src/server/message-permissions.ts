@@ -110,7 +110,7 @@ function needsOfQuery(query: Query): readonly Need[] {
     // The answers are filtered; see `VisibleQueries`.
     case 'list':
     case 'events':
-    // A place in a queue, without its lock, and what every client learns when it connects.
+    // A place in a queue, without its lock, whether a session exists, and what every client learns when it connects.
     case 'position':
     case 'status':
       return free;

@@ -128,7 +128,7 @@ export class SessionPool implements OutageSource {
       releases,
       sends,
       owners,
-      unreported: new UnreportedLosses(),
+      unreported: new UnreportedLosses(gateway),
       losses: this.#losses,
       outage: () => this.outage,
       stoppedBy,

@@ -28,7 +28,7 @@ import { SessionLiveness, uptimeEveryMsAtGrant } from './session-liveness.ts';
 export interface SessionLifecycleListener {
   /** The session has ended in this process. Another one may be opened. */
   over(): void;
-  /** The session has ended in the cluster. */
+  /** The session has ended in the cluster, or no node serves it any more. */
   gone(): void;
 }
 
@@ -321,6 +321,7 @@ export class Session implements AcquiringSession {
     this.#evidence.onAcknowledged();
     this.deps.sends.heartbeatAcknowledged();
     this.#requests.heartbeatAcknowledged();
+    this.deps.unreported.review();
     if (!this.isSure) return;
     this.#armDeadline();
     this.#setJeopardy(false);
@@ -332,8 +333,18 @@ export class Session implements AcquiringSession {
     if (this.deps.gateway.inbox?.arrivedAt !== undefined) this.check();
     if (this.#termination === undefined) this.#endHere(this.#terminationBy(end, by));
     else this.endReleases(this.#mayBeOwnEnd(end, by) ? this.#termination : this.#terminationBy(end, by));
-    this.deps.unreported.remove(this);
+    const { unreported } = this.deps;
+    if (this.#mayLinger(end)) unreported.removeWhenGone(this, { id: this.#id, clusterId: this.#clusterId });
+    else unreported.remove(this);
     this.#lifecycle.gone();
+  }
+
+  /**
+   * Whether the cluster may still have the session, and further calls can meet it. It is `unknown` if this client is refused,
+   * or if it may have missed a revocation. A client that has sent a close takes that answer for `closed`.
+   */
+  #mayLinger(end: SessionEnd): boolean {
+    return (end === 'unknown' || end === 'closed') && this.#termination?.reason !== 'closed';
   }
 
   #terminationBy(end: SessionEnd, by: OperatorAction | undefined): SessionTermination {

@@ -1,3 +1,13 @@
+import type { SessionId } from '../commands/index.ts';
+import { type Gateway, sessionQuery } from '../gateway/index.ts';
+
+/** A session that no node serves any more, and that the cluster may keep until it expires. */
+export interface DetachedSession {
+  readonly id: SessionId;
+  /** In another cluster, the same id is another session. */
+  readonly clusterId: string | undefined;
+}
+
 /**
  * The locks that this process has lost or stopped waiting for, while the cluster does not know that yet. Until it does,
  * two of its refusals can be wrong:
@@ -9,7 +19,16 @@
 export class UnreportedLosses {
   /** By the grant or session that has left them. */
   readonly #names = new Map<object, ReadonlySet<string>>();
+  /** The sources that go when the cluster says that their session is gone. */
+  readonly #detached = new Map<object, DetachedSession>();
+  /** Those for which a query is open. */
+  readonly #queried = new Set<object>();
+  readonly #gateway: Pick<Gateway, 'query' | 'clusterId'>;
   #removals = 0;
+
+  constructor(gateway: Pick<Gateway, 'query' | 'clusterId'>) {
+    this.#gateway = gateway;
+  }
 
   /** Changes whenever the cluster has learnt of some. An answer to a request that was sent before may still have seen them. */
   get removals(): number {
@@ -21,11 +40,32 @@ export class UnreportedLosses {
   }
 
   remove(source: object): void {
+    this.#detached.delete(source);
     if (this.#names.delete(source)) this.#removals += 1;
+  }
+
+  /** No node will report the end of this session, so the cluster is asked: now, and at each `review` until it is gone. */
+  removeWhenGone(source: object, session: DetachedSession): void {
+    if (!this.#names.get(source)?.size) return this.remove(source);
+    this.#detached.set(source, session);
+    this.#query(source, session);
+  }
+
+  /** Call it when a heartbeat is acknowledged. Without a session that sends heartbeats, no request waits for the answer. */
+  review(): void {
+    for (const [source, session] of this.#detached) if (!this.#queried.has(source)) this.#query(source, session);
   }
 
   has(name: string): boolean {
     for (const names of this.#names.values()) if (names.has(name)) return true;
     return false;
+  }
+
+  #query(source: object, { id, clusterId }: DetachedSession): void {
+    this.#queried.add(source);
+    this.#gateway.query(sessionQuery(id), (outcome) => {
+      this.#queried.delete(source);
+      if (outcome.ok && (outcome.value === null || this.#gateway.clusterId !== clusterId)) this.remove(source);
+    });
   }
 }

@@ -98,6 +98,7 @@ export const coverage: Coverage = {
     'ticket is void after a lost session',
     ...each('table refuses:', 'holds per session', 'waiters per session', 'answers per session'),
     'session at the limit of revocations',
+    ...each('lost session is', 'still there', 'gone'),
     'extension fails: LIMIT_EXCEEDED',
     'clean-up is postponed for room',
     ...each('further session', 'before a limit', 'below level 7'),

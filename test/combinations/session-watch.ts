@@ -10,7 +10,7 @@ import {
   type SessionRequest,
   type TableEvent,
 } from '../../src/commands/index.ts';
-import type { Gateway } from '../../src/gateway/index.ts';
+import { type Gateway, wholeSession } from '../../src/gateway/index.ts';
 import { decodeBatch } from '../../src/node/state/batch-codec.ts';
 import type { SessionLimits } from '../../src/session/index.ts';
 import { AnswerRoom } from '../../src/session/requests/answer-room.ts';
@@ -108,7 +108,7 @@ export class SessionWatch {
   watched(host: string, gateway: Gateway): Gateway {
     this.#gateways.set(host, gateway);
     for (const traffic of this.#sessionsOf(host)) traffic.isOver = true;
-    const overrides: Pick<Gateway, 'open' | 'submit' | 'forget' | 'end'> = {
+    const overrides: Pick<Gateway, 'open' | 'submit' | 'forget' | 'end' | 'query'> = {
       open: (request, listener, done) => {
         this.#countFurtherSession(host);
         let id: SessionId = 0;
@@ -138,6 +138,14 @@ export class SessionWatch {
       end: (session, isLost) => {
         this.#ended(session);
         gateway.end(session, isLost);
+      },
+      query: (query, done, signal) => {
+        const answered: typeof done = (outcome) => {
+          if (query.kind === 'position' && query.sequence === wholeSession && outcome.ok)
+            this.#journal.count(outcome.value === null ? 'lost session is gone' : 'lost session is still there');
+          done(outcome);
+        };
+        gateway.query(query, answered, signal);
       },
     };
     return new Proxy(gateway, {

@@ -1,5 +1,5 @@
 import { levelHold } from '../../commands/index.ts';
-import { type PageLimits, type Query, type QueryOutcome, sealedCluster } from '../../gateway/index.ts';
+import { type PageLimits, type Query, type QueryOutcome, sealedCluster, wholeSession } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Steps, Table } from '../../table/index.ts';
 import { EventPolls } from '../events/event-polls.ts';
@@ -220,6 +220,7 @@ function answerTo(
     case 'verify':
       return table.views.isCurrent(query);
     case 'position':
+      if (query.sequence === wholeSession) return table.views.presenceOf(query.session) === undefined ? null : 0;
       return table.views.positionOf(query.session, query.sequence);
     default:
       return query satisfies never;

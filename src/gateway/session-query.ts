@@ -1,0 +1,16 @@
+import type { Sequence, SessionId } from '../commands/index.ts';
+import type { Query } from './gateway.ts';
+
+/** No request has this sequence number, so in a `position` query it stands for the session itself. */
+export const wholeSession: Sequence = 0;
+
+/**
+ * Asks whether the cluster still has a session. The answer is 0 if it has, and null if not. It is a `position` query, because
+ * nodes of all releases accept that from every client. Nodes before 0.9.0 always answer null.
+ */
+export const sessionQuery = (session: SessionId): Query => ({
+  kind: 'position',
+  session,
+  sequence: wholeSession,
+  consistency: 'linearizable',
+});

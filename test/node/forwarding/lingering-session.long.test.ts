@@ -1,0 +1,81 @@
+import { describe, expect, it } from 'vitest';
+import { defaultTableLimits } from '../../../src/commands/index.ts';
+import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
+import { openOn, readyCluster, three } from '../client.ts';
+import { ask, holdsOf, inMode, plain, poolAt, ttlMs } from '../pools.ts';
+
+const tooMany = Array.from({ length: defaultTableLimits.lossesPerSessionMax + 5 }, (_, n) => plain(`many/${n}`));
+const secret = 'a'.repeat(32);
+const owned: AcquireSpec = { ...inMode('X'), owner: 'o' };
+const sticky: AcquireSpec = { ...inMode('X'), options: { secret, sticky: true } };
+const attach: AcquireSpec = { ...plain('x'), takesOver: { secret, token: undefined } };
+
+/** A process that can miss more revocations than the table keeps. It then loses its session, which stays until it expires. */
+function processAt(place: string) {
+  const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1, keptEntries: 0 } });
+  const pool = poolAt(cluster, place === 'client' ? place : followers[0]);
+  const holds = holdsOf(cluster, pool, tooMany);
+  const loseSession = (): void => {
+    cluster.time.advance(200);
+    if (place === 'client') for (const id of three) cluster.cut(id, 'client');
+    else cluster.isolate(followers[0]);
+    const operator = openOn(cluster, leader, 1);
+    for (const { name, token } of holds)
+      operator.order({ kind: 'force-release', name, token, actor: 'ops', reason: '' });
+    cluster.time.advance(1_700);
+    cluster.heal();
+    cluster.time.until(() => holds[0]?.loss?.reason === 'session', ttlMs / 2, 'the loss of the session');
+  };
+  /** The result fills with `granted`, or the code of the error. */
+  const outcomeOf = (spec: AcquireSpec): readonly string[] => {
+    const outcomes: string[] = [];
+    pool.acquire(acquireParams(spec), (outcome) =>
+      outcomes.push(outcome.kind === 'failed' && 'code' in outcome.error ? outcome.error.code : outcome.kind),
+    );
+    return outcomes;
+  };
+  return { cluster, pool, rival: poolAt(cluster, leader), loseSession, outcomeOf };
+}
+
+describe.each(['client', 'follower'])('a %s that has lost a session which the cluster still has', (place) => {
+  it('gets the lock of an owner again when that session has expired, and no sooner', () => {
+    const { cluster, pool, loseSession, outcomeOf } = processAt(place);
+    holdsOf(cluster, pool, [owned]);
+    loseSession();
+
+    const outcomes = outcomeOf(owned);
+    cluster.time.advance(1_000);
+    expect(outcomes).toEqual([]);
+    cluster.time.advance(2 * ttlMs);
+
+    expect(outcomes).toEqual(['granted']);
+  });
+
+  it('attaches a sticky hold that is granted to that session afterwards', () => {
+    const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
+    const [ahead] = holdsOf(cluster, rival, [plain('x')]);
+    ask(pool, [sticky]);
+    loseSession();
+
+    const outcomes = outcomeOf(attach);
+    cluster.time.advance(1_000);
+    ahead?.release(() => {});
+    cluster.time.advance(2 * ttlMs);
+
+    expect(outcomes).toEqual(['granted']);
+  });
+
+  it('learns that a sticky request was not granted when that session has expired, and no sooner', () => {
+    const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
+    holdsOf(cluster, rival, [plain('x')]);
+    ask(pool, [sticky]);
+    loseSession();
+
+    const outcomes = outcomeOf(attach);
+    cluster.time.advance(1_000);
+    expect(outcomes).toEqual([]);
+    cluster.time.advance(2 * ttlMs);
+
+    expect(outcomes).toEqual(['NOT_HELD']);
+  });
+});
