@@ -5,7 +5,7 @@ import type { Query } from './gateway.ts';
 export const wholeSession: Sequence = 0;
 
 /**
- * Asks whether the cluster still has a session. The answer is 0 if it has, and null if not. It is a `position` query, because
+ * Asks whether the cluster still has a session. The answer is true if it has, and null if not. It is a `position` query, because
  * nodes of all releases accept that from every client. Nodes before 0.9.0 always answer null.
  */
 export const sessionQuery = (session: SessionId): Query => ({

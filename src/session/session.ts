@@ -152,6 +152,7 @@ export class Session implements AcquiringSession {
     this.#id = id;
     this.#clusterId = this.deps.gateway.clusterId;
     this.#evidence.onOpened();
+    this.deps.unreported.review();
     this.#scheduleBeat(Math.max(0, this.#liveness.intervalMs - this.heartbeatAgeMs));
     this.#armDeadline();
   }
@@ -340,8 +341,9 @@ export class Session implements AcquiringSession {
   }
 
   /**
-   * Whether the cluster may still have the session, and further calls can meet it. It is `unknown` if this client is refused,
-   * or if it may have missed a revocation. A client that has sent a close takes that answer for `closed`.
+   * Whether the cluster may keep the session until it expires. A live session is reported as `unknown` if this client is
+   * refused or may have missed a revocation, and as `closed` if the client had also sent a close that was lost. That does not
+   * matter if this process has given it up on purpose: then it was idle, or the process makes no further calls.
    */
   #mayLinger(end: SessionEnd): boolean {
     return (end === 'unknown' || end === 'closed') && this.#termination?.reason !== 'closed';

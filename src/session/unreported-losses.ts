@@ -51,7 +51,7 @@ export class UnreportedLosses {
     this.#query(source, session);
   }
 
-  /** Call it when a heartbeat is acknowledged. Without a session that sends heartbeats, no request waits for the answer. */
+  /** Call it when a session opens or a heartbeat is acknowledged. Without a session, no request waits for the answer. */
   review(): void {
     for (const [source, session] of this.#detached) if (!this.#queried.has(source)) this.#query(source, session);
   }

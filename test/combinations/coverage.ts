@@ -9,6 +9,7 @@ const each = (prefix: string, ...names: readonly (string | number)[]): string[] 
 /** The features and situations that a search must reach. */
 export const coverage: Coverage = {
   seedsMin: 500,
+  seedsMinOf: { 'lost session is still there': 2_000 },
   frequent: [
     ...each('level', ...levels),
     ...each('first process:', 'client', 'follower', 'leader'),

@@ -1,4 +1,4 @@
-import type { Query } from '../../src/gateway/index.ts';
+import { type Query, wholeSession } from '../../src/gateway/index.ts';
 import type { HolderView } from '../../src/index.ts';
 import type { Call } from './call.ts';
 import type { Hold } from './hold.ts';
@@ -44,14 +44,18 @@ function noteCleanUps(world: ScenarioWorld, settled: Call): void {
 export const allLeftovers = (world: ScenarioWorld): readonly string[] =>
   world.processes.flatMap((process) => leftoversOf(world, process, { sparesLostHolds: false }));
 
-/** A process makes a query only for a call that has not settled, also during faults. */
+/** A process makes a query only for a call that has not settled, or to learn that its lost session is gone. Also during faults. */
 export function checkQuery(world: ScenarioWorld, host: string, query: Query): void {
   const process = world.processes.find((each) => each.host === host);
   // The test verifies holds outside of any call. That cannot be told from the `verify` of a scheduled job.
   if (process === undefined || process.end === 'killed' || process === world.inspector || query.kind === 'verify')
     return;
   world.journal.count(`query: ${query.kind}`);
-  if (pendingCalls(world, process).some((call) => mayAsk(call, query))) return;
+  const hasReason =
+    query.kind === 'position' && query.sequence === wholeSession
+      ? world.sessions.mayLinger(host, query.session)
+      : pendingCalls(world, process).some((call) => mayAsk(call, query));
+  if (hasReason) return;
   world.journal.violate('polls-after-call', `no call of ${process.name} needs the query ${JSON.stringify(query)}`);
 }
 

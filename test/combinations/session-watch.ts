@@ -94,6 +94,12 @@ export class SessionWatch {
     return (this.#refusedAt.get(`${host} ${limit}`) ?? 0) > moment;
   }
 
+  /** Whether the session has ended in the process of this host, and no query has shown that the cluster has ended it too. */
+  mayLinger(host: string, session: SessionId): boolean {
+    const traffic = this.#traffic.get(session);
+    return traffic?.host === host && traffic.isOver && !traffic.isKnownToBeGone;
+  }
+
   /** The client on this host has lost its connections, and the answers that were on their way. */
   disconnect(host: string): void {
     this.#disconnected.add(host);
@@ -142,7 +148,7 @@ export class SessionWatch {
       query: (query, done, signal) => {
         const answered: typeof done = (outcome) => {
           if (query.kind === 'position' && query.sequence === wholeSession && outcome.ok)
-            this.#journal.count(outcome.value === null ? 'lost session is gone' : 'lost session is still there');
+            this.#lookedUp(query.session, outcome.value === null);
           done(outcome);
         };
         gateway.query(query, answered, signal);
@@ -254,6 +260,12 @@ export class SessionWatch {
     if (traffic === undefined) return;
     this.#noteIfFull(traffic.host);
     traffic.isOver = true;
+  }
+
+  #lookedUp(session: SessionId, isGone: boolean): void {
+    this.#journal.count(isGone ? 'lost session is gone' : 'lost session is still there');
+    const traffic = this.#traffic.get(session);
+    if (traffic !== undefined) traffic.isKnownToBeGone = isGone;
   }
 
   #noteIfMissed(wait: Wait): void {

@@ -220,7 +220,7 @@ function answerTo(
     case 'verify':
       return table.views.isCurrent(query);
     case 'position':
-      if (query.sequence === wholeSession) return table.views.presenceOf(query.session) === undefined ? null : 0;
+      if (query.sequence === wholeSession) return table.views.presenceOf(query.session) === undefined ? null : true;
       return table.views.positionOf(query.session, query.sequence);
     default:
       return query satisfies never;

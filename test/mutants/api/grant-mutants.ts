@@ -1,6 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
 const lost = { tests: ['test/api/locks/lost-grants.long.test.ts'] };
+const lingering = { tests: ['test/node/forwarding/lingering-session.long.test.ts'] };
+const unreported = { tests: ['test/session/unreported-losses.test.ts'] };
 const changes = { tests: ['test/session/state-changes.test.ts'] };
 const entries = { tests: ['test/node/scenarios/reentrant-max-hold.long.test.ts'] };
 
@@ -21,6 +23,46 @@ export const grantMutants: readonly Mutant[] = [
     find: "refusal.kind === 'not-held' ? this.names",
     plant: "refusal.kind === 'not-held' ? []",
     killer: lost,
+  },
+  {
+    id: 'unknown-session-taken-for-gone',
+    guard: 'a session that a node has refused to attach counts until the cluster has ended it',
+    in: 'Session',
+    find: "(end === 'unknown' || end === 'closed')",
+    plant: "end === 'closed'",
+    killer: lingering,
+  },
+  {
+    id: 'unclosed-session-taken-for-gone',
+    guard: 'a session whose close was lost counts until the cluster has ended it',
+    in: 'Session',
+    find: "(end === 'unknown' || end === 'closed')",
+    plant: "end === 'unknown'",
+    killer: lingering,
+  },
+  {
+    id: 'lost-session-never-gone',
+    guard: 'a process learns that the cluster has ended a lost session',
+    in: 'Session',
+    find: 'this.#requests.heartbeatAcknowledged();\n    this.deps.unreported.review();',
+    plant: 'this.#requests.heartbeatAcknowledged();',
+    killer: lingering,
+  },
+  {
+    id: 'lost-session-delays-refusal',
+    guard: 'a session that has expired while its process was idle does not delay a refusal',
+    in: 'Session',
+    find: 'this.#evidence.onOpened();\n    this.deps.unreported.review();',
+    plant: 'this.#evidence.onOpened();',
+    killer: lingering,
+  },
+  {
+    id: 'lost-session-of-other-cluster',
+    guard: 'a process does not wait for a session of another cluster',
+    in: 'UnreportedLosses',
+    find: ' || this.#gateway.clusterId !== clusterId',
+    plant: '',
+    killer: unreported,
   },
   {
     id: 'grant-leftover-stays',

@@ -11,18 +11,22 @@ const sticky: AcquireSpec = { ...inMode('X'), options: { secret, sticky: true } 
 const attach: AcquireSpec = { ...plain('x'), takesOver: { secret, token: undefined } };
 
 /** A process that can miss more revocations than the table keeps. It then loses its session, which stays until it expires. */
-function processAt(place: string) {
+function processAt(place: string, { avoidsOthers = false } = {}) {
   const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1, keptEntries: 0 } });
+  if (avoidsOthers) for (const id of [leader, followers[1]]) cluster.cut(id, 'client');
   const pool = poolAt(cluster, place === 'client' ? place : followers[0]);
   const holds = holdsOf(cluster, pool, tooMany);
-  const loseSession = (): void => {
-    cluster.time.advance(200);
-    if (place === 'client') for (const id of three) cluster.cut(id, 'client');
-    else cluster.isolate(followers[0]);
+  const revokeAll = (): void => {
     const operator = openOn(cluster, leader, 1);
     for (const { name, token } of holds)
       operator.order({ kind: 'force-release', name, token, actor: 'ops', reason: '' });
     cluster.time.advance(1_700);
+  };
+  const loseSession = (): void => {
+    cluster.time.advance(200);
+    if (place === 'client') for (const id of three) cluster.cut(id, 'client');
+    else cluster.isolate(followers[0]);
+    revokeAll();
     cluster.heal();
     cluster.time.until(() => holds[0]?.loss?.reason === 'session', ttlMs / 2, 'the loss of the session');
   };
@@ -34,7 +38,7 @@ function processAt(place: string) {
     );
     return outcomes;
   };
-  return { cluster, pool, rival: poolAt(cluster, leader), loseSession, outcomeOf };
+  return { cluster, leader, followers, pool, rival: poolAt(cluster, leader), revokeAll, loseSession, outcomeOf };
 }
 
 describe.each(['client', 'follower'])('a %s that has lost a session which the cluster still has', (place) => {
@@ -78,4 +82,38 @@ describe.each(['client', 'follower'])('a %s that has lost a session which the cl
 
     expect(outcomes).toEqual(['NOT_HELD']);
   });
+
+  it('is refused without waiting for a heartbeat if that session has expired while the process was idle', () => {
+    const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
+    holdsOf(cluster, rival, [plain('x')]);
+    ask(pool, [sticky]);
+    loseSession();
+    cluster.time.advance(2 * ttlMs);
+
+    const outcomes = outcomeOf(attach);
+    cluster.time.advance(200);
+
+    expect(outcomes).toEqual(['NOT_HELD']);
+  });
+});
+
+it('does not take a session for gone whose close was lost, and that the next node refuses to attach', () => {
+  const { cluster, leader, followers, pool, revokeAll, outcomeOf } = processAt('client', { avoidsOthers: true });
+  const [hold] = holdsOf(cluster, pool, [owned]);
+  const others = [leader, followers[1]];
+  for (const id of others) cluster.cut(id, followers[0]);
+  revokeAll();
+  cluster.time.advance(ttlMs / 2);
+  // A new leader gives the session a whole TTL.
+  for (const id of others) cluster.kill(id);
+  for (const id of others) cluster.start(id);
+  cluster.time.until(() => hold?.loss?.reason === 'deadline', ttlMs, 'the deadline');
+  cluster.time.advance(100);
+  cluster.kill(followers[0]);
+  cluster.heal();
+
+  const outcomes = outcomeOf(owned);
+  cluster.time.advance(3 * ttlMs);
+
+  expect(outcomes).toEqual(['granted']);
 });
