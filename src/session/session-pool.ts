@@ -128,7 +128,7 @@ export class SessionPool implements OutageSource {
       releases,
       sends,
       owners,
-      unreported: new UnreportedLosses(gateway),
+      unreported: new UnreportedLosses(gateway, () => changes.batch(() => this.#retryRefused())),
       losses: this.#losses,
       outage: () => this.outage,
       stoppedBy,
@@ -349,6 +349,10 @@ export class SessionPool implements OutageSource {
       const newestFirst = this.#restarted.splice(0).sort((one, other) => other.number - one.number);
       for (const each of newestFirst) if (each.isUnsent) this.#admit(each, true);
     });
+  }
+
+  #retryRefused(): void {
+    for (const session of [...this.#known]) session.resumeParked(true);
   }
 
   #admit(waiter: Acquisition | ImmediateRequest, isFirst = false): void {

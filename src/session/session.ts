@@ -211,10 +211,10 @@ export class Session implements AcquiringSession {
     if (this.#isRetired) this.deps.changes.defer(() => this.#leaveIfRetired());
   }
 
-  resumeParked(isHeartbeat = false): void {
+  resumeParked(mayRetry = false): void {
     if (this.#parked.size === 0) return;
     this.check();
-    for (const each of [...this.#parked]) each.resume(isHeartbeat);
+    for (const each of [...this.#parked]) each.resume(mayRetry);
   }
 
   check(uptimeAgeMsMax?: number): void {
@@ -342,8 +342,8 @@ export class Session implements AcquiringSession {
 
   /**
    * Whether the cluster may keep the session until it expires. A live session is reported as `unknown` if this client is
-   * refused or may have missed a revocation, and as `closed` if the client had also sent a close that was lost. That does not
-   * matter if this process has given it up on purpose: then it was idle, or the process makes no further calls.
+   * refused or may have missed a revocation, and as `closed` if the client had also sent a close that was lost. A session
+   * that this process has closed on purpose needs no query: it was idle, or no further calls follow.
    */
   #mayLinger(end: SessionEnd): boolean {
     return (end === 'unknown' || end === 'closed') && this.#termination?.reason !== 'closed';

@@ -24,10 +24,13 @@ export class UnreportedLosses {
   /** Those for which a query is open. */
   readonly #queried = new Set<object>();
   readonly #gateway: Pick<Gateway, 'query' | 'clusterId'>;
+  readonly #sessionGone: () => void;
   #removals = 0;
 
-  constructor(gateway: Pick<Gateway, 'query' | 'clusterId'>) {
+  /** `sessionGone` is called when a query has shown that, so that the refused requests can be repeated. */
+  constructor(gateway: Pick<Gateway, 'query' | 'clusterId'>, sessionGone: () => void) {
     this.#gateway = gateway;
+    this.#sessionGone = sessionGone;
   }
 
   /** Changes whenever the cluster has learnt of some. An answer to a request that was sent before may still have seen them. */
@@ -65,7 +68,10 @@ export class UnreportedLosses {
     this.#queried.add(source);
     this.#gateway.query(sessionQuery(id), (outcome) => {
       this.#queried.delete(source);
-      if (outcome.ok && (outcome.value === null || this.#gateway.clusterId !== clusterId)) this.remove(source);
+      const isGone = outcome.ok && (outcome.value === null || this.#gateway.clusterId !== clusterId);
+      if (!isGone) return;
+      this.remove(source);
+      this.#sessionGone();
     });
   }
 }

@@ -10,8 +10,8 @@ export class SessionTraffic {
   readonly askedFor: Map<Sequence, readonly string[]> = new Map();
   last: Sequence = 0;
   isOver = false;
-  /** The process has asked the cluster, which does not have the session any more. */
-  isKnownToBeGone = false;
+  /** Its end was reported as `unknown` or `closed`, and no query has shown since that the cluster has ended it. */
+  mayLinger = false;
   #mark: Sequence = 0;
   /** The waits that a confirm has named, and whether that confirm is answered. */
   readonly #named = new Map<Sequence, boolean>();

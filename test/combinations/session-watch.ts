@@ -94,10 +94,10 @@ export class SessionWatch {
     return (this.#refusedAt.get(`${host} ${limit}`) ?? 0) > moment;
   }
 
-  /** Whether the session has ended in the process of this host, and no query has shown that the cluster has ended it too. */
+  /** Whether this is a session of that host which the cluster may still have. See `SessionTraffic.mayLinger`. */
   mayLinger(host: string, session: SessionId): boolean {
     const traffic = this.#traffic.get(session);
-    return traffic?.host === host && traffic.isOver && !traffic.isKnownToBeGone;
+    return traffic?.host === host && traffic.mayLinger;
   }
 
   /** The client on this host has lost its connections, and the answers that were on their way. */
@@ -123,9 +123,11 @@ export class SessionWatch {
           if (answer.kind !== 'queued' && !answers.isNoRoom(answer)) this.#settled(id, sequence, answer);
           listener.answered(sequence, answer);
         };
-        const ended: typeof listener.ended = (...args) => {
+        const ended: typeof listener.ended = (end, by) => {
           this.#ended(id);
-          listener.ended(...args);
+          const traffic = this.#traffic.get(id);
+          if (traffic !== undefined) traffic.mayLinger = end === 'unknown' || end === 'closed';
+          listener.ended(end, by);
         };
         return gateway.open(request, { ...listener, answered, ended }, (outcome) => {
           if (outcome.ok) id = outcome.session;
@@ -265,7 +267,7 @@ export class SessionWatch {
   #lookedUp(session: SessionId, isGone: boolean): void {
     this.#journal.count(isGone ? 'lost session is gone' : 'lost session is still there');
     const traffic = this.#traffic.get(session);
-    if (traffic !== undefined) traffic.isKnownToBeGone = isGone;
+    if (traffic !== undefined) traffic.mayLinger = !isGone;
   }
 
   #noteIfMissed(wait: Wait): void {

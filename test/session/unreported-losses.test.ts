@@ -11,7 +11,7 @@ function detached(names: readonly string[]) {
   const open: ((outcome: QueryOutcome) => void)[] = [];
   const query: Gateway['query'] = (_query, done) => void open.push(done);
   const gateway = { clusterId: 'first', query };
-  const losses = new UnreportedLosses(gateway);
+  const losses = new UnreportedLosses(gateway, () => {});
   const session = {};
   losses.add(session, names);
   losses.removeWhenGone(session, { id: 7, clusterId: 'first' });

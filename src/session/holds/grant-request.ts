@@ -209,8 +209,8 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   /** Listeners that are told earlier can still withdraw the request: the grant is claimed only when it is its turn. */
-  resume(isHeartbeat: boolean): void {
-    if (this.#stage.kind === 'retrying' && !isHeartbeat) return;
+  resume(mayRetry: boolean): void {
+    if (this.#stage.kind === 'retrying' && !mayRetry) return;
     const stage = this.#stage;
     if (stage.kind === 'granted' && stage.session.deps.gateway.inbox !== undefined) this.#proceedSoon(stage.session);
     else this.#changes.defer(() => this.#proceed());

@@ -51,8 +51,11 @@ export const whenAnswered = (run: (answer?: Answer) => void): ReplyHandler => ({
 
 /** A request that cannot use its grant yet, or has to ask again. */
 export interface ParkedRequest extends SessionWait {
-  /** It may be able to go on, but asks again only after a heartbeat. It stays parked until it unparks itself. */
-  resume(isHeartbeat: boolean): void;
+  /**
+   * It may be able to go on. It asks again only if `mayRetry`: after a heartbeat, or when a lost session is gone. It stays parked
+   * until it unparks itself.
+   */
+  resume(mayRetry: boolean): void;
 }
 
 /** What a node knew of a request when it was refused or given up. It answers without a quorum, and perhaps too late. */

@@ -57,6 +57,14 @@ export const grantMutants: readonly Mutant[] = [
     killer: lingering,
   },
   {
+    id: 'lost-session-gone-unnoticed',
+    guard: 'a refused request is repeated as soon as the lost session is known to be gone',
+    in: 'UnreportedLosses',
+    find: '      this.#sessionGone();\n',
+    plant: '',
+    killer: lingering,
+  },
+  {
     id: 'lost-session-of-other-cluster',
     guard: 'a process does not wait for a session of another cluster',
     in: 'UnreportedLosses',
@@ -156,7 +164,7 @@ export const grantMutants: readonly Mutant[] = [
     id: 'grant-retry-without-rest',
     guard: 'a request asks again only after a heartbeat',
     in: 'GrantRequest',
-    find: "    if (this.#stage.kind === 'retrying' && !isHeartbeat) return;\n",
+    find: "    if (this.#stage.kind === 'retrying' && !mayRetry) return;\n",
     plant: '',
     killer: changes,
   },

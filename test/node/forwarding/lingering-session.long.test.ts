@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defaultTableLimits } from '../../../src/commands/index.ts';
+import { wholeSession } from '../../../src/gateway/index.ts';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
 import { openOn, readyCluster, three } from '../client.ts';
 import { ask, holdsOf, inMode, plain, poolAt, ttlMs } from '../pools.ts';
@@ -9,6 +11,26 @@ const secret = 'a'.repeat(32);
 const owned: AcquireSpec = { ...inMode('X'), owner: 'o' };
 const sticky: AcquireSpec = { ...inMode('X'), options: { secret, sticky: true } };
 const attach: AcquireSpec = { ...plain('x'), takesOver: { secret, token: undefined } };
+
+/** Delays the answers about sessions, so that refusals overtake them. The result fills as the nodes send them. */
+function delayAnswersAboutSessions(cluster: SimulatedCluster): readonly unknown[] {
+  const answers: unknown[] = [];
+  for (const id of three) {
+    const runtime = cluster.runtime(id);
+    const query = runtime.query.bind(runtime);
+    runtime.query = (asked, done) => {
+      if (asked.kind !== 'position' || asked.session === 0 || asked.sequence !== wholeSession)
+        return query(asked, done);
+      query(asked, (outcome) =>
+        cluster.clock(id).after(50, () => {
+          if (outcome.ok) answers.push(outcome.value);
+          done(outcome);
+        }),
+      );
+    };
+  }
+  return answers;
+}
 
 /** A process that can miss more revocations than the table keeps. It then loses its session, which stays until it expires. */
 function processAt(place: string, { avoidsOthers = false } = {}) {
@@ -42,7 +64,7 @@ function processAt(place: string, { avoidsOthers = false } = {}) {
 }
 
 describe.each(['client', 'follower'])('a %s that has lost a session which the cluster still has', (place) => {
-  it('gets the lock of an owner again when that session has expired, and no sooner', () => {
+  it('gets the lock of an owner again after a wait, and is not refused as a deadlock', () => {
     const { cluster, pool, loseSession, outcomeOf } = processAt(place);
     holdsOf(cluster, pool, [owned]);
     loseSession();
@@ -73,12 +95,13 @@ describe.each(['client', 'follower'])('a %s that has lost a session which the cl
     const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
     holdsOf(cluster, rival, [plain('x')]);
     ask(pool, [sticky]);
+    const exists = delayAnswersAboutSessions(cluster);
     loseSession();
 
     const outcomes = outcomeOf(attach);
-    cluster.time.advance(1_000);
-    expect(outcomes).toEqual([]);
-    cluster.time.advance(2 * ttlMs);
+    cluster.time.until(() => exists.includes(null), 2 * ttlMs, 'the expiry');
+    expect([exists[0], outcomes]).toEqual([true, []]);
+    cluster.time.advance(200);
 
     expect(outcomes).toEqual(['NOT_HELD']);
   });
@@ -89,6 +112,7 @@ describe.each(['client', 'follower'])('a %s that has lost a session which the cl
     ask(pool, [sticky]);
     loseSession();
     cluster.time.advance(2 * ttlMs);
+    delayAnswersAboutSessions(cluster);
 
     const outcomes = outcomeOf(attach);
     cluster.time.advance(200);
@@ -109,11 +133,12 @@ it('does not take a session for gone whose close was lost, and that the next nod
   for (const id of others) cluster.start(id);
   cluster.time.until(() => hold?.loss?.reason === 'deadline', ttlMs, 'the deadline');
   cluster.time.advance(100);
+  const exists = delayAnswersAboutSessions(cluster);
   cluster.kill(followers[0]);
   cluster.heal();
 
   const outcomes = outcomeOf(owned);
   cluster.time.advance(3 * ttlMs);
 
-  expect(outcomes).toEqual(['granted']);
+  expect([exists[0], outcomes]).toEqual([true, ['granted']]);
 });
