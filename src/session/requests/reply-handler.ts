@@ -52,8 +52,8 @@ export const whenAnswered = (run: (answer?: Answer) => void): ReplyHandler => ({
 /** A request that cannot use its grant yet, or has to ask again. */
 export interface ParkedRequest extends SessionWait {
   /**
-   * It may be able to go on. It asks again only if `mayRetry`: after a heartbeat, or when a lost session is gone. It stays parked
-   * until it unparks itself.
+   * It may be able to go on. It asks again only if `mayRetry`: after a heartbeat, or when a query shows that a lost session
+   * is gone. It stays parked until it unparks itself.
    */
   resume(mayRetry: boolean): void;
 }

@@ -58,7 +58,7 @@ export const grantMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-session-gone-unnoticed',
-    guard: 'a refused request is repeated as soon as the lost session is known to be gone',
+    guard: 'a refused request is repeated as soon as a query shows that the lost session is gone',
     in: 'UnreportedLosses',
     find: '      this.#sessionGone();\n',
     plant: '',
