@@ -12,6 +12,8 @@ export class SessionTraffic {
   isOver = false;
   /** Its end was reported as `unknown` or `closed`, and no query has shown since that the cluster has ended it. */
   mayLinger = false;
+  /** Its process has ended it as lost below `abandonLevel`, so the cluster could not be told. */
+  isLeftToExpire = false;
   #mark: Sequence = 0;
   /** The waits that a confirm has named, and whether that confirm is answered. */
   readonly #named = new Map<Sequence, boolean>();

@@ -1,6 +1,7 @@
 import type { Entry } from '../../raft/index.ts';
 import {
   type Answer,
+  abandonLevel,
   answers,
   type Command,
   confirmLevel,
@@ -100,6 +101,11 @@ export class SessionWatch {
     return traffic?.host === host && traffic.mayLinger;
   }
 
+  /** See `SessionTraffic.isLeftToExpire`. */
+  isLeftToExpire(session: SessionId): boolean {
+    return this.#traffic.get(session)?.isLeftToExpire === true;
+  }
+
   /** The client on this host has lost its connections, and the answers that were on their way. */
   disconnect(host: string): void {
     this.#disconnected.add(host);
@@ -144,6 +150,8 @@ export class SessionWatch {
         gateway.forget(session, sequence);
       },
       end: (session, isLost) => {
+        const traffic = this.#traffic.get(session);
+        if (traffic?.isOver === false) traffic.isLeftToExpire = isLost && this.level < abandonLevel;
         this.#ended(session);
         gateway.end(session, isLost);
       },
