@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { abandonLevel } from '../../src/commands/index.ts';
 import { Call } from './call.ts';
 import { Hold } from './hold.ts';
 import { allLeftovers, checkSettled } from './leftovers.ts';
@@ -111,7 +112,7 @@ it('a lost reentry still explains its hold after a further call that could have 
   expect([...journal.violations.keys()]).toEqual([]);
 });
 
-const owingClose = { level: 1, kind: 'close', lockDelay: 700, lostMsAgo: 0, isGranted: false } as const;
+const owingClose = { level: abandonLevel - 1, kind: 'close', lockDelay: 700, lostMsAgo: 0, isGranted: false } as const;
 
 it.each([
   { process: 'has closed and owes a lock delay', rules: [] },
@@ -119,7 +120,7 @@ it.each([
   { process: 'has not closed', kind: 'acquire', rules: ['left-by-call'] },
   { process: 'has lost a hold without a lock delay', lockDelay: 0, rules: ['left-by-call'] },
   { process: 'has lost that hold long ago', lostMsAgo: 5_000, rules: ['left-by-call'] },
-  { process: 'can tell the cluster of its loss', level: 5, rules: ['left-by-call'] },
+  { process: 'can tell the cluster of its loss', level: abandonLevel, rules: ['left-by-call'] },
 ] as const)('a waiting request of a process that $process violates $rules, and counts in the ending', async (row) => {
   const { rules, level, kind, lockDelay, lostMsAgo, isGranted } = { ...owingClose, ...row };
   const world = await beginSmallWorld({ level });
