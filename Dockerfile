@@ -1,4 +1,4 @@
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json ./
 # Native modules bring their binaries along; nothing needs a compiler or an install script.
@@ -11,7 +11,7 @@ COPY src src
 COPY web web
 RUN npm run build && rm -r dist/unbundled dist/commonjs && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=build /app/package.json ./

@@ -71,7 +71,7 @@ const common = {
   external: isInstalled,
   // Its CommonJS file loads others in a way that bundlers of users do not understand.
   resolve: { alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' } },
-  transform: { target: 'node20' },
+  transform: { target: 'node26' },
   // A module is loaded only by programs that use something of it, whatever else its folder exports.
   treeshake: { moduleSideEffects: false },
 };

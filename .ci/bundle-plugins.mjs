@@ -45,12 +45,10 @@ export const lazyBuiltins = {
   generateBundle(_, bundle) {
     for (const chunk of Object.values(bundle).filter(({ type }) => type === 'chunk')) {
       // Each import stays one line, so the source map stays valid.
-      chunk.code = chunk.code.replace(/^import (\{.+\}) from "node:(http|util)";$/gm, (_line, names, name) => {
-        const [id, loader] = [`"node:${name}"`, `${name}Loader$`];
-        // Node.js 22.2 lacks `getBuiltinModule`.
-        const builtin = `process.getBuiltinModule?.(${id}) ?? ${loader}.createRequire(process.execPath)(${id})`;
-        return `import ${loader} from "node:module"; const ${names.replaceAll(' as ', ': ')} = ${builtin};`;
-      });
+      chunk.code = chunk.code.replace(
+        /^import (\{.+\}) from ("node:(?:http|util)");$/gm,
+        (_line, names, id) => `const ${names.replaceAll(' as ', ': ')} = process.getBuiltinModule(${id});`,
+      );
     }
   },
 };

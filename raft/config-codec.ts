@@ -151,7 +151,7 @@ function utf8Bytes(text: string): readonly number[] | undefined {
 /** The inverse of `utf8Bytes`; undefined for bytes that it cannot produce (truncated, overlong, surrogates). */
 function utf8Text(bytes: Uint8Array): string | undefined {
   let text = '';
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const lead = bytes[at] ?? 0;
     const length = lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
     if ((lead >= 0x80 && lead < 0xc2) || lead > 0xf4 || at + length > bytes.length) return undefined;

@@ -227,7 +227,7 @@ export class Core {
 
   /** The only place where the role changes. */
   #become(transition: Transition | undefined): void {
-    for (let next = transition; next !== undefined; ) {
+    for (let next = transition; next !== undefined;) {
       this.#current().leave();
       this.#role = this.#begin(next);
       next = this.#role.start();

@@ -42,7 +42,7 @@ export default defineConfig({
   platform: 'node',
   // All packages, but the helpers for `using` are written into the files. Resolved paths are tested too, such as `C:\a.ts`.
   external: /^(?!@oxc-project\/|[A-Za-z]:)[^./\\\0]/,
-  transform: { target: 'node20' },
+  transform: { target: 'node26' },
   plugins: [
     {
       name: 'clean',

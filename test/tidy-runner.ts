@@ -1,4 +1,4 @@
-import { TestRunner } from 'vitest';
+import { type RunnerTestFile, TestRunner } from 'vitest';
 import type { TemporaryDirectory } from './support/directory.ts';
 
 /**
@@ -20,8 +20,8 @@ export default class TidyRunner extends TestRunner {
     this.#directories = this.#endRecording?.() ?? [];
   }
 
-  override onAfterRunFiles(): void {
-    super.onAfterRunFiles();
+  override onAfterRunFiles(files: RunnerTestFile[]): void {
+    super.onAfterRunFiles(files);
     for (const directory of this.#directories) directory.remove();
   }
 }

@@ -12,15 +12,10 @@ permissions:
 
 jobs:
   check:
-    strategy:
-      fail-fast: false
-      matrix:
-        # The oldest version that we support, and a maintained LTS.
-        node: ['20', '24']
     runs-on: ubuntu-latest
     # .ci/install-tools needs root and Debian's packages. Tests of killed processes need an init that reaps orphans.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --init --shm-size=1g
     timeout-minutes: 45
     steps:

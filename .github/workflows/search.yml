@@ -3,8 +3,8 @@ name: search
 
 on:
   schedule:
-    - cron: '17 2 * * *'
-    - cron: '47 2 * * 6'
+    - cron: "17 2 * * *"
+    - cron: "47 2 * * 6"
   workflow_dispatch:
 
 permissions:
@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm run search -- --minutes 120
 
@@ -39,7 +39,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm run mutants -- --simulator --jobs 4
 
@@ -56,7 +56,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm update --ignore-scripts
       - run: npm ls
       - run: npm test

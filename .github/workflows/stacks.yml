@@ -3,7 +3,7 @@ name: stacks
 
 on:
   schedule:
-    - cron: '37 3 * * *'
+    - cron: "37 3 * * *"
   workflow_dispatch:
 
 permissions:
@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     # .ci/install-tools needs root and Debian's packages.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --shm-size=1g
     timeout-minutes: 45
     steps:

@@ -20,7 +20,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ['20', 'lts/*']
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -31,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - name: Use OpenSSL 3 instead of LibreSSL
         if: runner.os == 'macOS'

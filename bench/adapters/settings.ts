@@ -2,12 +2,7 @@ import type { ConnectOptions, HoldfastOptions } from 'holdfast';
 
 /** What a load generator opens. */
 export type AdapterSettings =
-  | HoldfastNodeSettings
-  | HoldfastClientSettings
-  | EtcdSettings
-  | ZooKeeperSettings
-  | RedlockSettings
-  | PostgresSettings;
+  HoldfastNodeSettings | HoldfastClientSettings | EtcdSettings | ZooKeeperSettings | RedlockSettings | PostgresSettings;
 
 type ThreadOption = 'thread' | 'maxEventLoopBlock';
 

@@ -35,7 +35,7 @@ export class Watch {
   }
 
   async #loop(name: string): Promise<void> {
-    for (let turn = 0; !this.#isStopping; ) {
+    for (let turn = 0; !this.#isStopping;) {
       const askedAt = nowMs();
       try {
         const held = await this.#acquired(`${name}/${turn}`);

@@ -29,7 +29,7 @@ export function answerCommands<Commands, Answers extends Record<keyof Commands, 
     tell({ kind: 'answer', id, answer: await handlers[kind](command) });
     if (kind !== last) return;
     process.off('disconnect', exit);
-    process.disconnect();
+    process.disconnect?.();
   };
   process.on('message', (message: Message<Commands, keyof Commands>) => {
     answer(message).catch((error: unknown) => {

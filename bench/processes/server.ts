@@ -18,8 +18,7 @@ export interface ServerCommand {
 
 /** What a guard tells. */
 export type GuardReport =
-  | { readonly kind: 'started'; readonly pid: number }
-  | { readonly kind: 'failed'; readonly text: string };
+  { readonly kind: 'started'; readonly pid: number } | { readonly kind: 'failed'; readonly text: string };
 
 const stopTimeoutMs = 60_000;
 

@@ -44,4 +44,4 @@ const figures: ScalingFigure[] = [];
 for (const shape of shapes) figures.push(...(await figuresOf(shape)));
 process.send?.(figures);
 process.removeAllListeners('disconnect');
-process.disconnect();
+process.disconnect?.();

@@ -1,7 +1,7 @@
 # The image of an example application. In the root of the repository, with embedded or autoscaled at the end:
 #   docker build -t holdfast:local .
 #   docker build -t shop:local -f deploy/kubernetes/Dockerfile deploy/kubernetes/embedded
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /app
 # In your own application, "npm ci" takes the place of these two steps.
 COPY --from=holdfast:local /app node_modules/holdfast

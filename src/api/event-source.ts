@@ -118,7 +118,8 @@ export interface ListenerListOptions {
 }
 
 /** A function with any arguments. */
-export type AnyListener = (...args: never) => void;
+// biome-ignore lint/suspicious/noExplicitAny: the types of `node:events` accept an emitter only with this type.
+export type AnyListener = (...args: any[]) => void;
 
 interface Subscription {
   readonly listener: AnyListener;

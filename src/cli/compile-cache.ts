@@ -3,7 +3,7 @@ import modules from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 
-/** Node.js has these from 22.8 on. */
+/** Other runtimes than Node.js may lack these. */
 interface CompileCache {
   readonly enableCompileCache?: (folder: string) => unknown;
   readonly getCompileCacheDir?: () => string | undefined;
@@ -15,7 +15,7 @@ const sticky = 0o1000;
 
 /**
  * Lets Node.js keep the compiled code of the command for its next start. Child programs do not inherit that. Where there
- * is no safe folder, or Node.js has no such cache, the command only starts more slowly. `entry`: the command's main file.
+ * is no safe folder, or the runtime has no such cache, the command only starts more slowly. `entry`: the command's main file.
  */
 export function useCompileCache(entry: string | URL): void {
   const { enableCompileCache, getCompileCacheDir } = modules as CompileCache;

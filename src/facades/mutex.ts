@@ -153,8 +153,7 @@ export class Mutex {
     // accepts as a priority, would pass as an options object.
     const { signal } = checkAcquireOptions(options);
     const controller = new AbortController();
-    // `AbortSignal.any` is not used, because on Node 20 a signal keeps a reference to each signal derived from it for
-    // its whole life.
+    // `AbortSignal.any` is not used, because a signal keeps each derived signal alive for as long as that has a listener.
     const abort = (): void => controller.abort(signal && reasonOf(signal));
     if (signal?.aborted === true) abort();
     const forget = signal?.aborted === false ? whenAborted(signal, abort) : undefined;

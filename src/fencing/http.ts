@@ -13,8 +13,7 @@ export const fencingTurnHeader = 'fencing-turn';
 
 /** Headers of `fetch`, or of an `IncomingMessage` of Node. */
 export type HeadersLike =
-  | { get(name: string): string | null }
-  | Readonly<Record<string, string | readonly string[] | undefined>>;
+  { get(name: string): string | null } | Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /**
  * `missing`: there is no header. `repeated`: there are several. `malformed`: the value is not a whole number from 1 to

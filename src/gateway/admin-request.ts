@@ -34,13 +34,7 @@ interface Identified {
 
 /** The requests that travel in the message `admin`, which came with feature level 2. */
 export type GeneralAdminRequest =
-  | RaiseRequest
-  | SealRequest
-  | MemberRequest
-  | JoinRequest
-  | TransferRequest
-  | StopQuestion
-  | LeadQuestion;
+  RaiseRequest | SealRequest | MemberRequest | JoinRequest | TransferRequest | StopQuestion | LeadQuestion;
 
 /**
  * Replaces a lost or quarantined node by the blank node with the same id that has asked to join. It travels in a message of

@@ -121,8 +121,7 @@ export interface OpenRequest {
 }
 
 export type OpenOutcome =
-  | { readonly ok: true; readonly session: SessionId }
-  | { readonly ok: false; readonly failure: Failure };
+  { readonly ok: true; readonly session: SessionId } | { readonly ok: false; readonly failure: Failure };
 
 /** Receives the messages for one session, whichever node it is attached to. */
 export interface SessionListener {

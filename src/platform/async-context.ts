@@ -13,7 +13,7 @@ const neutral = currentContext();
 export function bindContext<Args extends readonly unknown[], Result>(
   callback: (...args: Args) => Result,
 ): (...args: Args) => Result {
-  // `AsyncResource.bind` does the same, but is much slower on Node 20.
+  // `AsyncResource.bind` does the same, but is much slower.
   const context = currentContext();
   return (...args) => context.runInAsyncScope(() => callback(...args));
 }

@@ -19,8 +19,7 @@ import { sessionLimitOf, type TableState } from './state.ts';
 
 /** The result of an open. */
 export type Opening =
-  | { readonly session: Session }
-  | { readonly refused: 'limit-exceeded' | 'superseded' | 'mismatch' | 'ttl' };
+  { readonly session: Session } | { readonly refused: 'limit-exceeded' | 'superseded' | 'mismatch' | 'ttl' };
 
 /** Manages sessions, the answers of their requests, and the current process of each node. */
 export class Sessions {

@@ -77,7 +77,7 @@ export class DiskSpace {
   }
 }
 
-/** The result of `statfs`. Only Node 26 and later provide `frsize`. */
+/** The result of `statfs`. Other runtimes than Node.js may lack `frsize`. */
 export interface FileSystemBlocks {
   readonly type: number;
   readonly bsize: number;
@@ -97,7 +97,7 @@ const countInBsize = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0xf2f5
 
 /**
  * The block size in which free space is counted; undefined if only `df` can tell. The correct unit is `frsize`, which
- * older versions of Node do not provide. On some file systems `bsize` is a larger preferred transfer size: by a factor
+ * not every runtime provides. On some file systems `bsize` is a larger preferred transfer size: by a factor
  * of 256 on ZFS and on host directories in Docker Desktop.
  */
 export function unitOf({ type, bsize, frsize }: FileSystemBlocks): number | undefined {

@@ -200,7 +200,7 @@ async function createZeroFilled(files: Files, path: string, header: Buffer, shap
 async function writeZeros(file: OpenFile, header: Buffer, { sizeBytes, isUrgent }: FileShape): Promise<void> {
   const part = Buffer.alloc(Math.min(sizeBytes, syncBytes));
   part.set(header);
-  for (let offset = 0; offset < sizeBytes; ) {
+  for (let offset = 0; offset < sizeBytes;) {
     const at = offset % syncBytes;
     if (offset > 0 && at === 0) {
       await file.sync();

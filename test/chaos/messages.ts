@@ -91,8 +91,7 @@ export type Question =
   | { readonly kind: 'status' };
 
 export type Order =
-  | { readonly kind: 'ask'; readonly id: number; readonly question: Question }
-  | { readonly kind: 'stop' };
+  { readonly kind: 'ask'; readonly id: number; readonly question: Question } | { readonly kind: 'stop' };
 
 /** A holder that `inspect` returned. */
 export interface SeenHolder {

@@ -38,16 +38,7 @@ export interface TinyLimits {
 
 /** How a lock is requested: by which call or facade. */
 export type Way =
-  | 'acquire'
-  | 'try'
-  | 'use'
-  | 'campaign'
-  | 'lead'
-  | 'tick'
-  | 'mutex'
-  | 'web lock'
-  | 'flight'
-  | 'partitions';
+  'acquire' | 'try' | 'use' | 'campaign' | 'lead' | 'tick' | 'mutex' | 'web lock' | 'flight' | 'partitions';
 
 /** Themes use `x` and `y`. The others are for the episodes of `limit-steps.ts`, and for the long wait. */
 const exclusiveLocks = ['x', 'y', 'e1', 'e2', 'e3', 'e4', 'standby'] as const;

@@ -65,7 +65,7 @@ function spansOf(grant: Grant, changes: readonly OfHold[], end: bigint | undefin
     if (change.f !== 'downgrade') return spans;
     // The downgrade may not have been executed yet.
     mode = change.call.to;
-    from = change.invokedAt > from ? change.invokedAt : from;
+    if (change.invokedAt > from) from = change.invokedAt;
   }
   add(end);
   return spans;

@@ -63,7 +63,7 @@ describe('holdfast:use', () => {
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
     const order: string[] = [];
-    const channel = tracingChannel<unknown, UseMessage>('holdfast:use');
+    const channel = tracingChannel<UseMessage>('holdfast:use');
     const begin = (message: unknown): void => {
       const use = message as UseMessage;
       use.run = (fn) => {

@@ -215,10 +215,10 @@ describe('the package', () => {
     expect(await node(join(elsewhere.path, 'embedding.js'))).toContain("cannot be loaded: Cannot find module 'level'");
   });
 
-  it('admits only versions of Node.js that have crc32 in node:zlib, which 21 to 22.1 lack', () => {
+  it('requires Node.js 26', () => {
     const { engines } = JSON.parse(readFileSync(join(project, 'package', 'package.json'), 'utf8'));
 
-    expect(engines).toEqual({ node: '^20.19 || >=22.2' });
+    expect(engines).toEqual({ node: '>=26' });
   });
 
   it('has a program that prints its version', async () => {

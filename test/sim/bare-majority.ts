@@ -95,7 +95,7 @@ export class BareMajority {
   }
 
   #healMajorities(order: readonly Process[]): void {
-    for (let before = -1; before < this.#healed.size; ) {
+    for (let before = -1; before < this.#healed.size;) {
       before = this.#healed.size;
       for (const configuration of [this.#committed.configuration, this.#newest()?.status?.configuration]) {
         this.#healMajority(configuration?.voters ?? [], order);

@@ -42,7 +42,7 @@ export class Flow {
     this.#to = ends.to;
     this.#conditions = conditions;
     this.#traffic = traffic;
-    this.#from.on('data', (bytes) => this.#take(bytes));
+    this.#from.on('data', (bytes: Buffer) => this.#take(bytes));
     this.#from.on('end', () => this.#take('end'));
     // The end of a connection is delayed like its bytes, because a cut network does not report it.
     this.#from.on('close', () => this.#take('gone'));

@@ -9,7 +9,7 @@ describe('an exclusive lock', () => {
     for (const session of [1, 3, 2, 4]) harness.ask(acquire([session, 1], 'x'));
 
     const order: (number | undefined)[] = [];
-    for (let holder = harness.table.views.inspect('x')?.holders[0]; holder !== undefined; ) {
+    for (let holder = harness.table.views.inspect('x')?.holders[0]; holder !== undefined;) {
       order.push(holder.session);
       harness.ask(release([holder.session, 2], 'x', holder.token));
       holder = harness.table.views.inspect('x')?.holders[0];

@@ -5,7 +5,7 @@ import type { HttpCaller } from '../disconnect.ts';
 
 const storage = new AsyncLocalStorage<HttpCaller>();
 
-/** The storage is used only if a method needs it, because on Node 20 it makes every promise slower. */
+/** Requests get an async context of their own only if a method needs it. */
 let isTracking = false;
 
 /** From now on, `currentCaller` knows the requests that arrive. */

@@ -56,8 +56,7 @@ export type QueryCluster = (query: Query, done: (reply: QueryResult) => void, si
 
 /** The result of one step of a `LeaderWatch`. */
 export type WatchResult =
-  | { readonly ok: true; readonly view: ElectionView }
-  | { readonly ok: false; readonly error: unknown };
+  { readonly ok: true; readonly view: ElectionView } | { readonly ok: false; readonly error: unknown };
 
 /** Delay before a query is repeated after a retryable failure. */
 const againMs = 250;

@@ -8,8 +8,7 @@ import { checkName } from '../arguments.ts';
  * The token of a handle is read at the call, because an upgrade changes it.
  */
 export type HoldReference =
-  | { readonly name: string; readonly fencingToken: number }
-  | { readonly name: string; readonly token: number };
+  { readonly name: string; readonly fencingToken: number } | { readonly name: string; readonly token: number };
 
 /** A hold whose token a driver may have read from a `BIGINT` column. */
 export interface StoredHold {

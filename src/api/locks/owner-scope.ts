@@ -1,9 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/**
- * The owners of all providers. They share one storage, because on Node 20 each storage that was ever used makes every
- * promise slower. It costs nothing before its first `run`.
- */
+/** The owners of all providers. */
 const owners = new AsyncLocalStorage<ReadonlyMap<OwnerScope, string>>();
 
 /** The owner set by `withOwner` of one provider. It applies to everything that is started inside `run`, across awaits. */

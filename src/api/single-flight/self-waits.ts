@@ -16,7 +16,7 @@ interface Run {
  */
 export class SelfWaits {
   readonly #logger: Logger;
-  /** Within work, its fencing token. It is disabled while no work runs, because on Node 20 it makes every promise slower. */
+  /** Within work, its fencing token. */
   readonly #token = new AsyncLocalStorage<number>();
   readonly #byToken = new Map<number | undefined, Run>();
   readonly #byKey = new Map<string, Run>();
@@ -32,7 +32,6 @@ export class SelfWaits {
     const end = (): void => {
       this.#byToken.delete(token);
       if (this.#byKey.get(key) === run) this.#byKey.delete(key);
-      if (this.#byToken.size === 0) this.#token.disable();
     };
     this.#byToken.set(token, run);
     this.#byKey.set(key, run);

@@ -175,7 +175,7 @@ async function showWaits(client: HoldfastClient, flags: LocksFlags): Promise<voi
   const consistency = consistencyOf(flags);
   const awaited: Omit<LockSummary, 'kind'>[] = [];
   let first: object | undefined;
-  for (let { after } = flags; ; ) {
+  for (let { after } = flags; ;) {
     const page = await client.list({ prefix: flags.prefix ?? '', limit: pageLocksMax, after, consistency });
     first ??= page;
     const { locks } = continuing(first, page);

@@ -8,7 +8,7 @@ const signalMsMax = 1_000;
 
 /**
  * Exits with this code, or by SIGHUP if the terminal is closed. `process.exit` restores the modes of the terminal, and
- * Node 20 aborts with a stack trace if that fails.
+ * Node.js can abort with a stack trace if that fails.
  */
 export function endProcess(code: number): void {
   if (process.platform !== 'win32' && terminals.some((descriptor) => !isatty(descriptor))) {

@@ -88,7 +88,7 @@ function descendantsOf(leader: number, known: Processes, limitMs: number): Proce
     });
   const found = new Set([leader, ...rows.filter(({ pid, start }) => known.get(pid) === start).map(({ pid }) => pid)]);
   // A child can be listed before its parent.
-  for (let size = 0; size < found.size; ) {
+  for (let size = 0; size < found.size;) {
     size = found.size;
     for (const { pid, parent } of rows) if (found.has(parent)) found.add(pid);
   }

@@ -12,5 +12,4 @@ export interface LocalNode extends HostedNode {
 
 /** How a node starts: it founds a cluster with the other founders, or joins the one of these members. */
 export type StartNode =
-  | { readonly kind: 'found' }
-  | { readonly kind: 'join'; readonly members: Readonly<Record<string, string>> };
+  { readonly kind: 'found' } | { readonly kind: 'join'; readonly members: Readonly<Record<string, string>> };

@@ -100,7 +100,7 @@ export class ThreadHost implements Host {
       own: this.#applicationCalls(settings),
       gateway: { flush: () => gateway.flush(), catchUp: () => gateway.inbox.deliver() },
     });
-    this.#worker.on('error', (error) => this.#lose(error));
+    this.#worker.on('error', (error: Error) => this.#lose(error));
     this.#ended = new Promise<number>((resolve) => this.#worker.once('exit', resolve)).then(async (code) => {
       this.#lose(new Error(`it exited with the code ${code}`));
       for (const { port1 } of [forGateway, forViews]) port1.close();

@@ -19,8 +19,7 @@ export interface LeaderTransfersDeps extends DutyDeps {
 
 /** `declined`: no voter was told to become leader, so no request has waited for the attempt. */
 export type TransferEnd =
-  | { readonly kind: 'transferred' }
-  | { readonly kind: 'declined' | 'failed'; readonly failure: Failure };
+  { readonly kind: 'transferred' } | { readonly kind: 'declined' | 'failed'; readonly failure: Failure };
 
 /** One poll of the voters, and the transfer that may follow. */
 interface Attempt {

@@ -18,7 +18,7 @@ export function bytesAt(path: string, bytesMax: number): Buffer {
   const descriptor = openSync(path, 'r');
   try {
     const chunks: Buffer[] = [];
-    for (let total = 0; total <= bytesMax; ) {
+    for (let total = 0; total <= bytesMax;) {
       const chunk = Buffer.alloc(chunkBytes);
       const count = readSync(descriptor, chunk);
       if (count === 0) return Buffer.concat(chunks);

@@ -39,8 +39,7 @@ export const operatorRequestOf = (body: OperatorRequestBody): ImmediateRequestPa
 
 /** The answer of the cluster, or why there is none. */
 export type ImmediateOutcome =
-  | { readonly ok: true; readonly answer: Answer }
-  | { readonly ok: false; readonly error: LockError | RangeError };
+  { readonly ok: true; readonly answer: Answer } | { readonly ok: false; readonly error: LockError | RangeError };
 
 /**
  * One request that never waits at a lock. It cannot be cancelled: if it was sent and no answer came in time, its

@@ -86,9 +86,7 @@ export type NotGranted =
 
 /** Why a request was given up: its time limit has passed, the caller aborted it, or its provider is closing. */
 export type AbandonReason =
-  | { readonly kind: 'timeout' }
-  | { readonly kind: 'abort'; readonly reason: unknown }
-  | { readonly kind: 'closing' };
+  { readonly kind: 'timeout' } | { readonly kind: 'abort'; readonly reason: unknown } | { readonly kind: 'closing' };
 
 /** The outcome of a release. `unknown`: it was called in time, but not answered within a TTL or in its session. */
 export type ReleaseOutcome =

@@ -38,7 +38,7 @@ export function* sortInSteps<T extends object>(
   const left = yield* sortInSteps(items.slice(0, items.length >> 1), compare, counter);
   const right = yield* sortInSteps(items.slice(left.length), compare, counter);
   const merged: T[] = [];
-  for (let leftAt = 0, rightAt = 0; ; ) {
+  for (let leftAt = 0, rightAt = 0; ;) {
     const one = left[leftAt];
     const other = right[rightAt];
     if (one === undefined || other === undefined) return merged.concat(left.slice(leftAt), right.slice(rightAt));

@@ -7,9 +7,7 @@ import { type DnsCache, systemDnsCache } from './dns-cache.ts';
  * listens there.
  */
 export type ProbeOutcome =
-  | { readonly kind: 'reached'; readonly address: Address }
-  | { readonly kind: 'refused' }
-  | Unreachable;
+  { readonly kind: 'reached'; readonly address: Address } | { readonly kind: 'refused' } | Unreachable;
 
 /** The name is unknown, there is no route, or there was no answer in time. */
 interface Unreachable {

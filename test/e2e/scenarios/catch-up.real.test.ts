@@ -26,7 +26,7 @@ it(`a follower that was stopped for ${entries} entries catches up by snapshot`, 
   const work = async (each: HoldfastClient, at: number): Promise<void> => {
     for (let round = 0; round < 125; round += 1) await (await each.acquireLock(`work/${at}`)).release();
   };
-  for (let committed = 0; committed < entries; ) {
+  for (let committed = 0; committed < entries;) {
     await Promise.all(clients.map(work));
     committed = ((await serving.status(leader))?.commitIndex ?? before) - before;
   }

@@ -26,7 +26,7 @@ async function runsOf(at: 'start' | 'end'): Promise<readonly number[]> {
   const ends = steady.map((child) => child.end());
   const isOver = Promise.all(ends).then(() => true);
   let kills = 0;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     // The earliest process, because that one does the work.
     const killed = start(0);
     kills += 1;

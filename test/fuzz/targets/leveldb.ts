@@ -33,7 +33,7 @@ const blockBytes = 32 * 1024;
 /** Gives each fragment of a write-ahead log or MANIFEST its checksum. */
 function repairedLog(bytes: Buffer): Buffer {
   const file = Buffer.from(bytes);
-  for (let at = 0; at + 7 <= file.length; ) {
+  for (let at = 0; at + 7 <= file.length;) {
     const end = at + 7 + file.readUInt16LE(at + 4);
     if (end > file.length) break;
     file.writeUInt32LE(maskedCrc(crc32c(file, at + 6, end)), at);

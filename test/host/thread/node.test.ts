@@ -8,7 +8,7 @@ import {
   MeterProvider,
   PeriodicExportingMetricReader,
 } from '@opentelemetry/sdk-metrics';
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { instrument } from '../../../src/metrics/opentelemetry.ts';
@@ -60,7 +60,9 @@ describe('a node in a thread', () => {
     ];
     const reader = new PeriodicExportingMetricReader({ exporter: metrics, exportIntervalMillis: 3_600_000 });
     const meter = new MeterProvider({ readers: [reader] }).getMeter('test');
-    const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(spans)] }).getTracer('test');
+    const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter: spans })] }).getTracer(
+      'test',
+    );
     onTestFinished(instrument(node, { meter, tracer }));
     const wanted = ['disk_write_duration', 'event_loop_delay', 'application_loop_delay'];
 

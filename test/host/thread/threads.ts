@@ -30,12 +30,7 @@ export async function openNode(options: Partial<HoldfastOptions> = {}): Promise<
 
 /** The names in `faults.mjs`. */
 export type Fault =
-  | 'throw'
-  | 'exit'
-  | 'spin'
-  | 'fill the heap'
-  | 'end a file thread'
-  | 'throw while waiting for the disk';
+  'throw' | 'exit' | 'spin' | 'fill the heap' | 'end a file thread' | 'throw while waiting for the disk';
 
 export interface FaultyThread<P> {
   readonly provider: P;

@@ -22,7 +22,7 @@ const behind = (index: number): EventPosition => ({ index, place: wholeEntry });
 /** All events that a reader gets, page by page. */
 const readAll = (history: EventBuffer, from: EventPosition, prefix = ''): readonly ClusterEvent[] => {
   const seen: ClusterEvent[] = [];
-  for (let after = from; ; ) {
+  for (let after = from; ;) {
     const answer = history.read(after, prefix);
     if (!('events' in answer)) throw new Error(`lost before ${answer.firstIndex}`);
     seen.push(...answer.events);

@@ -36,7 +36,7 @@ const answerOf = (cluster: SimulatedCluster, nodeId: string, after: EventPositio
 /** All events after a position. */
 const eventsOf = (cluster: SimulatedCluster, nodeId: string, from = genesis): readonly ClusterEvent[] => {
   const seen: ClusterEvent[] = [];
-  for (let after = from; ; ) {
+  for (let after = from; ;) {
     const answer = answerOf(cluster, nodeId, after);
     if (!('events' in answer)) throw new Error(`lost before ${answer.firstIndex}`);
     if (answer.events.length === 0) return seen;

@@ -360,7 +360,7 @@ describe('the window of a burst', () => {
     const counts: number[] = [];
 
     // The stall is over, and each request takes 8 ms. The sender replaces those that are answered.
-    for (let next = 43; counts.length < 70; ) {
+    for (let next = 43; counts.length < 70;) {
       const sequences = node.turn().map((each) => Number(each.split('.')[1]));
       node.clock.pass(8 * sequences.length);
       node.answer(1, sequences);

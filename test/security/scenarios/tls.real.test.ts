@@ -166,7 +166,7 @@ async function interceptor(port: number, impostor: number, isPassedOn = isCheck)
   const answered = new Waitable();
   let count = 0;
   const server = createServer((near) => {
-    near.once('data', (first) => {
+    near.once('data', (first: Buffer) => {
       const far = connect(isPassedOn(first) ? port : impostor, '127.0.0.1');
       for (const socket of [near, far]) socket.on('error', () => undefined);
       far.write(first);

@@ -36,11 +36,7 @@ export interface WorldOptions extends SimulatedClusterOptions {
 
 /** What changes the members or the data of a cluster. */
 export type Incident =
-  | 'a change of members'
-  | 'a damaged or lost disk'
-  | 'the loss of all disks'
-  | 'a restore'
-  | 'a new founding';
+  'a change of members' | 'a damaged or lost disk' | 'the loss of all disks' | 'a restore' | 'a new founding';
 
 /** A remote client with the public interface. */
 export interface Client extends Application {

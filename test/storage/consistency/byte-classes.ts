@@ -21,7 +21,7 @@ export function recordsIn(file: Buffer): {
   const records: StoredRecord[] = [];
   const padding: Part[] = [];
   let fragments: { from: number; to: number }[] = [];
-  for (let at = 0; at < file.length; ) {
+  for (let at = 0; at < file.length;) {
     const room = blockBytes - (at % blockBytes);
     if (room < headerBytes) {
       padding.push({ name: 'padding of a block', from: at, to: at + room });

@@ -12,7 +12,7 @@ import { needsLinux } from '../../systems.ts';
 
 const fuse = 0x65735546;
 
-/** What Node 20 says of a FUSE mount with 100 MiB of free space, counted in blocks of 4 KiB. */
+/** What a runtime without `frsize` says of a FUSE mount with 100 MiB of free space, counted in blocks of 4 KiB. */
 const largeTransfers: FileSystemBlocks = { type: fuse, bsize: 1_048_576, blocks: 1_000_000, bavail: 25_600 };
 
 const answers = (facts: FileSystemBlocks): SpaceSource => ({

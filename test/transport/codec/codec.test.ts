@@ -1,4 +1,4 @@
-import * as fc from 'fast-check';
+import fc from 'fast-check';
 import { Packr, Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
 import type { Entry, Message } from '../../../raft/index.ts';
@@ -291,5 +291,5 @@ it('messages after a large one keep no large buffer alive, and later ones do not
   const encoded = values.map(encodeValue);
 
   expect(encoded.map((bytes) => decodeValue(bytes))).toEqual(values.map((value) => ({ ok: true, value })));
-  expect(encoded[1]?.buffer.byteLength).toBeLessThanOrEqual(Buffer.poolSize);
+  expect(encoded[1]?.buffer.byteLength).toBeLessThanOrEqual(Buffer.allocUnsafe(1).buffer.byteLength);
 });

@@ -31,7 +31,7 @@ const deadAt = async (port: number): Promise<void> => {
   closing.push(() => child.kill());
   await child.nextLine();
   // Those that the kernel still takes fill the queue; the first that waits shows that it is full.
-  for (let isFull = false; !isFull; ) {
+  for (let isFull = false; !isFull;) {
     const socket: Socket = connect(port, '127.0.0.2').on('error', () => undefined);
     closing.push(() => socket.destroy());
     isFull = await new Promise((resolve) => {

@@ -36,7 +36,7 @@ try {
   process.exitCode = 1;
 }
 process.off('disconnect', orphaned);
-if (process.connected) process.disconnect();
+if (process.connected) process.disconnect?.();
 
 async function run(): Promise<void> {
   const { nodeId, members, dataDir, sessionTtlMs, locks, workers } = settings;
