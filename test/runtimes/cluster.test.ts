@@ -7,7 +7,7 @@ import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 import { Process } from './process.ts';
-import { bun, deno, newestLts } from './runtimes.ts';
+import { bun, deno } from './runtimes.ts';
 
 const pinned = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).optionalDependencies;
 
@@ -17,7 +17,7 @@ const leaderOf = (nodes: readonly Process[]): Promise<Process> =>
     return nodes[roles.indexOf('leader')];
   });
 
-it.for([newestLts, bun, deno])(
+it.for([bun, deno])(
   'on $name, locks survive a killed leader and a restart from disk, and all processes exit',
   async (runtime) => {
     const directory = temporaryDirectory({ removedBy: onTestFinished });

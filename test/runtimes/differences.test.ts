@@ -11,15 +11,14 @@ import { freePorts } from '../support/ports.ts';
 import { Subprocess } from '../support/subprocess.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { project } from './install.ts';
-import { bun, deno, newestLts, offline, programOf } from './runtimes.ts';
+import { bun, deno, nodeJs, offline } from './runtimes.ts';
 
 const options = { cwd: project, env: { ...process.env, ...offline } };
 const cli = join(project, 'node_modules/holdfast/dist/src/cli/main.js');
 
-describe.for([newestLts, bun, deno])('on $name', (runtime) => {
+describe.for([nodeJs, bun, deno])('on $name', (runtime) => {
   const outputOf = async (...args: readonly string[]): Promise<string> =>
-    (await promisify(execFile)(programOf(runtime), [...runtime.flags, ...args], { ...options, timeout: 60_000 }))
-      .stdout;
+    (await promisify(execFile)(runtime.program, [...runtime.flags, ...args], { ...options, timeout: 60_000 })).stdout;
 
   /** Runs a program that ignores SIGTERM under `holdfast lock` or `holdfast elect`. */
   async function supervise(command: string) {
@@ -32,7 +31,7 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
     const args = [...runtime.flags, cli, command, 'job', ...flags, '--', ...program];
     const parent = new Subprocess(args, {
       ...options,
-      program: programOf(runtime),
+      program: runtime.program,
       stdio: ['ignore', 'pipe', 'ignore'],
     });
     onTestFinished(async () => {
@@ -107,7 +106,7 @@ it('the command keeps its compiled code among the caches of its user, and its pr
   await using node = await Holdfast.open({ dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
   const args = [cli, 'lock', 'job', '--endpoints', node.status().members[0]?.address ?? '', '--', 'env'];
   const run = (XDG_CACHE_HOME: string) =>
-    promisify(execFile)(programOf(newestLts), args, { env: { PATH: process.env['PATH'], XDG_CACHE_HOME } });
+    promisify(execFile)(process.execPath, args, { env: { PATH: process.env['PATH'], XDG_CACHE_HOME } });
 
   const { stdout } = await run(directory.path);
   expect(stdout).toContain('HOLDFAST_');

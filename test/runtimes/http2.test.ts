@@ -7,9 +7,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 import { Process } from './process.ts';
-import { bun, deno, newestLts, offline, poisonedMemory, programOf } from './runtimes.ts';
+import { bun, deno, nodeJs, offline, poisonedMemory } from './runtimes.ts';
 
-it.for([newestLts, bun, deno])('on $name, a client tries again after a GOAWAY with an error', async (runtime) => {
+it.for([nodeJs, bun, deno])('on $name, a client tries again after a GOAWAY with an error', async (runtime) => {
   let attempts = 0;
   const server = createServer().on('stream', (stream) => {
     attempts += 1;
@@ -31,7 +31,7 @@ it('makes Deno send a ping after the read during which it was asked for', async 
   const args = [...deno.flags, 'deno-http2.mjs', guard];
   const env = { ...process.env, ...offline, ...poisonedMemory };
 
-  const { stdout } = await promisify(execFile)(programOf(deno), args, { cwd: project, env, timeout: 120_000 });
+  const { stdout } = await promisify(execFile)(deno.program, args, { cwd: project, env, timeout: 120_000 });
 
   // If `plain` becomes like `guarded`, this version of Deno no longer needs the guard.
   expect(JSON.parse(stdout)).toEqual({

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
 import { type Ending, Subprocess } from '../support/subprocess.ts';
 import { project } from './install.ts';
-import { offline, poisonedMemory, programOf, type Runtime } from './runtimes.ts';
+import { offline, poisonedMemory, type Runtime } from './runtimes.ts';
 
 /** A run of `project/process.mjs`. It is killed at the end of the test. */
 export class Process {
@@ -10,7 +10,7 @@ export class Process {
   constructor(runtime: Runtime, method: 'open' | 'connect', options: object) {
     const args = [...runtime.flags, 'process.mjs', method, JSON.stringify(options)];
     const env = { ...process.env, ...offline, ...poisonedMemory };
-    this.#subprocess = new Subprocess(args, { program: programOf(runtime), cwd: project, env });
+    this.#subprocess = new Subprocess(args, { program: runtime.program, cwd: project, env });
     onTestFinished(() => this.kill());
   }
 

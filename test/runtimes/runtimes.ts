@@ -3,36 +3,32 @@ import { project } from './install.ts';
 
 export interface Runtime {
   readonly name: string;
-  /** The package with the program, as `project/package.json` names it. */
-  readonly source: string;
   readonly program: string;
   readonly flags: readonly string[];
 }
 
+interface PinnedRuntime extends Runtime {
+  /** The package with the program, as `project/package.json` names it. */
+  readonly source: string;
+}
+
 const { arch } = process;
 
-export const newestLts: Runtime = {
-  name: 'the newest LTS of Node.js',
-  source: `node-linux-${arch}`,
-  program: 'bin/node',
-  flags: [],
-};
+const inPackage = (source: string, file: string) => ({ source, program: join(project, 'node_modules', source, file) });
 
-export const bun: Runtime = {
+export const nodeJs: Runtime = { name: 'Node.js', program: process.execPath, flags: [] };
+
+export const bun: PinnedRuntime = {
   name: 'Bun',
-  source: `@oven/bun-linux-${arch === 'arm64' ? 'aarch64' : arch}`,
-  program: 'bin/bun',
+  ...inPackage(`@oven/bun-linux-${arch === 'arm64' ? 'aarch64' : arch}`, 'bin/bun'),
   flags: ['--no-install'],
 };
 
-export const deno: Runtime = {
+export const deno: PinnedRuntime = {
   name: 'Deno',
-  source: `@deno/linux-${arch}-glibc`,
-  program: 'deno',
+  ...inPackage(`@deno/linux-${arch}-glibc`, 'deno'),
   flags: ['run', '--allow-all', '--no-lock'],
 };
-
-export const programOf = ({ source, program }: Runtime): string => join(project, 'node_modules', source, program);
 
 /** Without these variables, Deno looks for updates, and Bun reports its crashes. */
 export const offline: NodeJS.ProcessEnv = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };

@@ -1,12 +1,15 @@
 import { execFile } from 'node:child_process';
 import { cp, mkdir, readFile, realpath, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
+import { Holdfast } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { closingServer } from './closing-server.ts';
 import { project } from './install.ts';
-import { bun, deno, newestLts, offline, programOf, type Runtime } from './runtimes.ts';
+import { Process } from './process.ts';
+import { bun, deno, nodeJs, offline, type Runtime } from './runtimes.ts';
 
 const installed = join(project, 'node_modules', 'holdfast');
 
@@ -27,7 +30,7 @@ async function outputOf(
   using folder = temporaryDirectory();
   const env = { ...process.env, ...offline, ...variables, FOLDER: folder.path };
   const options = { cwd, env, timeout: 150_000, killSignal: 'SIGKILL' } as const;
-  return (await promisify(execFile)(programOf(runtime), [...runtime.flags, ...args], options)).stdout.trim();
+  return (await promisify(execFile)(runtime.program, [...runtime.flags, ...args], options)).stdout.trim();
 }
 
 /** What a run of `project/thread-refusals.mjs` prints, and how often its client has connected. */
@@ -38,18 +41,18 @@ async function refusalsOf(runtime: Runtime, args: readonly string[], NODE_OPTION
 }
 
 describe('the option thread', () => {
-  it.for([newestLts, bun])('is safe on $name: exit waits for the disk, and ports keep their order', async (runtime) => {
+  it.for([nodeJs, bun])('is safe on $name: exit waits for the disk, and ports keep their order', async (runtime) => {
     const properties = JSON.parse(await outputOf(runtime, ['thread-properties.mjs']));
 
     expect(properties).toEqual({ exitWaits: { file: true, leveldb: true, innerThread: true }, readsInOrder: true });
   });
 
-  it.for([newestLts, bun])('keeps locks through a block on $name, and loses them with the thread', async (runtime) => {
+  it.for([nodeJs, bun])('keeps locks through a block on $name, and loses them with the thread', async (runtime) => {
     expect(JSON.parse(await outputOf(runtime, ['thread.mjs']))).toEqual(working);
   });
 
   it('does so in a worker thread of a worker of node:cluster', async () => {
-    expect(JSON.parse(await outputOf(newestLts, ['nested.mjs']))).toEqual(working);
+    expect(JSON.parse(await outputOf(nodeJs, ['nested.mjs']))).toEqual(working);
   });
 
   it("does so with Yarn Plug'n'Play", async () => {
@@ -63,12 +66,12 @@ describe('the option thread', () => {
       YARN_GLOBAL_FOLDER: join(folder.path, 'cache'),
     };
 
-    await outputOf(newestLts, [yarn, 'install'], { cwd, variables });
+    await outputOf(nodeJs, [yarn, 'install'], { cwd, variables });
 
-    expect(JSON.parse(await outputOf(newestLts, [yarn, 'node', 'thread.mjs'], { cwd, variables }))).toEqual(working);
+    expect(JSON.parse(await outputOf(nodeJs, [yarn, 'node', 'thread.mjs'], { cwd, variables }))).toEqual(working);
   });
 
-  it.for([newestLts, bun])('grants locks on $name while the thread pool is occupied', async (runtime) => {
+  it.for([nodeJs, bun])('grants locks on $name while the thread pool is occupied', async (runtime) => {
     expect(await outputOf(runtime, ['busy-pool.mjs'])).toBe('true');
   });
 
@@ -86,30 +89,40 @@ describe('the option thread', () => {
     const asOldBun = "process.versions.bun = '1.3.14'; import('./thread-refusals.mjs');";
     const refusal = expect.stringMatching(/^BackendError: the thread cannot start: .*use Bun 1.5 or newer/);
 
-    const seen = await refusalsOf(newestLts, ['-e', asOldBun]);
+    const seen = await refusalsOf(nodeJs, ['-e', asOldBun]);
 
     expect(seen).toEqual({ node: refusal, client: refusal, files: [], connections: 0 });
   });
 });
 
+it.for([
+  { kind: 'without a thread', thread: false, flags: [] },
+  { kind: 'with a thread', thread: true, flags: ['--allow-worker'] },
+])(
+  'under the permission model, a client $kind takes a lock with the flags of the manual',
+  async ({ thread, flags }) => {
+    using directory = temporaryDirectory();
+    await using node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0' });
+    // The dependencies of Holdfast are links into the repository.
+    const packages = [join(project, 'node_modules'), fileURLToPath(new URL('../../node_modules', import.meta.url))];
+    const allowed = ['--allow-net', ...packages.map((path) => `--allow-fs-read=${path}`), ...flags];
+    const options = { endpoints: [node.status().members[0]?.address], thread };
+    const client = new Process({ ...nodeJs, flags: ['--permission', ...allowed] }, 'connect', options);
+
+    const token = await client.ask('hold job');
+
+    expect((await node.inspect('job')).holders).toMatchObject([{ token }]);
+    expect(await client.close()).toMatchObject({ code: 0 });
+  },
+);
+
 describe('under the permission model, a thread', () => {
   const flags = ['--permission', '--allow-fs-read=*'];
-
-  // The newest LTS forbids every sync under this model, so no node runs there.
-  it.runIf(process.version.startsWith('v20.'))('grants locks on Node.js 20 while the pool is occupied', async () => {
-    const allowed = ['worker', 'addons', 'child-process', 'fs-read=*', 'fs-write=*'].map((name) => `--allow-${name}`);
-    const script = ['--input-type=module', '-e', "import './busy-pool.mjs';"];
-    using folder = temporaryDirectory();
-    const options = { cwd: project, env: { ...process.env, FOLDER: folder.path }, timeout: 60_000 };
-    const args = ['--experimental-permission', ...allowed, ...script];
-
-    expect((await promisify(execFile)(process.execPath, args, options)).stdout).toBe('true\n');
-  });
 
   it('names the flag that it needs', async () => {
     const refusal = expect.stringMatching(/^BackendError: the thread cannot start .*Node.js with --allow-worker/);
 
-    const seen = await refusalsOf(newestLts, [...flags, 'thread-refusals.mjs']);
+    const seen = await refusalsOf(nodeJs, [...flags, 'thread-refusals.mjs']);
 
     expect(seen).toEqual({ node: refusal, client: refusal, files: [], connections: 0 });
   });
@@ -120,7 +133,7 @@ describe('under the permission model, a thread', () => {
   ])('is denied what the flags $place deny the process', async ({ args, NODE_OPTIONS }) => {
     const script = ['--input-type=module', '-e', "import './thread-refusals.mjs';"];
 
-    const seen = await refusalsOf(newestLts, [...args, ...script], NODE_OPTIONS);
+    const seen = await refusalsOf(nodeJs, [...args, ...script], NODE_OPTIONS);
 
     expect(seen).toEqual({
       node: expect.stringMatching(/^BackendError: the store cannot be loaded/),

@@ -9,7 +9,7 @@ const provider = await Holdfast[method](JSON.parse(options));
 const handles = new Map();
 
 const commands = {
-  version: () => process.versions.bun ?? process.versions.deno ?? process.versions.node,
+  version: () => process.versions.bun ?? process.versions.deno,
   isLoadedOnce: () => createRequire(import.meta.url)('holdfast').Holdfast === Holdfast,
   role: () => provider.status().role,
   use: (name) => provider.createLock(name).use((handle) => handle.fencingToken),

@@ -3,7 +3,6 @@ import { basename, join } from 'node:path';
 import { Holdfast, type HoldfastProvider } from 'holdfast';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { document } from '../../docs/markdown.ts';
-import { newestLts, programOf } from '../../runtimes/runtimes.ts';
 import { userProject } from '../../runtimes/user-project.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -28,15 +27,14 @@ beforeAll(() => {
   project.install();
   // Builds do not follow links out of their project, so this one has the dependencies of Holdfast itself.
   rmSync(join(modules, 'holdfast/node_modules'), { recursive: true });
-  userProject('runtimes', new URL('../../runtimes/project', import.meta.url)).installPackages();
 });
 
 /** Without `CI` and `TEST`, which switch off the graceful stop of Nitro. */
 const env = { PATH: process.env['PATH'], NEXT_TELEMETRY_DISABLED: '1', DO_NOT_TRACK: '1' };
 const listening = (port: number) => ({ ...env, HOST: '127.0.0.1', HOSTNAME: '127.0.0.1', PORT: `${port}` });
 
-async function build(args: readonly string[], cwd: string, program = process.execPath): Promise<void> {
-  const { code, stdout, stderr } = await runToEnd(args, { cwd, env, program });
+async function build(args: readonly string[], cwd: string): Promise<void> {
+  const { code, stdout, stderr } = await runToEnd(args, { cwd, env });
   expect(code, stdout + stderr).toBe(0);
 }
 
@@ -146,16 +144,15 @@ it('a standalone Next.js server with a node stops in the same way, and warns onl
 });
 
 it('a built Nitro server with a node finishes its request and its batch at SIGTERM, and exits', async () => {
-  const program = programOf(newestLts);
   const cwd = application(project.path, filesOf(document('docs/nitro.md')));
   await compile(cwd, '--noEmit');
-  await build([join(modules, '.bin/nitro'), 'build'], cwd, program);
+  await build([join(modules, '.bin/nitro'), 'build'], cwd);
   // Elsewhere, the output finds only the packages that the build has copied.
   const output = join(temporaryDirectory({ removedBy: onTestFinished }).path, 'output');
   renameSync(join(cwd, '.output'), output);
   const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
   const settings = { ...listening(port), ...variables, SERVER_SHUTDOWN_TIMEOUT: '20' };
-  await using server = new Subprocess(['server/index.mjs'], { program, cwd: output, env: settings });
+  await using server = new Subprocess(['server/index.mjs'], { cwd: output, env: settings });
 
   await expectGracefulStop(server, port, node, 0);
 });

@@ -8,9 +8,6 @@ import { runToEnd } from '../../support/subprocess.ts';
 
 export const project = userProject('stacks-sql', new URL('project', import.meta.url));
 
-/** Some of the libraries need a newer Node.js than Holdfast does. */
-export const node: string = join(project.path, `node_modules/node-linux-${process.arch}/bin/node`);
-
 /** Loads a package of the project into this process. */
 export const load = createRequire(join(project.path, 'package.json'));
 
@@ -47,7 +44,7 @@ export async function buildRecipes(): Promise<void> {
 /** Runs a program in the project, and returns what it prints. */
 export async function run(args: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<string> {
   const env = { ...process.env, ...variables };
-  const { code, stdout, stderr } = await runToEnd(args, { program: node, cwd: project.path, env });
+  const { code, stdout, stderr } = await runToEnd(args, { cwd: project.path, env });
   if (code !== 0) throw new Error(`${args[0]} ended with ${code}: ${stdout}${stderr}`);
   return stdout;
 }

@@ -4,7 +4,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { freePorts } from '../../support/ports.ts';
 import { Subprocess } from '../../support/subprocess.ts';
-import { folderOf, node, project } from './installed.ts';
+import { folderOf, project } from './installed.ts';
 
 /** Adds to a balance under its lock. Resolves to `done`, or to the code and the message of the error. */
 export type Pay = (id: number, cents: number) => Promise<string>;
@@ -20,7 +20,6 @@ export class Worker implements AsyncDisposable {
 
   constructor(nodeAddress: string) {
     this.process = new Subprocess(['worker.mjs', nodeAddress], {
-      program: node,
       cwd: project.path,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });

@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import type { HoldfastNode } from 'holdfast';
 import { beforeAll, expect, it } from 'vitest';
 import { document } from '../../docs/markdown.ts';
-import { bun, deno, newestLts, offline, programOf, type Runtime } from '../../runtimes/runtimes.ts';
+import { bun, deno, nodeJs, offline, type Runtime } from '../../runtimes/runtimes.ts';
 import { userProject } from '../../runtimes/user-project.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Subprocess } from '../../support/subprocess.ts';
@@ -24,10 +24,9 @@ beforeAll(() => {
   userProject('runtimes', new URL('../../runtimes/project', import.meta.url)).installPackages();
 });
 
-/** Without a runtime, the program runs on this Node.js. Hono needs a newer one than Holdfast does. */
-const start = (runtime: Runtime | undefined, cwd: string, args: readonly string[]): Subprocess =>
-  new Subprocess([...(runtime?.flags ?? []), ...args], {
-    ...(runtime && { program: programOf(runtime) }),
+const start = ({ program, flags }: Runtime, cwd: string, args: readonly string[]): Subprocess =>
+  new Subprocess([...flags, ...args], {
+    program,
     cwd,
     env: { ...process.env, ...offline, NODE_ENV: 'production' },
   });
@@ -36,15 +35,12 @@ const honoServer = `import { serve } from '@hono/node-server';
 import app from './hono.ts';
 serve({ fetch: app.fetch, hostname: '127.0.0.1', port: 3000 });`;
 
-it.for([
-  { file: 'express.js', runtime: undefined },
-  { file: 'serve-hono.js', runtime: newestLts },
-])('the recipe $file compiles and locks its route', async ({ file, runtime }) => {
+it.for(['express.js', 'serve-hono.js'])('the recipe %s compiles and locks its route', async (file) => {
   const [{ address }, [port = 0]] = await Promise.all([cluster(), freePorts(1)]);
   const files = { ...filesOf(document('docs/handlers.md')), 'serve-hono.ts': honoServer };
   const folder = application(project.path, files, { '127.0.0.1:7400': address, 3000: `${port}` });
   await compile(folder);
-  await using server = start(runtime, folder, [file]);
+  await using server = start(nodeJs, folder, [file]);
 
   await expectLockedRoute(server, port);
 });
@@ -102,8 +98,7 @@ const ofExpress = ['await', 'error', 'stream', 'callback', 'next'];
 const ofFetch = ['await', 'error', 'stream'];
 
 it.for([
-  { framework: 'Express', on: 'this Node.js', runtime: undefined },
-  ...[newestLts, bun, deno].flatMap((runtime) =>
+  ...[nodeJs, bun, deno].flatMap((runtime) =>
     ['Express', 'Hono'].map((framework) => ({ framework, on: runtime.name, runtime })),
   ),
   { framework: 'Bun.serve', on: bun.name, runtime: bun },
