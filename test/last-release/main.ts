@@ -1,5 +1,5 @@
 // Runs a release's own tests of the public interface against this version, and lists the differences.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, execSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -53,6 +53,15 @@ function assemble(folder: string, commit: string): void {
   execFileSync('tar', ['-xf', '-'], { cwd: folder, input: archive });
   for (const path of product) cpSync(path, join(folder, path), { recursive: true });
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'), 'junction');
+  installFastCheck(join(folder, 'test'), commit);
+}
+
+/** Tests only work with the major version of fast-check that they were written for. In `folder`, they find it before ours. */
+function installFastCheck(folder: string, commit: string): void {
+  const { devDependencies } = JSON.parse(execFileSync('git', ['show', `${commit}:package.json`], { encoding: 'utf8' }));
+  const flags = '--prefix . --no-save --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error';
+  // On Windows, npm is a batch file, which only a shell can start.
+  execSync(`npm install ${flags} fast-check@${devDependencies['fast-check']}`, { cwd: folder, stdio: 'inherit' });
 }
 
 function runTests(folder: string, filters: readonly string[]): Report {
