@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /**
  * The seed of all random tests. It is fixed, so that a commit is always tested with the same cases. `npm run search` gives

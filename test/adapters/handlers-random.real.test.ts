@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { withLock as withExpressLock } from '../../src/adapters/express.ts';
 import { withLock as withFetchLock } from '../../src/adapters/fetch.ts';
@@ -265,7 +265,7 @@ it('handlers of both wrappers never overlap and every lock ends, whatever their 
   const contests = fc.array(plans, { minLength: 2, maxLength: 6 });
   await fc
     .assert(
-      fc.asyncProperty(contests, (planned) => play(planned, application, count)),
+      fc.property(contests, (planned) => play(planned, application, count)),
       { numRuns },
     )
     .finally(application.close);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { HoldfastClient } from '../../src/index.ts';
 import { parseClientMessage } from '../../src/protocol/index.ts';
@@ -94,7 +94,7 @@ it('a node accepts every message for which the API has accepted the arguments', 
     expect(faults).toEqual([]);
   };
   const examples: [string, number][] = [['a'.repeat(601), -0]];
-  await fc.assert(fc.asyncProperty(text, number, callAll), { numRuns: runs(80), examples, endOnFailure: true });
+  await fc.assert(fc.property(text, number, callAll), { numRuns: runs(80), examples, endOnFailure: true });
   expect(kept.isHeld).toBe(true);
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BackupReader } from '../../src/api/provider/backups.ts';
 import { readBackup } from '../../src/backup/index.ts';
@@ -67,7 +67,7 @@ describe('a backup whose client changes nodes', () => {
 
     // Seven routes spoil at most four of the five attempts.
     await fc.assert(
-      fc.asyncProperty(fc.array(route, { minLength: 2, maxLength: 7 }), async (routes) => {
+      fc.property(fc.array(route, { minLength: 2, maxLength: 7 }), async (routes) => {
         const { index, names, metTwoCopies } = await backUp(routes);
         if (metTwoCopies) withTwoCopies += 1;
         expect(names).toEqual(namesAt(index));

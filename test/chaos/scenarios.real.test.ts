@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Scenario, ScenarioFault, Step } from './scenario.ts';
 
@@ -44,7 +44,7 @@ describe('real processes with random commands, schedules and faults', () => {
     let acquires = 0;
 
     await fc.assert(
-      fc.asyncProperty(scenarios, async (scenario) => {
+      fc.property(scenarios, async (scenario) => {
         const result = await runScenario(scenario);
 
         acquires += result.acquires;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { eventLine } from '../../src/cli/inspect/watch.ts';
 import { visibleJson } from '../../src/cli/output/visible.ts';
@@ -22,11 +22,11 @@ it('events and leaders are printed without characters that could control the ter
   }
 });
 
-it('JSON is printed without control characters, and keeps its value', () => {
+it('JSON is printed without control characters, and keeps its value', async () => {
   const texts = fc.string({
     unit: fc.oneof(fc.constantFrom('\u009b', '\u202e', '\u{e0001}', '\n', '\\'), fc.string()),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       const json = visibleJson({ [text]: text });
       expect(json).not.toMatch(hidden);

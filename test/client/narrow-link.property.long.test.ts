@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
 import { SendWindow } from '../../src/client/send-window.ts';
@@ -118,7 +118,7 @@ const workloads = [
 
 for (const { claim, prepare, count } of workloads) {
   it.each(Object.entries(faults))(`a client ${claim}, and keeps its lock, if %s`, async (_, fault) => {
-    const property = fc.asyncProperty(conditions, async (given) => {
+    const property = fc.property(conditions, async (given) => {
       const run = await start(given);
       const { cluster, counts, held, link, random } = run;
       const work = await prepare(run);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Action, Extras, Request, Role } from './steps.ts';
 import type { Theme } from './themes.ts';
 

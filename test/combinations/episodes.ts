@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { actionsOf, oneOf, requests, weighted } from './arbitraries.ts';
 import type { Delivery, Direction, Host, Request, Step } from './steps.ts';
 import type { Episode, Theme } from './themes.ts';

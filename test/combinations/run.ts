@@ -22,12 +22,12 @@ export const combinationsLayer: Layer = {
   faults: [],
   coverage,
   run: simulateScenario,
-  partsOf: (seed) => partsOf(scenarioOf(seed).steps),
+  partsOf: async (seed) => partsOf((await scenarioOf(seed)).steps),
 };
 
 /** Runs the scenario of a seed. It goes on after a violation, so that a known fault hides no other. */
 export async function simulateScenario(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
-  const { steps, ...conditions } = scenarioOf(seed);
+  const { steps, ...conditions } = await scenarioOf(seed);
   const world = new ScenarioWorld({ ...conditions, steps: stepsWithout(steps, options.without ?? []) });
   const { journal } = world;
   const forget = watchProcess(journal, (error) => journal.violate('exception', String(Object(error).stack)));

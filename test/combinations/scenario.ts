@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { knownLevels } from '../../src/commands/index.ts';
 import { hasSmallBounds } from '../sim/backlogs.ts';
 import { isCrowdedSeed } from '../sim/crowd.ts';
@@ -13,8 +13,8 @@ import { mixedThemes } from './themes.ts';
 import { withThreads } from './thread-steps.ts';
 
 /** The scenario of a seed. */
-export function scenarioOf(seed: number): Scenario {
-  const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
+export async function scenarioOf(seed: number): Promise<Scenario> {
+  const [scenario] = await fc.sample(fc.noBias(scenarios), { seed, numRuns: 1 });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
   const load = { isCrowded: isCrowdedSeed(seed), hasSmallBounds: hasSmallBounds(seed) };
   const drawn = withTinyLimits({ ...scenario, seed, ...load });

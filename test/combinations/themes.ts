@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Action, Extras, Request, Target, Way } from './steps.ts';
 
 /** The kinds of episodes; see episodes.ts. */

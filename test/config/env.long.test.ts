@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { nodeOptions, serveSettings } from '../../src/cli/serve/settings.ts';
 import { optionsFromEnv } from '../../src/config/env.ts';
@@ -212,7 +212,7 @@ describe('for random environments', () => {
     }
   }
 
-  it('serve and optionsFromEnv differ only by the defaults of serve, and each shared setting has an effect', () => {
+  it('serve and optionsFromEnv differ only by the defaults of serve, and each shared setting has an effect', async () => {
     const effective = new Set<string>();
     const property = fc.property(environments, (env) => {
       const embedded = outcome(() => optionsFromEnv(env));
@@ -237,12 +237,12 @@ describe('for random environments', () => {
       },
     ]);
 
-    fc.assert(property, { numRuns: 250, examples });
+    await fc.assert(property, { numRuns: 250, examples });
 
     expect(shared.map(variableName).filter((name) => !effective.has(name))).toEqual([]);
   });
 
-  it('quotes, blanks and line ends around the values change nothing', () => {
+  it('quotes, blanks and line ends around the values change nothing', async () => {
     const wrapping = fc.constantFrom('_\r', ' _ ', '"_"', "'_'\r\n", '\t" _"');
     const property = fc.property(environments, wrapping, (env, form) => {
       const wrapped = Object.entries(env).map(([name, text = '']) => [name, form.replace('_', () => text)]);
@@ -250,6 +250,6 @@ describe('for random environments', () => {
       expect(outcome(() => optionsFromEnv(Object.fromEntries(wrapped)))).toEqual(outcome(() => optionsFromEnv(env)));
     });
 
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

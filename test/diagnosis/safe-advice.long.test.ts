@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Answer, diagnose, stateOf } from '../../src/diagnosis/index.ts';
 import type { NodeStatus } from '../../src/gateway/index.ts';
@@ -65,7 +65,7 @@ it.each([
     steps: /holdfast replace [n-]|A disk is lost|empty/,
     isSafe: (world: World) => isMajority(world, ['connected']),
   },
-])('$claim, whatever the observer sees', ({ steps, isSafe }) => {
+])('$claim, whatever the observer sees', async ({ steps, isSafe }) => {
   let advised = 0;
   const property = fc.property(worlds, (world) => {
     const advice = adviceIn(world);
@@ -74,7 +74,7 @@ it.each([
     expect(isSafe(world), advice).toBe(true);
   });
 
-  fc.assert(property, { numRuns: 3_000 });
+  await fc.assert(property, { numRuns: 3_000 });
 
   expect(advised).toBeGreaterThan(10);
 });

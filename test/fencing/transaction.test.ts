@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fenceTransaction, type TransactionFence } from '../../src/fencing/index.ts';
 
@@ -113,7 +113,7 @@ describe('a fenced transaction', () => {
     );
 
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...dialects), queries, async (dialect, query) => {
+      fc.property(fc.constantFrom(...dialects), queries, async (dialect, query) => {
         const call = fenceTransaction(async (sql) => query(sql), { ...fence, dialect });
 
         await expect(call).rejects.toThrow('does not find its row');
@@ -121,7 +121,7 @@ describe('a fenced transaction', () => {
     );
   });
 
-  it('sends the same statements for every resource, apart from hex digits, and no placeholders', () => {
+  it('sends the same statements for every resource, apart from hex digits, and no placeholders', async () => {
     const sentFor = (dialect: TransactionFence['dialect'], resource: string): string => {
       const { sent, query } = script(admitting[dialect]);
       expect(fenceTransaction(query, { ...fence, dialect, resource })).toBeUndefined();
@@ -129,7 +129,7 @@ describe('a fenced transaction', () => {
     };
     const resources = fc.string({ unit: 'binary', minLength: 1 }).filter((name) => !name.includes('\0'));
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...dialects),
         fc.oneof(resources, fc.string({ minLength: 1 })),

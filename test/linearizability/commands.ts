@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** A command of a client, or a fault. `node` is taken modulo the number of nodes. */
 export type Command = { readonly node: number } & (
@@ -107,7 +107,7 @@ export const lockKindScenarios: fc.Arbitrary<Scenario> = fc
   .record({
     scenario: scenarios,
     kind: fc.constantFrom('rw', 'semaphore'),
-    how: fc.infiniteStream(fc.nat({ max: 11 })),
+    how: fc.iterator(fc.nat({ max: 11 }), { minLength: Number.POSITIVE_INFINITY }),
   })
   .map(({ scenario, kind: second, how }) => ({
     ...scenario,

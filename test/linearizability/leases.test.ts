@@ -1,13 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type LeaseCall, LeaseOracle, type LeaseResult } from '../sim/workloads/lease-oracle.ts';
 import { leaseScenarios } from './commands.ts';
 import { checkHistory, describeVerdict } from './index.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
-import { assertUntil, runs } from './runs.ts';
+import { assertUntil, outcomeOf, runs } from './runs.ts';
 
-it('leases and extensions of whole nodes under faults have only linearizable histories', { timeout: 3_600_000 }, () => {
+it('leases and extensions of whole nodes under faults have only linearizable histories', {
+  timeout: 3_600_000,
+}, async () => {
   const missing = new Set([
     'take-lease leased',
     'take-lease busy',
@@ -22,7 +24,7 @@ it('leases and extensions of whole nodes under faults have only linearizable his
       return answer;
     },
   };
-  assertUntil(
+  await assertUntil(
     fc.property(leaseScenarios, (scenario) => {
       const verdict = checkHistory(new RecordedSimulation(scenario, counting).run());
       expect(verdict.passed, describeVerdict(verdict)).toBe(true);
@@ -32,7 +34,7 @@ it('leases and extensions of whole nodes under faults have only linearizable his
   );
 });
 
-it('a history is rejected if an extension changes the token', () => {
+it('a history is rejected if an extension changes the token', async () => {
   const bug: PlantedBug = {
     ...noBug,
     changeAnswer: ({ kind }, answer) =>
@@ -43,7 +45,7 @@ it('a history is rejected if an extension changes the token', () => {
     (scenario) => checkHistory(new RecordedSimulation(scenario, bug).runCommands()).verdict !== 'violation',
   );
 
-  expect(fc.check(isAccepted, { numRuns: 300, endOnFailure: true }).failed).toBe(true);
+  expect((await outcomeOf(isAccepted, { numRuns: 300, endOnFailure: true })).failed).toBe(true);
 });
 
 const term = (fencingToken: number): LeaseResult => ({ fencingToken, remaining: () => 100 });

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { historyText, holdersRead } from './events.ts';
 import { type GeneratedHistory, type GeneratedStep, generateHistory, stepsOf } from './generated-histories.ts';
 import { checkHistory, describeVerdict } from './index.ts';
 
 /** Steps of which one in fifty has no known result. */
-function longHistory(kind: GeneratedHistory['kind'], length: number): GeneratedHistory {
-  const [all = []] = fc.sample(stepsOf({ minLength: length, maxLength: length }), { seed: 7, numRuns: 1 });
+async function longHistory(kind: GeneratedHistory['kind'], length: number): Promise<GeneratedHistory> {
+  const [all = []] = await fc.sample(stepsOf({ minLength: length, maxLength: length }), { seed: 7, numRuns: 1 });
   const withResults = all.map(
     (act, at): GeneratedStep => ({ ...act, result: at % 50 !== 7 ? 'heard' : at % 100 === 7 ? 'lost' : 'never' }),
   );
@@ -17,8 +17,8 @@ describe.each(['mutex', 'rw', 'semaphore'] as const)(
   'many calls on one %s, one in fifty unanswered',
   { timeout: 60_000 },
   (kind) => {
-    it('are accepted after visiting fewer than 20,000 states', () => {
-      const { events, meta } = longHistory(kind, 2_500);
+    it('are accepted after visiting fewer than 20,000 states', async () => {
+      const { events, meta } = await longHistory(kind, 2_500);
 
       const verdict = checkHistory(historyText(events, meta));
 
@@ -27,8 +27,8 @@ describe.each(['mutex', 'rw', 'semaphore'] as const)(
       expect(verdict.perLock.get('l')?.states).toBeLessThan(20_000);
     });
 
-    it('are rejected for one wrong read at the end, without trying all orders', () => {
-      const { events, meta, end, knownHolds } = longHistory(kind, 2_000);
+    it('are rejected for one wrong read at the end, without trying all orders', async () => {
+      const { events, meta, end, knownHolds } = await longHistory(kind, 2_000);
       const gone = knownHolds.find(({ releasedAt, heardAt }) => releasedAt !== undefined && heardAt !== undefined);
       const bug = holdersRead([end, end + 1], [gone?.client ?? '', gone?.token ?? 0]);
 

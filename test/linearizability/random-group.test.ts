@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isGroupLinearizable } from './brute-force-group.ts';
 import { type Event, historyText } from './events.ts';
@@ -57,11 +57,11 @@ const examples: [seed: number, acts: number, changes: RandomChange[]][] = [
 ];
 
 describe('the search over two locks', { timeout: 3_600_000 }, () => {
-  it('has the same result as a brute-force check of every order', () => {
+  it('has the same result as a brute-force check of every order', async () => {
     const numRuns = runs(200);
     const results = { valid: 0, invalid: 0 };
     const mutations = fc.array(change, { minLength: 1, maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 3, max: 6 }), mutations, (seed, acts, changes) => {
         const generator = new GroupHistoryGenerator({ seed, unheard: 5 });
         for (let at = 0; at < acts; at += 1) generator.act();

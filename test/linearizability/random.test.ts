@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable } from './brute-force.ts';
 import { corruptions } from './corruptions.ts';
@@ -13,8 +13,8 @@ import { runs } from './runs.ts';
 const timeout = 3_600_000;
 
 describe('generated histories', { timeout }, () => {
-  it('are accepted if a correct lock can produce them, with any overlaps or lost answers', () => {
-    fc.assert(
+  it('are accepted if a correct lock can produce them, with any overlaps or lost answers', async () => {
+    await fc.assert(
       fc.property(kinds, steps(60), (kind, all) => {
         const { events, meta } = generateHistory(kind, all);
 
@@ -26,8 +26,8 @@ describe('generated histories', { timeout }, () => {
     );
   });
 
-  it.each(Object.entries(corruptions))('are rejected when %s', (_, corrupt) => {
-    fc.assert(
+  it.each(Object.entries(corruptions))('are rejected when %s', async (_, corrupt) => {
+    await fc.assert(
       fc.property(kinds, steps(40), (kind, all) => {
         const generated = generateHistory(kind, all);
         const corrupted = corrupt(generated);
@@ -70,10 +70,10 @@ function mutated(event: Event, { token, client }: RandomChange): Event {
 }
 
 describe('the search', { timeout }, () => {
-  it('has the same result as a brute-force check of every order', () => {
+  it('has the same result as a brute-force check of every order', async () => {
     const results = { valid: 0, invalid: 0 };
     const numRuns = runs(400);
-    fc.assert(
+    await fc.assert(
       fc.property(kinds, steps(6), mutations, (kind, all, changes) => {
         const { events, meta } = generateHistory(kind, all);
         const changed = events.map((event, at) => {

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { lockKindScenarios } from './commands.ts';
 import { checkHistory, describeVerdict } from './index.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
-import { assertUntil, runs } from './runs.ts';
+import { assertUntil, outcomeOf, runs } from './runs.ts';
 
 const numRuns = runs(25);
 
@@ -37,9 +37,9 @@ const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
 };
 
 describe('reader-writer locks and semaphores of whole nodes under random commands and faults', () => {
-  it('have only linearizable histories', { timeout: 3_600_000 }, () => {
+  it('have only linearizable histories', { timeout: 3_600_000 }, async () => {
     let acquires = 0;
-    assertUntil(
+    await assertUntil(
       fc.property(lockKindScenarios, (scenario) => {
         const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
 
@@ -51,8 +51,8 @@ describe('reader-writer locks and semaphores of whole nodes under random command
     );
   });
 
-  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {
-    const result = fc.check(
+  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, async (_, bug) => {
+    const result = await outcomeOf(
       fc.property(
         lockKindScenarios,
         (scenario) => checkHistory(new RecordedSimulation(scenario, bug()).runCommands()).verdict !== 'violation',

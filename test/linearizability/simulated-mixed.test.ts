@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { testSeed } from '../seed.ts';
 import { mixedScenarios } from './commands.ts';
@@ -12,7 +12,7 @@ const calls: readonly string[] = ['acquireAll granted', 'upgrade', 'downgrade', 
 const runsMax = 200;
 
 describe('conversions, several locks, owners and limits of whole nodes under random commands and faults', () => {
-  it('have only linearizable histories', () => {
+  it('have only linearizable histories', async () => {
     const outcomes: string[] = [];
     const isLinearizable = fc.property(mixedScenarios, (scenario) => {
       const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
@@ -23,7 +23,7 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
     const missing = (): readonly string[] => calls.filter((call) => !outcomes.some((each) => each.startsWith(call)));
 
     for (let runs = 0; runs < runsMax && missing().length > 0; runs += 5) {
-      fc.assert(isLinearizable, { numRuns: 5, seed: testSeed + runs });
+      await fc.assert(isLinearizable, { numRuns: 5, seed: testSeed + runs });
     }
 
     expect(missing()).toEqual([]);

@@ -1,19 +1,21 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { scenarios } from './commands.ts';
 import { type Counts, checkHistory, describeVerdict, type Verdict } from './index.ts';
 import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
-import { assertUntil, runs } from './runs.ts';
+import { assertUntil, outcomeOf, runs } from './runs.ts';
 
 const numRuns = runs(40);
 
 const faultsOf = ({ faults }: Counts): number => Object.values(faults).reduce((sum, each) => sum + each, 0);
 
 /** The number of runs until a history is rejected, or undefined if none is. */
-function runsToFind(bug: () => PlantedBug): { readonly runs: number; readonly verdict: Verdict } | undefined {
+async function runsToFind(
+  bug: () => PlantedBug,
+): Promise<{ readonly runs: number; readonly verdict: Verdict } | undefined> {
   let found: Verdict | undefined;
-  const result = fc.check(
+  const result = await outcomeOf(
     fc.property(scenarios, (scenario) => {
       const verdict = checkHistory(new RecordedSimulation(scenario, bug()).runCommands());
       if (verdict.verdict === 'violation') found = verdict;
@@ -26,12 +28,12 @@ function runsToFind(bug: () => PlantedBug): { readonly runs: number; readonly ve
 }
 
 describe('whole nodes under random commands and faults', () => {
-  it('have only linearizable histories, and serve all requests after the faults', { timeout: 3_600_000 }, () => {
+  it('have only linearizable histories, and serve all requests after the faults', { timeout: 3_600_000 }, async () => {
     let acquires = 0;
     let handovers = 0;
     let unknown = 0;
     let faults = 0;
-    assertUntil(
+    await assertUntil(
       fc.property(scenarios, (scenario) => {
         const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
 
@@ -46,8 +48,8 @@ describe('whole nodes under random commands and faults', () => {
     );
   });
 
-  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {
-    const found = runsToFind(bug);
+  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, async (_, bug) => {
+    const found = await runsToFind(bug);
 
     expect(found?.runs, 'runs until it is found').toBeLessThanOrEqual(150);
     expect(found?.verdict.violations[0]?.window.length).toBeGreaterThan(0);

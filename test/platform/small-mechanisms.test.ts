@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import {
   Backoff,
@@ -66,7 +66,7 @@ describe('a bounded map', () => {
     expect(evicted).toEqual([['a', 2, false]]);
   });
 
-  it('has the newest keys after any mixture of set, delete and clear', () => {
+  it('has the newest keys after any mixture of set, delete and clear', async () => {
     const step = fc.tuple(fc.constantFrom('set', 'set', 'set', 'set', 'set', 'set', 'delete', 'clear'), fc.nat(7));
     const check = fc.property(fc.nat(5), fc.array(step, { maxLength: 300, size: 'max' }), (sizeMax, steps) => {
       const map = new BoundedMap<number, number>(sizeMax);
@@ -78,7 +78,7 @@ describe('a bounded map', () => {
         expect([...map.keys()]).toEqual(newest);
       }
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 
   it('seldom searches for the oldest key from the start, which passes the place of each deleted key', () => {

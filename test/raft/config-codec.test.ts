@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Configuration, ConfigurationError, decodeConfiguration, encodeConfiguration } from '../../raft/index.ts';
 import { member, votersOf } from './entries.ts';
@@ -21,8 +21,8 @@ const configurations: fc.Arbitrary<Configuration> = fc.uniqueArray(text, { minLe
     })),
 );
 
-test('a configuration round-trips, and encodes to the same bytes again', () => {
-  fc.assert(
+test('a configuration round-trips, and encodes to the same bytes again', async () => {
+  await fc.assert(
     fc.property(configurations, (configuration) => {
       const bytes = encodeConfiguration(configuration);
 
@@ -41,13 +41,13 @@ test('the text of ids and addresses is UTF-8', () => {
   expect([...bytes.subarray(4, 4 + new TextEncoder().encode(id).length)]).toEqual([...new TextEncoder().encode(id)]);
 });
 
-test('arbitrary bytes decode to a configuration or throw a ConfigurationError', () => {
+test('arbitrary bytes decode to a configuration or throw a ConfigurationError', async () => {
   const valid = encodeConfiguration(votersOf('a', 'b', 'c'));
   const damaged = fc
     .tuple(fc.nat(valid.length - 1), fc.nat(255), fc.nat(valid.length))
     .map(([at, byte, length]) => valid.with(at, byte).slice(0, length));
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array(), damaged), (bytes) => {
       try {
         expect(encodeConfiguration(decodeConfiguration(bytes))).toEqual(bytes);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Entry, InvariantViolation } from '../../raft/index.ts';
 import { Log } from '../../raft/log.ts';
@@ -7,14 +7,14 @@ import { genesis, logOf, payloadOf } from './entries.ts';
 
 const logFrom = (entries: readonly Entry[]): Log => new Log(chainOf, genesis, entries);
 
-test('the log matches a plain array after random changes', () => {
+test('the log matches a plain array after random changes', async () => {
   const change = fc.oneof(
     fc.record({ do: fc.constant('add' as const), n: fc.integer({ min: 0, max: 3 }) }),
     fc.record({ do: fc.constant('truncate' as const), n: fc.integer({ min: 1, max: 12 }) }),
     fc.record({ do: fc.constant('compact' as const), n: fc.integer({ min: 0, max: 12 }) }),
   );
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 40 }), (changes) => {
       const log = logFrom([]);
       let model: Entry[] = [];
@@ -63,10 +63,10 @@ test('batches cover the log without a gap, whatever the byte limit is (S29)', ()
   }
 });
 
-test('the binary search for the last index at or below a term matches a linear scan', () => {
+test('the binary search for the last index at or below a term matches a linear scan', async () => {
   const terms = fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 30 });
 
-  fc.assert(
+  await fc.assert(
     fc.property(terms, fc.nat(32), fc.nat(40), fc.nat(30), (steps, index, term, cut) => {
       let sum = 1;
       const log = logFrom(logOf(steps.map((step) => (sum += step))));

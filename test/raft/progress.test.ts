@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { defaultCoreLimits } from '../../raft/index.ts';
 import { Log } from '../../raft/log.ts';
@@ -24,8 +24,8 @@ function unacknowledgedBytes({ match, next }: Progress): number {
   return entries.reduce((sum, { payload }) => sum + payload.length, 0);
 }
 
-test('for any replies in any order, match never decreases, next stays above it, and the window is bounded', () => {
-  fc.assert(
+test('for any replies in any order, match never decreases, next stays above it, and the window is bounded', async () => {
+  await fc.assert(
     fc.property(fc.array(anyEvent, { maxLength: 60 }), (events) => {
       const progress = new Progress('b', { next: 41, since: 0, contactAt: 0 });
       let request = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Configuration } from '../../raft/index.ts';
 import { electionResult, majority, reachedByQuorum } from '../../raft/quorum.ts';
@@ -18,12 +18,12 @@ function quorumHolds({ voters, outgoing }: Configuration, holds: (id: string) =>
   return parts.every((part) => part.filter(({ id }) => holds(id)).length * 2 > part.length);
 }
 
-test('the quorum index is the highest on a majority of each voter set, for any acknowledgements (S26)', () => {
+test('the quorum index is the highest on a majority of each voter set, for any acknowledgements (S26)', async () => {
   const acknowledgements = fc.array(fc.tuple(fc.constantFrom(...ids), fc.integer({ min: 0, max: 12 })), {
     maxLength: 60,
   });
 
-  fc.assert(
+  await fc.assert(
     fc.property(configurations, acknowledgements, (configuration, acks) => {
       const match = new Map<string, number>();
       for (const [id, index] of acks) {
@@ -38,10 +38,10 @@ test('the quorum index is the highest on a majority of each voter set, for any a
   );
 });
 
-test('an election is won exactly with a majority of each voter set, and lost once that is impossible', () => {
+test('an election is won exactly with a majority of each voter set, and lost once that is impossible', async () => {
   const answers = fc.array(fc.tuple(fc.constantFrom(...ids, 'stranger'), fc.boolean()), { maxLength: 20 });
 
-  fc.assert(
+  await fc.assert(
     fc.property(configurations, answers, (configuration, votes) => {
       const granted = new Set<string>();
       const refused = new Set<string>();

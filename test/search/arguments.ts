@@ -81,7 +81,7 @@ const { values } = parseArgs({
 });
 
 /** Ends the process after `--help` or a wrong argument. */
-export function readArguments(): Arguments {
+export async function readArguments(): Promise<Arguments> {
   if (values.help) {
     console.log(usage);
     process.exit(0);
@@ -104,7 +104,7 @@ export function readArguments(): Arguments {
   if (chosen.length === 0) refuse(`Vitest runs the fixed seeds of ${wanted.join(', ')}`);
   const [seed, minutes] = [numberOf('seed', 0), numberOf('minutes', 0.001, 10_000)];
   if (layer === undefined && (seed ?? values.without) !== undefined) refuse('--seed and --without need --layer');
-  const parts = [...(layer?.faults ?? []), ...(seed === undefined ? [] : (layer?.partsOf?.(seed) ?? []))];
+  const parts = [...(layer?.faults ?? []), ...(seed === undefined ? [] : ((await layer?.partsOf?.(seed)) ?? []))];
   return {
     chosen,
     layer,

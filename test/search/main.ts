@@ -8,7 +8,8 @@ import { shrink } from './shrink.ts';
 import type { Target } from './targets.ts';
 import type { Failure, Turn } from './turn.ts';
 
-const { chosen, layer, seed, seeds, minutes, jobs, firstSeed, options, isFixed, goesOn, shrinks } = readArguments();
+const { chosen, layer, seed, seeds, minutes, jobs, firstSeed, options, isFixed, goesOn, shrinks } =
+  await readArguments();
 const waiting = [...chosen];
 const endsAtMs = minutes * 60_000;
 /** The seed whose failure has ended the search. */

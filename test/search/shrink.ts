@@ -14,7 +14,7 @@ export async function shrink(
     if (fails) smallest = candidate;
     return fails;
   };
-  const parts = layer.partsOf?.(seed) ?? layer.faults;
+  const parts = (await layer.partsOf?.(seed)) ?? layer.faults;
   for (const size of [16, 4, 2, 1, 1]) {
     const left = parts.filter((part) => smallest.without?.includes(part) !== true);
     for (let at = left.length - size; at >= 0; at -= size) {

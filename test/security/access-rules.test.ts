@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AccessControl } from '../../src/access/index.ts';
 import { silentLogger, systemClock } from '../../src/platform/index.ts';
@@ -38,7 +38,7 @@ describe('Permissions', () => {
     expect(access.permissionsOf('constructor').may('acquire', 'ledger')).toBe(false);
   });
 
-  it('match a prefix only up to and including its separator', () => {
+  it('match a prefix only up to and including its separator', async () => {
     const permissions = access.permissionsOf('billing');
     const near = fc.constantFrom(
       'invoices',
@@ -51,7 +51,7 @@ describe('Permissions', () => {
       'ledgers',
       'ledge',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(near, fc.string({ unit: 'grapheme', maxLength: 3 }), (start, end) => {
         const name = `${start}${end}`;
         const isCovered = name.startsWith('invoices/') || name.startsWith('app/') || name === 'ledger';

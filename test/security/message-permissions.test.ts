@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AccessControl, type Permission } from '../../src/access/index.ts';
 import { commandTuple, levelHold, parseCommand, type SessionRequest } from '../../src/commands/index.ts';
@@ -177,12 +177,12 @@ describe('Each message of a client', () => {
     });
   });
 
-  it('stays a valid log command, whatever characters are in the name of its sender', () => {
+  it('stays a valid log command, whatever characters are in the name of its sender', async () => {
     const operations = (['force-release', 'request-revoke', 'end-session', 'steal'] as const).map(
       (kind) => requests[kind][0],
     );
     const names = fc.string({ unit: fc.oneof(fc.constantFrom('\u0007', '\u009b', '\ud800', '\u202e'), fc.string()) });
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.constantFrom(...operations), fc.boolean(), (name, operation, isGuarded) => {
         const access = new AccessControl({ rules: [{ who: '*', operate: ['*'] }] });
         const client = new ClientPermissions({ access, credentials: { certificate: name }, denied: () => undefined });

@@ -2,7 +2,7 @@ import { createHash, createPrivateKey, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { CommanderError } from 'commander';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { AccessControl } from '../../src/access/index.ts';
 import { program } from '../../src/cli/program.ts';
@@ -219,7 +219,7 @@ describe('No error, log line or output shows a secret that is given to', () => {
   it.each(places)('%s', async (name, give) => {
     for (const stream of [process.stdout, process.stderr]) vi.spyOn(stream, 'write').mockImplementation(see);
     const anyForm = fc.constantFrom(...Object.keys(forms));
-    const property = fc.asyncProperty(anyForm, fc.nat(), fc.boolean(), async (form, seed, isInFile) => {
+    const property = fc.property(anyForm, fc.nat(), fc.boolean(), async (form, seed, isInFile) => {
       const secret = forms[form]?.(bytesOf(seed));
       const shown = await shownAfter(give, isInFile ? issuer.write('secret', String(secret)) : secret);
       expect(piecesIn(shown, secret), shown).toEqual([]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
@@ -176,7 +176,7 @@ describe('the client protocol', () => {
     expect(messages.map((message) => parseServerMessage(serverTuple(message)))).toEqual(messages);
   });
 
-  it('never throws on arbitrary input, from either side', () => {
+  it('never throws on arbitrary input, from either side', async () => {
     const leaf = fc.oneof(
       fc.string(),
       fc.integer(),
@@ -193,7 +193,7 @@ describe('the client protocol', () => {
       fc.array(leaf),
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(body, (value) => {
         expect(() => parseClientMessage(value)).not.toThrow();
         expect(() => parseServerMessage(value)).not.toThrow();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HoldfastNode } from '../../src/holdfast.ts';
 import { HostInbox } from '../../src/host/contract/index.ts';
@@ -281,7 +281,7 @@ describe('a heartbeat that finds no leader', () => {
   });
 });
 
-it('a pacer does each item once and in order, never ahead of an even pace, and all in time', () => {
+it('a pacer does each item once and in order, never ahead of an even pace, and all in time', async () => {
   const property = fc.property(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 1, max: 5_000 }), (count, ms) => {
     const clock = new VirtualClock();
     const start = clock.now();
@@ -294,5 +294,5 @@ it('a pacer does each item once and in order, never ahead of an even pace, and a
     expect(done.map(({ item }) => item)).toEqual(items);
     expect(done.filter(({ item, at }) => at + 1e-6 < ((item + 1) / count) * ms)).toEqual([]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

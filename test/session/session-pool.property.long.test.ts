@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import type { PendingCall } from '../../src/session/requests/reply-handler.ts';
@@ -134,8 +134,8 @@ class SimulatedProcesses {
 }
 
 describe('sessions under any sequence of disconnections, losses and cancellations', () => {
-  it('never hold one lock twice at the same time, and leave no orphaned grant', () => {
-    fc.assert(
+  it('never hold one lock twice at the same time, and leave no orphaned grant', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const processes = new SimulatedProcesses();
         for (const one of steps) processes.take(one);
@@ -151,8 +151,8 @@ describe('sessions under any sequence of disconnections, losses and cancellation
     );
   });
 
-  it('settle every acquire that has a timeout', () => {
-    fc.assert(
+  it('settle every acquire that has a timeout', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const processes = new SimulatedProcesses();
         for (const one of steps) processes.take(one.kind === 'acquire' ? { ...one, limitMs: one.limitMs ?? 500 } : one);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { defaultTableLimits } from '../../src/commands/index.ts';
 import { SequenceTracker } from '../../src/session/requests/sequence-tracker.ts';
@@ -258,10 +258,10 @@ describe('below feature level 7, a long wait', () => {
     expect(outcomes).toEqual(['granted', 'granted']);
   });
 
-  it('is granted in its turn or never, and leaves nothing behind, through changes of session and lost connections', () => {
+  it('is granted in its turn or never, and leaves nothing behind, through changes of session and lost connections', async () => {
     const step = fc.constantFrom('wait', 'wait', 'brief wait', 'work', 'work', 'cut', 'heal', 'heal');
     let [changes, overlaps] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20 }), (steps) => {
         const { clock, cluster, a, holder, opened } = besideHolder();
         const granted: number[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runs } from '../linearizability/runs.ts';
 import { Scene, type SimulatedSidecar } from './scene.ts';
@@ -112,7 +112,7 @@ it('two sidecars keep each promise, answer each request and leave nothing held, 
   });
 
   await fc.assert(
-    fc.asyncProperty(plans, async ({ seed, callers, faults }) => {
+    fc.property(plans, async ({ seed, callers, faults }) => {
       await using scene = await Scene.start({ seed }, counts);
       const { cluster } = scene;
       const sidecars = { s0: await scene.sidecar('s0'), s1: await scene.sidecar('s1') };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isValidHoldRequest } from './openapi.ts';
 import { Scene, type SimulatedSidecar } from './scene.ts';
@@ -89,7 +89,7 @@ it('the sidecar grants exactly the requests that the OpenAPI file allows', async
   const statuses = new Set<number>();
 
   await fc.assert(
-    fc.asyncProperty(fc.record(fields, { requiredKeys: ['locks'] }), async (body) => {
+    fc.property(fc.record(fields, { requiredKeys: ['locks'] }), async (body) => {
       const { status } = await posted(JSON.stringify(body));
       statuses.add(status);
       expect(status).toBe(isValidHoldRequest(body) ? 201 : 400);

@@ -9,7 +9,7 @@ export interface Layer {
   readonly coverage: Coverage;
   run(seed: number, options: SeedOptions): SeedResult | Promise<SeedResult>;
   /** What a shorter run of this seed may do without, if that is not `faults`. */
-  partsOf?(seed: number): readonly string[];
+  partsOf?(seed: number): readonly string[] | Promise<readonly string[]>;
   /** How long the faults last, if `safetyMs` can end them earlier. */
   faultsMsOf?(seed: number, options: SeedOptions): number;
 }

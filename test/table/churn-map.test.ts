@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ChurnMap } from '../../src/commands/index.ts';
 
@@ -9,7 +9,7 @@ const step = fc.oneof(
   fc.record({ kind: fc.constantFrom('next', 'next', 'end', 'churn', 'clear') }),
 );
 
-it('a churn map behaves like a Map, also if it changes a lot during an iteration', () => {
+it('a churn map behaves like a Map, also if it changes a lot during an iteration', async () => {
   const seenIn = (
     map: Map<number, number> | ChurnMap<number, number>,
     steps: readonly { kind: string; key?: number }[],
@@ -34,5 +34,5 @@ it('a churn map behaves like a Map, also if it changes a lot during an iteration
   const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
     expect(seenIn(new ChurnMap(), steps)).toEqual(seenIn(new Map(), steps));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, commandTuple, parseCommand } from '../../src/commands/index.ts';
 import {
@@ -213,8 +213,8 @@ describe('an invalid command tuple', () => {
     }
   });
 
-  it('never makes the parser throw', () => {
-    fc.assert(
+  it('never makes the parser throw', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.anything(), fc.array(fc.anything())), (value) => {
         expect(parseCommand(value)).toHaveProperty('kind');
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TableEvent } from '../../src/commands/index.ts';
 import { acquire, cancel, harnessWith, release, tokenOf } from './table-harness.ts';
@@ -126,7 +126,7 @@ describe('fencing tokens (S91)', () => {
 });
 
 describe('time (S87)', () => {
-  it('does not affect grants or their order, whatever the timestamps are', () => {
+  it('does not affect grants or their order, whatever the timestamps are', async () => {
     const steps = [
       acquire([1, 1], 'x'),
       acquire([2, 1], 'x'),
@@ -142,7 +142,7 @@ describe('time (S87)', () => {
     };
     const stamps = fc.array(fc.nat(Number.MAX_SAFE_INTEGER - 1), { minLength: steps.length, maxLength: steps.length });
 
-    fc.assert(
+    await fc.assert(
       fc.property(stamps, stamps, (some, others) => {
         expect(live(some)).toEqual(live(others));
       }),

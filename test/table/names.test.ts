@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8Length, validateName } from '../../src/commands/index.ts';
 
@@ -37,14 +37,14 @@ describe('a name', () => {
     expect(validateName(name)).toMatch(reason);
   });
 
-  it('is measured in UTF-8 bytes, as by TextEncoder', () => {
+  it('is measured in UTF-8 bytes, as by TextEncoder', async () => {
     const encoder = new TextEncoder();
     const printable = fc.constantFrom('a', '$', '\u00e9', '\u20ac', '\uffff', '\u{1F512}');
     const units = fc.oneof(
       { weight: 500, arbitrary: printable },
       { weight: 1, arbitrary: fc.constantFrom('\n', '\u0085') },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(units, { minLength: 1, maxLength: 300, size: 'max' }), (parts) => {
         const name = parts.join('');
         const reason = validateName(name);
@@ -59,9 +59,9 @@ describe('a name', () => {
   });
 });
 
-it('the length of a text in UTF-8 is that of its encoding, and undefined if it has a lone surrogate', () => {
+it('the length of a text in UTF-8 is that of its encoding, and undefined if it has a lone surrogate', async () => {
   const unit = fc.constantFrom('a', '\0', '\u007f', '\u0080', '\u07ff', '\u0800', '\uffff', '\u{1F512}', '\ud800');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(unit, { maxLength: 4 }), (parts) => {
       const text = parts.join('');
 

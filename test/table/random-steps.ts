@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Command } from '../../src/commands/index.ts';
 
 /** A command, or an event that must not change the behaviour of the table. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defaultTableLimits, type Fact, type HoldFact, type RestorePart } from '../../src/commands/index.ts';
 import { runs } from '../linearizability/runs.ts';
@@ -182,8 +182,8 @@ describe('a restore', () => {
   });
 });
 
-it('every table can be backed up and restored, with checkpoints and restarts between the parts', () => {
-  fc.assert(
+it('every table can be backed up and restored, with checkpoints and restarts between the parts', async () => {
+  await fc.assert(
     fc.property(randomSteps, fc.integer({ min: 1, max: 5 }), fc.func(fc.boolean()), (steps, size, restarts) => {
       const harness = new TableHarness();
       const model = new Model(defaultTableLimits);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RowTuple } from '../../src/table/index.ts';
 import { MalformedRowError } from '../../src/table/load-rows.ts';
@@ -101,11 +101,11 @@ describe('invalid rows are refused', () => {
     ).toThrow(/conflicts with another hold/);
   });
 
-  it('arbitrary rows throw nothing but MalformedRowError', () => {
+  it('arbitrary rows throw nothing but MalformedRowError', async () => {
     const written = [...rowsOf(filledTable().table), ...rowsOf(tableWithLockKinds().table)];
     const keys = fc.oneof(fc.constantFrom(...written.map(({ key }) => key)), fc.string());
     const cells = fc.oneof(fc.anything(), fc.array(fc.oneof(fc.nat(9), fc.string(), fc.array(fc.nat(11)))));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.record({ key: keys, value: cells })), fc.nat(20), (rows, kept) => {
         const before = rowsOf((kept % 2 === 0 ? filledTable() : tableWithLockKinds()).table).slice(0, kept);
         try {

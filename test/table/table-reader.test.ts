@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { viewMax } from '../../src/table/table-reader.ts';
 import { acquire, incarnationOf, nonceOf, release, TableHarness } from './table-harness.ts';
@@ -94,8 +94,8 @@ describe('a list of locks', () => {
   );
   const prefixes = fc.array(parts, { maxLength: 2 }).map((some) => some.join(''));
 
-  it('is what filtering and sorting all names would give', () => {
-    fc.assert(
+  it('is what filtering and sorting all names would give', async () => {
+    await fc.assert(
       fc.property(
         names,
         prefixes,

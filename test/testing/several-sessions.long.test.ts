@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { LockProvider } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
@@ -27,7 +27,7 @@ it('a write, the release of its guard and the next acquire keep their order in t
   let repeated = 0;
 
   await fc.assert(
-    fc.asyncProperty(situations, async ({ seed, isEmbedded, afterMs }) => {
+    fc.property(situations, async ({ seed, isEmbedded, afterMs }) => {
       await using cluster = await createTestCluster({ seed, networkDelay: 5, level: 6 });
       const victim = cluster.leader ?? 'a';
       const provider = isEmbedded ? cluster.node(victim === 'a' ? 'b' : 'a') : cluster.client('busy');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Claims, calling, claimsIn, claimsText, leaving, noClaims } from '../../../src/api/partitions/claims.ts';
 import { type Planned, planOf } from '../../../src/api/partitions/plan.ts';
@@ -47,8 +47,8 @@ const changes = fc
   });
 
 describe('the plan', () => {
-  it('gives away all partitions in shares that differ by at most one, whatever is claimed', () => {
-    fc.assert(
+  it('gives away all partitions in shares that differ by at most one, whatever is claimed', async () => {
+    await fc.assert(
       fc.property(anyWorkers(13), (workers) => {
         const sizes = sharesOf(workers, 13).map(({ length }) => length);
         expect(sizes.reduce((sum, size) => sum + size)).toBe(13);
@@ -57,8 +57,8 @@ describe('the plan', () => {
     );
   });
 
-  it('moves only the share of a worker that joins, and only that of one that leaves', () => {
-    fc.assert(
+  it('moves only the share of a worker that joins, and only that of one that leaves', async () => {
+    await fc.assert(
       fc.property(changes, ({ count, workers, others, newest }) => {
         const joined = sharesOf([...workers, newest], count);
         for (const [at, { owns }] of workers.entries()) expect(owns).toEqual(expect.arrayContaining(joined[at] ?? []));
@@ -69,8 +69,8 @@ describe('the plan', () => {
     );
   });
 
-  it('moves nothing between running workers if one joins while only some have taken over from one that has left', () => {
-    fc.assert(
+  it('moves nothing between running workers if one joins while only some have taken over from one that has left', async () => {
+    await fc.assert(
       fc.property(
         changes,
         fc.array(fc.boolean(), { minLength: 30, maxLength: 30 }),
@@ -94,8 +94,8 @@ describe('the plan', () => {
     ]);
   });
 
-  it('stays the same while the workers claim their shares in any order', () => {
-    fc.assert(
+  it('stays the same while the workers claim their shares in any order', async () => {
+    await fc.assert(
       fc.property(
         changes,
         fc.array(fc.nat(), { maxLength: 3 }),
@@ -113,9 +113,9 @@ describe('the plan', () => {
     );
   });
 
-  it('stays the same when workers stand in on partitions that others want', () => {
+  it('stays the same when workers stand in on partitions that others want', async () => {
     const picks = fc.array(fc.tuple(fc.nat(), fc.option(fc.nat())), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(changes, picks, ({ count, workers }, failing) => {
         fc.pre(count > 1);
         const standIns = new Map(failing.map(([index, at]) => [index % count, at === null ? at : at % workers.length]));
@@ -131,8 +131,8 @@ describe('the plan', () => {
     );
   });
 
-  it('is that of release 0.3.0 while one of its workers takes part', () => {
-    fc.assert(
+  it('is that of release 0.3.0 while one of its workers takes part', async () => {
+    await fc.assert(
       fc.property(anyWorkers(13), fc.nat(), (workers, old) => {
         const mixed = workers.map((worker, at) => ({ ...worker, isLegacy: at === old % workers.length }));
         expect(planOf(mixed, 13)).toEqual(legacyPlanOf(workers, 13));
@@ -161,8 +161,10 @@ describe('claims', () => {
     ]);
   });
 
-  it('are restored from their text', () => {
-    fc.assert(fc.property(anyClaims(23), (claims) => void expect(claimsIn(claimsText(claims), 23)).toEqual(claims)));
+  it('are restored from their text', async () => {
+    await fc.assert(
+      fc.property(anyClaims(23), (claims) => void expect(claimsIn(claimsText(claims), 23)).toEqual(claims)),
+    );
   });
 
   it('keep the format that processes of other releases read', () => {

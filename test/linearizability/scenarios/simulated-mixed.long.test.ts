@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { testSeed } from '../../seed.ts';
 import { type Command, mixedScenarios } from '../commands.ts';
 import { checkHistory, describeVerdict } from '../index.ts';
 import { noBug, type PlantedBug } from '../planted-bugs.ts';
 import { RecordedSimulation } from '../recorded-simulation.ts';
-import { runs } from '../runs.ts';
+import { outcomeOf, runs } from '../runs.ts';
 
 const usualRuns = 40;
 
@@ -101,7 +101,7 @@ function grantWaiting(
 }
 
 describe('conversions, several locks, owners and limits of whole nodes under random commands and faults', () => {
-  it('have only linearizable histories, and reach every class of outcomes', { timeout: 3_600_000 }, () => {
+  it('have only linearizable histories, and reach every class of outcomes', { timeout: 3_600_000 }, async () => {
     const outcomes = new Map<string, number>();
     const plays = fc.property(mixedScenarios, (scenario) => {
       const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
@@ -113,7 +113,7 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
     });
     const missing = (): readonly string[] => classes.filter((each) => !outcomes.has(each));
     for (let round = 0; round < roundsMax && missing().length > 0; round += 1) {
-      fc.assert(plays, { numRuns: runs(usualRuns), seed: testSeed + round });
+      await fc.assert(plays, { numRuns: runs(usualRuns), seed: testSeed + round });
     }
 
     const table = [...outcomes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([words, times]) => `${times} ${words}`);
@@ -138,8 +138,8 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
     expect(verdict.passed, describeVerdict(verdict)).toBe(true);
   });
 
-  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {
-    const result = fc.check(
+  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, async (_, bug) => {
+    const result = await outcomeOf(
       fc.property(
         mixedScenarios,
         (scenario) => checkHistory(new RecordedSimulation(scenario, bug()).runCommands()).verdict !== 'violation',

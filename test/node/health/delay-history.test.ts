@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DelayHistory } from '../../../src/node/health/delay-history.ts';
 
-it('the lasting delay is the eighth longest of the last 32 samples that were not forgotten', () => {
+it('the lasting delay is the eighth longest of the last 32 samples that were not forgotten', async () => {
   const delays = fc.array(fc.nat(5_000), { maxLength: 60, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(delays, fc.nat(60), (samples, keptFrom) => {
       const history = new DelayHistory();
       for (const [at, ms] of samples.entries()) history.add(ms, at);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Command,
@@ -158,9 +158,9 @@ describe.each(limitKinds)('%s', (kind) => {
     expect(leader.now).toBeLessThan(2 * 600_000);
   });
 
-  it('is never early, however late time records are applied and whenever the node restarts', () => {
+  it('is never early, however late time records are applied and whenever the node restarts', async () => {
     const step = fc.oneof(fc.nat(3_000), fc.constantFrom('commit', 'restart', 'elect'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 80 }), fc.nat(20), (steps, first) => {
         const leader = new Leader();
         leader.start('keepFor', 90_000);
@@ -207,8 +207,8 @@ describe('an extended limit', () => {
     expect(running).toEqual([1, 0]);
   });
 
-  it('is sent with a ttl that lasts for its expireAfter, and at most 2 ms longer', () => {
-    fc.assert(
+  it('is sent with a ttl that lasts for its expireAfter, and at most 2 ms longer', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 201, max: Number.MAX_SAFE_INTEGER }), (ms) => {
         expect([0, 1, 2]).toContain(leaseLimitMs(leaseTtlMs(ms)) - ms);
       }),
@@ -245,9 +245,9 @@ describe('an extended limit', () => {
     expect(leader.run()).toBeGreaterThanOrEqual(end);
   });
 
-  it('ends with the latest of all its times, and at most two intervals later for each restart', () => {
+  it('ends with the latest of all its times, and at most two intervals later for each restart', async () => {
     const step = fc.record({ ttlMs: fc.integer({ min: 100, max: 9_000 }), sweeps: fc.nat(40), restarts: fc.nat(3) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
         const leader = new Leader();
         const secure = leasing(leader);
@@ -515,10 +515,10 @@ describe('many leases', () => {
     expect(leader.harness.table.views.counts().waiters).toBe(0);
   });
 
-  it('are free for a caller exactly when they are due, and all end, through refusals and changes of leader', () => {
+  it('are free for a caller exactly when they are due, and all end, through refusals and changes of leader', async () => {
     const step = fc.oneof(fc.nat(59), fc.constantFrom('sweep', 'sweep', 'flush', 'commit', 'refuse', 'elect'));
     let endedForCallers = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 60 }), (steps) => {
         const leader = withLeases(200);
         const ends = new Map<number, number>();
@@ -551,10 +551,10 @@ describe('many leases', () => {
     expect(endedForCallers).toBeGreaterThan(50);
   });
 
-  it('go to a few waiters exactly when they are due, however many limits a new leader has yet to read', () => {
+  it('go to a few waiters exactly when they are due, however many limits a new leader has yet to read', async () => {
     const step = fc.oneof(fc.nat(9), fc.constantFrom('sweep', 'flush', 'refuse', 'elect'));
     let grantsAfterElections = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 12, maxLength: 16 }), (steps) => {
         const leader = withLeases(200);
         const { views } = leader.harness.table;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { lostClusterTtls, recentContactMs } from '../../../src/node/health/thresholds.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
@@ -68,7 +68,7 @@ describe('a member of a fleet whose other voters run without their disks', () =>
     expect(cluster.failures('c')).toMatchObject([{ code: 'REMOVED' }]);
   });
 
-  it('never gives up early, and is delayed by at most about twice the length of any interruptions', () => {
+  it('never gives up early, and is delayed by at most about twice the length of any interruptions', async () => {
     // Four steps cannot use up the wait: each counts for its calm time and three more seconds at most.
     const step = fc.record({
       interrupt: fc.constantFrom(...Object.values(interruptions)),
@@ -92,7 +92,7 @@ describe('a member of a fleet whose other voters run without their disks', () =>
       cluster.time.until(() => cluster.failures('c').length > 0, dueAt - cluster.time.now, 'c gives up');
       expect(cluster.failures('c')).toMatchObject([{ code: 'REMOVED' }]);
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 
   it('keeps its data while one of them is stopped, and waits anew after a long stop', () => {

@@ -1,16 +1,16 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DeadlineQueue } from '../../../src/node/time-limits/deadline-queue.ts';
 import type { Serial } from '../../../src/table/index.ts';
 
-it('gives the due items in order, whatever was added, moved and deleted', () => {
+it('gives the due items in order, whatever was added, moved and deleted', async () => {
   const items = Array.from({ length: 61 }, (_, at) => ({ serial: 1_000 * at }));
   const step = fc.tuple(
     fc.constantFrom('set', 'set', 'set', 'set', 'delete', 'take'),
     fc.constantFrom(...items),
     fc.nat(1_000),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
       const queue = new DeadlineQueue<Serial>();
       const model = new Map<Serial, number>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { acquireParams } from '../../acquire-params.ts';
@@ -158,8 +158,8 @@ const unacknowledgedRevocation: Step[] = [
 ];
 
 describe('callers that use local hand-off, under any sequence of disconnections, losses and cancellations', () => {
-  it('hold the lock one at a time and in order, and no caller is left waiting', () => {
-    fc.assert(
+  it('hold the lock one at a time and in order, and no caller is left waiting', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const fixture = new Fixture();
         for (const one of steps) fixture.take(one);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { RequestBody } from '../../../src/commands/index.ts';
 import { noPosition, type Position, RequestOrder } from '../../../src/session/sending/request-order.ts';
@@ -44,9 +44,9 @@ function mustFollow(later: Call, earlier: Call): boolean {
   return earlier.kind !== 'acquire' && earlier.kind !== 'take' && earlier.token === later.token;
 }
 
-it('a request waits exactly for those that it must follow, and is named when the last of them leaves', () => {
+it('a request waits exactly for those that it must follow, and is named when the last of them leaves', async () => {
   const counts = { passed: 0, freed: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(call, call, fc.nat()), { minLength: 20, maxLength: 40 }), (steps) => {
       const order = new RequestOrder<Waiting>();
       const all: Waiting[] = [];

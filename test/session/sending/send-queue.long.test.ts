@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SessionRequest } from '../../../src/commands/index.ts';
 import { acquireParams } from '../../acquire-params.ts';
@@ -321,7 +321,7 @@ describe('the order', () => {
     expect(p.sent).toHaveLength(100);
   });
 
-  it('holds for random calls with common names and owners, and each call that stays is sent', () => {
+  it('holds for random calls with common names and owners, and each call that stays is sent', async () => {
     const step = fc.record({
       name: fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f'),
       owner: fc.constantFrom('ann', 'bob', undefined, undefined),
@@ -330,7 +330,7 @@ describe('the order', () => {
       passMs: fc.nat(60),
     });
     let overtaken = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
         const p = new ScriptedProcess();
         const fillers = p.fill();

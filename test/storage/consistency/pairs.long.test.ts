@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import { type Damage, damaged, pathsOf } from './damage.ts';
 import type { Image } from './image.ts';
@@ -60,7 +60,7 @@ test('two faults at once are detected, or lose no acknowledged data (S96, S97)',
   const draw = fc.nat({ max: 1_000_000 });
   const found: string[] = [];
   await fc.assert(
-    fc.asyncProperty(draw, draw, draw, async (subject, first, second) => {
+    fc.property(draw, draw, draw, async (subject, first, second) => {
       const chosen = subjects[subject % subjects.length];
       if (chosen === undefined) throw new Error('no sample directories');
       const [what, verdict] = await checkPair(chosen, [first, second]);

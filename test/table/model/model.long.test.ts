@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, defaultTableLimits, type HoldOptions, type TableEvent } from '../../../src/commands/index.ts';
 import type { RowTuple, TableReader } from '../../../src/table/index.ts';
@@ -364,8 +364,8 @@ const everyCycle = ['deadlock of 1', 'deadlock of 2', 'deadlock of 3'];
 
 // There is no timeout, because the duration depends only on the machine.
 describe('the table and a naive model of it', { timeout: 600_000 }, () => {
-  it('have the same events for any commands, restarts and snapshots', () => {
-    fc.assert(
+  it('have the same events for any commands, restarts and snapshots', async () => {
+    await fc.assert(
       fc.property(randomSteps, (steps) => {
         live(steps, {});
       }),
@@ -373,8 +373,8 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('agree on sticky holds and transfers', () => {
-    fc.assert(
+  it('agree on sticky holds and transfers', async () => {
+    await fc.assert(
       fc.property(transferSteps, fc.boolean(), (steps, isTight) => {
         live(steps, isTight ? tight : {});
       }),
@@ -382,8 +382,8 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('agree on the results of single flights', () => {
-    fc.assert(
+  it('agree on the results of single flights', async () => {
+    await fc.assert(
       fc.property(flightSteps, fc.boolean(), (steps, isTight) => {
         live(steps, isTight ? tightResults : {});
       }),
@@ -391,8 +391,8 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('agree on waiters whose processes are disconnected', () => {
-    fc.assert(
+  it('agree on waiters whose processes are disconnected', async () => {
+    await fc.assert(
       fc.property(absenceSteps, fc.boolean(), (steps, isTight) => {
         live(steps, isTight ? tight : {});
       }),
@@ -419,8 +419,8 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     expect(actual.at(-1)?.filter(({ kind }) => kind === 'granted')).toHaveLength(2);
   });
 
-  it('agree under tight limits', () => {
-    fc.assert(
+  it('agree under tight limits', async () => {
+    await fc.assert(
       fc.property(randomSteps, (steps) => {
         live(steps, tight);
       }),
@@ -428,28 +428,28 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('are driven to every answer and every limit by the generated commands', () => {
-    const sequences = [randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 }));
+  it('are driven to every answer and every limit by the generated commands', async () => {
+    const sequences = await samplesOf([randomSteps, transferSteps], { numRuns: 300, seed: 4 });
 
     expect(missing([...allLabels, ...everyLimit], 5, sequences, [tight, {}])).toEqual([]);
   });
 
-  it('are driven to every answer to a publication, and to every end of a result', () => {
-    const sequences = fc.sample(flightSteps, { numRuns: 300, seed: 6 });
+  it('are driven to every answer to a publication, and to every end of a result', async () => {
+    const sequences = await fc.sample(flightSteps, { numRuns: 300, seed: 6 });
 
     expect(missing(everyFateOfResults, 5, sequences, [tightResults], fatesOfResults)).toEqual([]);
   });
 
-  it('are driven to everything that can happen to a disconnected waiter', () => {
-    const sequences = fc.sample(absenceSteps, { numRuns: 300, seed: 7 });
+  it('are driven to everything that can happen to a disconnected waiter', async () => {
+    const sequences = await fc.sample(absenceSteps, { numRuns: 300, seed: 7 });
 
     expect(missing(everyFateOfAbsence, 5, sequences, [{}], fatesOfAbsence)).toEqual([]);
   });
 
-  it('are driven to raise and lower the usage of every quota', () => {
+  it('are driven to raise and lower the usage of every quota', async () => {
     const sequences = [
-      ...[leaseSteps, flightSteps].flatMap((some) => fc.sample(some, { numRuns: 50, seed: 4 })),
-      ...[randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 })),
+      ...(await samplesOf([leaseSteps, flightSteps], { numRuns: 50, seed: 4 })),
+      ...(await samplesOf([randomSteps, transferSteps], { numRuns: 300, seed: 4 })),
     ];
     const changes = new TableHarness().table.views.quotas().flatMap(({ quota }) => [`${quota} rise`, `${quota} fall`]);
 
@@ -457,12 +457,16 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     expect(missing(changes, 5, sequences, [tight, {}], changesOfQuotas)).toEqual(['node_ids fall']);
   });
 
-  it('are driven to deadlock cycles of one, two and more steps', () => {
-    const sequences = fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
+  it('are driven to deadlock cycles of one, two and more steps', async () => {
+    const sequences = await fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
 
     expect(missing(everyCycle, 3, sequences, [{}])).toEqual([]);
   });
 });
+
+async function samplesOf<T>(sources: readonly fc.Arbitrary<T>[], settings: fc.Parameters<T>): Promise<readonly T[]> {
+  return (await Promise.all(sources.map((source) => fc.sample(source, settings)))).flat();
+}
 
 /** The descriptions that occur less often than required. Stops as soon as there are none. */
 function missing(
@@ -486,8 +490,8 @@ function missing(
 }
 
 describe('leases and extensions', { timeout: 600_000 }, () => {
-  it('are those of the model, through time records, restarts and snapshots', () => {
-    fc.assert(
+  it('are those of the model, through time records, restarts and snapshots', async () => {
+    await fc.assert(
       fc.property(leaseSteps, fc.boolean(), (steps, isTight) =>
         live(steps, isTight ? { leasesMax: 1, locksMax: 3 } : {}),
       ),
@@ -495,7 +499,7 @@ describe('leases and extensions', { timeout: 600_000 }, () => {
     );
   });
 
-  it('are driven to every answer and every end', () => {
+  it('are driven to every answer and every end', async () => {
     const fates = [
       ...['leased', 'busy', 'kind-mismatch', 'leases'].map((answer) => `take-lease ${answer}`),
       ...['extended', 'unbounded', 'not-held'].map((answer) => `extend ${answer}`),
@@ -507,7 +511,7 @@ describe('leases and extensions', { timeout: 600_000 }, () => {
       'overdue before an extension',
     ];
     expect(
-      missing(fates, 5, fc.sample(leaseSteps, { numRuns: 300, seed: 1 }), [{ leasesMax: 1 }], fatesOfLeases),
+      missing(fates, 5, await fc.sample(leaseSteps, { numRuns: 300, seed: 1 }), [{ leasesMax: 1 }], fatesOfLeases),
     ).toEqual([]);
   });
 });
@@ -527,16 +531,16 @@ function fatesOfLeases(steps: readonly Step[], limits: Partial<typeof tight>): r
 }
 
 describe('time limits', () => {
-  it('are those of the model, through time records, restarts and a raise of the level', () => {
-    fc.assert(
+  it('are those of the model, through time records, restarts and a raise of the level', async () => {
+    await fc.assert(
       fc.property(limitSteps, (steps) => live(steps, {})),
       { numRuns: runs(300) },
     );
   });
 
-  it('of each kind are counted down by random commands, and orphans begin in both ways', () => {
+  it('of each kind are counted down by random commands, and orphans begin in both ways', async () => {
     const reached = new Set<string>();
-    for (const steps of fc.sample(limitSteps, { numRuns: 600, seed: 1 })) {
+    for (const steps of await fc.sample(limitSteps, { numRuns: 600, seed: 1 })) {
       const model = new Model(defaultTableLimits);
       const generator = new CommandGenerator(model);
       for (const step of steps.filter((each) => typeof each !== 'string')) {
@@ -558,8 +562,8 @@ describe('waits that the mark passes', () => {
   const toLevel7: Step = { kind: 'raise-level', picks: [0, 0, 6, 0], stamp: 1 };
   const atLevel7 = waitSteps.map((steps) => [toLevel7, ...steps]);
 
-  it('keep the answers that the model keeps, through restarts and snapshots', () => {
-    fc.assert(
+  it('keep the answers that the model keeps, through restarts and snapshots', async () => {
+    await fc.assert(
       fc.property(atLevel7, fc.boolean(), (steps, isTight) => {
         const { harness, model } = runSteps(steps, isTight ? tight : {}, (actual, expected) =>
           expect(actual).toEqual(expected),
@@ -575,9 +579,9 @@ describe('waits that the mark passes', () => {
     );
   });
 
-  it('end with grants and refusals in random commands, and are then confirmed', () => {
+  it('end with grants and refusals in random commands, and are then confirmed', async () => {
     const reached = new Set<string>();
-    for (const steps of fc.sample(atLevel7, { numRuns: 300, seed: 1 })) {
+    for (const steps of await fc.sample(atLevel7, { numRuns: 300, seed: 1 })) {
       const model = new Model(defaultTableLimits);
       const generator = new CommandGenerator(model);
       const passed = () =>

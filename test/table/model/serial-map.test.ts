@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Serial, SerialMap } from '../../../src/table/index.ts';
 
-it('a SerialMap behaves like a Map, also for an iteration during which keys come and go', () => {
-  fc.assert(
+it('a SerialMap behaves like a Map, also for an iteration during which keys come and go', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('add', 'add', 'oldest', 'newest', 'next'), { minLength: 30 }), (steps) => {
       const [map, model] = [new SerialMap<Serial, number>(), new Map<Serial, number>()];
       const [keys, modelKeys] = [map.keys(), model.keys()];

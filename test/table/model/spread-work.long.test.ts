@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { defaultTableLimits } from '../../../src/commands/index.ts';
 import { firstNames, rangeOf } from '../../../src/table/collections/name-paging.ts';
@@ -30,7 +30,7 @@ const anySteps = fc.oneof(randomSteps, leaseSteps);
 const sizes = fc.integer({ min: 1, max: 4 });
 
 describe('while random commands are applied', () => {
-  it('changed rows that are taken a few at a time give the table of the moment when none is left', () => {
+  it('changed rows that are taken a few at a time give the table of the moment when none is left', async () => {
     let spread = 0;
     function* checkpoint(harness: TableHarness, size: number): Steps<void> {
       for (let waits = 0; waits < 8; waits += 1) yield;
@@ -41,7 +41,7 @@ describe('while random commands are applied', () => {
       if (table.appliedIndex > index) spread += 1;
     }
 
-    fc.assert(
+    await fc.assert(
       fc.property(anySteps, sizes, (steps, size) => interleave(steps, (each) => checkpoint(each, size))),
       { numRuns: runs(80) },
     );
@@ -49,7 +49,7 @@ describe('while random commands are applied', () => {
     expect(spread).toBeGreaterThan(50);
   });
 
-  it('a backup shows the table at the end of its scan', () => {
+  it('a backup shows the table at the end of its scan', async () => {
     const changed = { scanning: 0, sorting: 0 };
     function* backUp({ table }: TableHarness, size: number): Steps<void> {
       const before = table.facts();
@@ -60,7 +60,7 @@ describe('while random commands are applied', () => {
       if (!isDeepStrictEqual(table.facts().others, expected.others)) changed.sorting += 1;
     }
 
-    fc.assert(
+    await fc.assert(
       fc.property(anySteps, sizes, (steps, size) => interleave(steps, (each) => backUp(each, size))),
       { numRuns: runs(150) },
     );
@@ -70,10 +70,10 @@ describe('while random commands are applied', () => {
   });
 });
 
-it('a page has the first names at its last step, whichever come and go between the steps', () => {
+it('a page has the first names at its last step, whichever come and go between the steps', async () => {
   const some = fc.array(fc.nat(40).map(String), { maxLength: 40, size: 'max' });
   let repeated = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       some,
       fc.array(some),

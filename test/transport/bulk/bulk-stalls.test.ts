@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { type Clock, systemClock, type Timer } from '../../../src/platform/index.ts';
 import { BulkChannel } from '../../../src/transport/bulk/bulk-channel.ts';
@@ -141,7 +141,7 @@ it('everything that a bulk connection has accepted arrives, also if either side 
   };
 
   let completed = 0;
-  await fc.assert(fc.asyncProperty(schedules, run), { numRuns: 80, endOnFailure: true });
+  await fc.assert(fc.property(schedules, run), { numRuns: 80, endOnFailure: true });
   expect(completed).toBeGreaterThan(40);
 });
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Append, Entry, Message } from '../../../raft/index.ts';
 import { decodeCompact, encodeCompact } from '../../../src/transport/bulk/compact-frames.ts';
@@ -49,7 +49,7 @@ describe('a compact frame', () => {
     );
   });
 
-  it('round-trips its message, unaffected by buffer reuse or later messages', () => {
+  it('round-trips its message, unaffected by buffer reuse or later messages', async () => {
     const roundTrip = (message: Message) => {
       const frame = encodeCompact(message, 4_000) ?? Buffer.alloc(0);
       const decoded = decodeCompact(frame.subarray(headerBytes), ends, message.kind === 'append-reply');
@@ -57,7 +57,7 @@ describe('a compact frame', () => {
       return decoded;
     };
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(messages), (all) => {
         expect(
           isDeepStrictEqual(

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Forwarder } from '../../../src/node/forwarding/forwarder.ts';
 import { systemClock } from '../../../src/platform/index.ts';
@@ -27,7 +27,7 @@ it('forwarded commands keep their order while they move to the bulk connection, 
   });
   const reached = { moved: 0, stayed: 0 };
 
-  const property = fc.asyncProperty(steps, steps, async (beforeBulk, withBulk) => {
+  const property = fc.property(steps, steps, async (beforeBulk, withBulk) => {
     const [a, b] = [await new TestNode('a', { timing }).start(), await new TestNode('b', { timing }).start()];
     const proxy = await TcpProxy.to(b.port, (connection) => connection.kind === 'bulk' && connection.hold('up'));
     const requests = { ...idleHandlers.requests, receipt: () => {} };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { runs } from '../../linearizability/runs.ts';
 import { InProcessCluster } from '../../support/in-process-cluster.ts';
@@ -73,7 +73,7 @@ it('a cluster grants locks soon after any faults of single connections have ende
   };
   // The cluster keeps what earlier faults did to it, so a failure cannot be reduced.
   const faults = fc.array(fault, { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(faults, outdatedName, run);
+  const property = fc.property(faults, outdatedName, run);
   await fc.assert(property, { numRuns, endOnFailure: true, examples: [[[cutOff], 'a']] });
   expect(foundWithoutName).toBeGreaterThan(0);
   if (process.env['HOLDFAST_TEST_FAULTS'] !== undefined) {

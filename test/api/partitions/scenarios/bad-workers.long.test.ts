@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { partitionsMax } from '../../../../src/commands/index.ts';
 import { createTestCluster, type TestCluster } from '../../../../src/testing/public.ts';
@@ -33,7 +33,7 @@ it('a worker that crashes and restarts at any times never has more than one shar
   const lifeMs = fc.oneof(fc.nat(60), fc.nat(1_000), fc.nat(3 * ttlMs));
   const anyLives = fc.array(fc.tuple(lifeMs, fc.nat(700)), { minLength: 3, maxLength: 10 });
   const [anyCount, anySize] = [fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 5 })];
-  const property = fc.asyncProperty(fc.nat(), anyCount, anySize, anyLives, async (seed, count, size, lives) => {
+  const property = fc.property(fc.nat(), anyCount, anySize, anyLives, async (seed, count, size, lives) => {
     await using cluster = await clusterFor(seed);
     const crew = new Crew('p', count);
     const healthy = Array.from({ length: size }, (_, at) => `h${at}`);
@@ -136,7 +136,7 @@ it('after any faults, healthy workers serve all that can be served, and end bala
   const counts = new Counts();
   const step = fc.tuple(fc.constantFrom(...kinds), fc.nat(), fc.oneof(fc.nat(40), fc.nat(3_000)));
   const steps = fc.array(step, { minLength: 6, maxLength: 14 });
-  const property = fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 24 }), steps, async (seed, count, faults) => {
+  const property = fc.property(fc.nat(), fc.integer({ min: 1, max: 24 }), steps, async (seed, count, faults) => {
     await using cluster = await clusterFor(seed);
     const group = new Troubled(cluster, count);
     const { crew, live, broken, poisoned } = group;
