@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { assertAdmitted, fenceTransaction, guardedUpdate } from '../../../src/fencing/index.ts';
 import type { Server, ServerKind } from '../../support/servers.ts';
@@ -79,7 +79,7 @@ function claimsOfTokens(connect: Connect): void {
     const tokens = fc.oneof(fc.integer({ min: 8, max: 11 }), fc.integer({ min: 2 ** 53 - 3, max: 2 ** 53 - 1 }));
     const calls = fc.array(fc.tuple(names, tokens), { minLength: 20, maxLength: 40 });
 
-    const property = fc.asyncProperty(calls, async (made) => {
+    const property = fc.property(calls, async (made) => {
       await tx.query('DELETE FROM holdfast_fences');
       const highest = new Map<string, number>();
       for (const [name, token] of made) {
