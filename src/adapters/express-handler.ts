@@ -5,7 +5,7 @@ import { afterEffect } from '../api/locks/index.ts';
 import { codeOf } from '../platform/index.ts';
 import { whenDisconnected } from './disconnect.ts';
 import { latch } from './lazy-result.ts';
-import { closeWithConnection, repeatClose } from './missed-close.ts';
+import { closeWithConnection, endsWithConnection, repeatClose } from './missed-close.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
 import { chosenStatus } from './route-lock.ts';
 import { intercepted, WatchedResponse } from './watched-response.ts';
@@ -28,14 +28,17 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
   const watched = new WatchedResponse(response, () =>
     lock.warn('the client has left and the response was not ended: releasing the lock'),
   );
-  // `pipeline` also destroys a response, possibly while its source still works. So that is no answer.
-  response.destroy = intercepted(response.destroy, () => watched.noteOutput());
+  // `pipeline` also destroys a response, possibly while its source still works. So that is no answer. Node.js destroys
+  // that of a pipelined request whose client has left, which is not even output.
+  response.destroy = intercepted(response.destroy, () =>
+    endsWithConnection(route) ? undefined : watched.noteOutput(),
+  );
   watchFiles(response, watched);
   replaceAnswerIf(response, () => !isPassedOn && lock.loss !== undefined, watched);
   const sources = new Set<Readable>();
   response.on('pipe', (source) => sources.add(source));
   const release = async (): Promise<void> => {
-    // After a disconnect, `pipeline` rejects as soon as it has asked its source to stop.
+    // After a disconnect, the handler can end when its `pipeline` has only asked the source to stop.
     const stopping = [...sources].filter(({ destroyed, closed }) => destroyed && !closed);
     if (stopping.length > 0) await lock.outlast(Promise.allSettled(stopping.map((source) => finished(source))));
     await lock.release();

@@ -6,7 +6,10 @@ import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 /** A request can pass through several locked handlers. */
 const closedHere = new WeakSet<object>();
 
-/** Node.js never closes the response to a pipelined request that still waits for its socket. This closes it with the connection. */
+/**
+ * Deno and Node.js 26.0 never close the response to a pipelined request that still waits for its socket. This closes it with
+ * the connection, unless the runtime does.
+ */
 export function closeWithConnection({ request, response }: HttpCaller): void {
   // Adapters for serverless functions have no real socket.
   if (response.socket !== null || !(request.socket instanceof EventEmitter)) return;
@@ -15,13 +18,20 @@ export function closeWithConnection({ request, response }: HttpCaller): void {
     if (response.socket !== null || response.closed || closedHere.has(response)) return;
     closedHere.add(response);
     destroy();
-    const emitter: EventEmitter = response;
-    emitter.emit('close');
-    // Only Node.js can mark it as closed, so a `pipeline` that begins later would wait for the event.
-    callLateListeners(response);
+    process.nextTick(() => {
+      if (response.closed) return;
+      const emitter: EventEmitter = response;
+      emitter.emit('close');
+      // Only the runtime can mark it as closed, so a `pipeline` that begins later would wait for the event.
+      callLateListeners(response);
+    });
   });
   response.once('close', forget);
 }
+
+/** Whether the response to a pipelined request is about to be destroyed because its connection has ended. */
+export const endsWithConnection = ({ request, response }: HttpCaller): boolean =>
+  response.socket === null && request.socket?.destroyed === true && !response.destroyed;
 
 /** If the client has left during the wait for the lock, listeners for `close` that are added from now on are called at once. */
 export function repeatClose({ request, response }: HttpCaller): void {
@@ -31,10 +41,13 @@ export function repeatClose({ request, response }: HttpCaller): void {
 }
 
 function callLateListeners(part: EventEmitter): void {
+  let closes = 0;
+  part.on('close', () => (closes += 1));
   part.on('newListener', (event: unknown, listener: () => void) => {
     if (event !== 'close') return;
+    const closesBefore = closes;
     process.nextTick(() => {
-      if (!part.listeners('close').includes(listener)) return;
+      if (closes > closesBefore || !part.listeners('close').includes(listener)) return;
       part.off('close', listener);
       listener.call(part);
     });

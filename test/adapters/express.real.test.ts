@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -212,6 +212,25 @@ describe('the lock of a handler of Express', () => {
     },
   );
 
+  it('lasts until the answer of a callback, although its pipelined client has left before any output', async () => {
+    const { app, port, name, responses, begun } = await serving(() => undefined);
+    app.get('/never/answers', () => undefined);
+    fakeTimeouts();
+    const client = connect(port, '127.0.0.1');
+    client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+    await begun;
+
+    client.destroy();
+    await Promise.all(responses.map((response) => once(response, 'close')));
+    await isHeld(name);
+    await vi.advanceTimersByTimeAsync(10_000);
+    await setImmediate();
+
+    expect(await isHeld(name)).toBe(true);
+    for (const response of responses) response.end();
+    await expect.poll(() => isHeld(name)).toBe(false);
+  });
+
   it('closes the response to a pipelined request once, although it has passed two locked handlers', async () => {
     const { app, port } = await serving((_handle, _response, next) => next());
     const [closes, begun] = [vi.fn(), latch()];
@@ -230,6 +249,7 @@ describe('the lock of a handler of Express', () => {
 
     client.destroy();
     await Promise.all(sockets.map((socket) => once(socket, 'close')));
+    await setImmediate();
 
     expect(closes).toHaveBeenCalledTimes(1);
   });
@@ -250,11 +270,27 @@ describe('the lock of a handler of Express', () => {
     },
   );
 
+  it('lasts while the handler awaits a pipeline whose source still works after a disconnect', async () => {
+    const work = pausingWork();
+    const { name, leave } = await serving((_handle, response) => pipeline(Readable.from(work.chunks()), response));
+    fakeTimeouts();
+    await leave(() => work.paused);
+    await isHeld(name);
+    await vi.advanceTimersByTimeAsync(10_000);
+    await setImmediate();
+
+    expect(await isHeld(name)).toBe(true);
+    work.resume();
+    await expect.poll(() => isHeld(name)).toBe(false);
+  });
+
   it.each(['stops', 'hangs'])(
     'outlasts a pipeline that a disconnect has ended, for 10 s at most: its source %s',
     async (way) => {
       const work = pausingWork();
-      const { name, leave } = await serving((_handle, response) => pipeline(Readable.from(work.chunks()), response));
+      const { name, leave } = await serving((_handle, response) =>
+        Promise.all([pipeline(Readable.from(work.chunks()), response), finished(response)]),
+      );
       fakeTimeouts();
       await leave(() => work.paused);
       await isHeld(name);
