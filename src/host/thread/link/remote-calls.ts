@@ -36,7 +36,11 @@ export class RemoteCalls<Own extends Functions<Own>, Other extends Functions<Oth
 
   constructor(deps: RemoteCallsDeps<Own>) {
     this.#deps = deps;
-    deps.port.on('message', (message) => this.#receive('plain' in message ? message.plain : unpacked(message.packed)));
+    // Under `node --watch`, Node.js sends messages of its own through the port of a thread.
+    deps.port.on('message', (envelope) => {
+      if ('plain' in envelope) this.#receive(envelope.plain);
+      else if ('packed' in envelope) this.#receive(unpacked(envelope.packed));
+    });
   }
 
   /** Calls a function, and does not wait for it. */
