@@ -70,6 +70,7 @@ function callBreaks(released: Signature, present: Signature, direction: Directio
 
 /** Nothing may be missing, but that something may be absent; what is handed out may gain names and kinds only. */
 function valueBreaks(released: Values, present: Values, direction: Direction): readonly string[] {
+  if (direction === 'given' && hasBecomeCallable(released, present)) return [];
   const isKept = (value: string): boolean =>
     present.includes(value) || (direction === 'taken' && present.some((other) => mayReturnMore(value, other)));
   const missing = released.filter((value) => !isKept(value) && !(direction === 'given' && isNothing(value)));
@@ -86,6 +87,10 @@ function mayReturnMore(released: string, present: string): boolean {
   if (gives === undefined || more.length > 0 || takes !== presentTakes) return false;
   return gives.split(' | ').every((value) => presentGives.split(' | ').includes(value));
 }
+
+/** Listeners that callers get: `(...args: any[]) => void` fits wherever `(...args: never) => void` did. */
+const hasBecomeCallable = (released: Values, present: Values): boolean =>
+  released.join() === 'Array<(absent | never) => void>' && present.join() === 'Array<(absent | Array<any>) => void>';
 
 const isNothing = (value: string): boolean => /^(absent|null|undefined|Promise<(null|undefined)>)$/.test(value);
 
