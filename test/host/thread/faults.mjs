@@ -38,10 +38,16 @@ const faults = {
    * young generation of the tests is twice as large, so only an eighth of it is kept.
    */
   'fill the heap'() {
-    for (let list, count = 0; ; count += 1) {
-      const block = new Array(1_000).fill(0);
-      if (count % 8 === 0) list = [list, block];
-    }
+    const kept = [];
+    const grow = () => {
+      for (let count = 0; count < 800; count += 1) {
+        const block = new Array(1_000).fill(0);
+        if (count % 8 === 0) kept.push(block);
+      }
+      // Node.js does not end a thread that fills its heap in one endless loop.
+      setImmediate(grow);
+    };
+    grow();
   },
   /**
    * Opening a named pipe hangs like a write to a broken disk, until someone opens its other end. A thread that ends cancels

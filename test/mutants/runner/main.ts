@@ -39,7 +39,8 @@ async function run({ paths, only, env, changed }: RunRequest): Promise<TestRun> 
   const vitest = await starting;
   process.env = { ...firstEnv, ...env };
   for (const file of changed) vitest.invalidateFile(file);
-  vitest.setGlobalTestNamePattern(only ?? '');
+  // Our names have a blank between the titles, and Vitest has ` > `.
+  vitest.setGlobalTestNamePattern((only ?? '').replaceAll(' ', ' (?:> )?'));
   const files = await vitest.globTestSpecifications([...paths]);
   vitest.state.filesMap.clear();
   const { testModules } = await vitest.runTestSpecifications(files);
@@ -56,7 +57,6 @@ async function run({ paths, only, env, changed }: RunRequest): Promise<TestRun> 
 
 const nameOf = (test: TestCase): TestName => ({
   path: relative(process.cwd(), test.module.moduleId),
-  // Vitest matches patterns against the titles with only a blank between them.
   name: titlesOf(test).join(' '),
 });
 
