@@ -1,5 +1,5 @@
 // Runs `first-steps.mjs` with the Windows build of Node.js under Wine: `node test/platforms/wine.mjs [VERSION | NODE.EXE]...`.
-// Needs a built clone and `wine`. A version, by default 22, is installed from conda-forge with `micromamba`.
+// Needs a built clone and `wine`. A version, by default 26, is installed from conda-forge with `micromamba`.
 import { spawnSync } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ try {
   console.log(run('wine', '--version').trim().split('\n').at(-1));
   // Node.js refuses the older Windows that Wine may claim to be.
   run('wine', 'winecfg', '-v', 'win10');
-  for (const wanted of process.argv.length > 2 ? process.argv.slice(2) : ['22']) {
+  for (const wanted of process.argv.length > 2 ? process.argv.slice(2) : ['26']) {
     console.log(run('wine', wanted.endsWith('.exe') ? resolve(wanted) : install(wanted), 'first-steps.mjs'));
   }
 } catch (error) {
