@@ -70,7 +70,7 @@ export function whenDisconnected(caller: Caller, left: () => void): () => void {
 function closingParts({ request, response }: HttpCaller): readonly EventEmitter[] {
   // With HTTP/2, the response to HEAD does not close before it is ended.
   if ('stream' in response && request.httpVersionMajor === 2) return [response.stream];
-  // The response to a pipelined request has no socket until the earlier ones are sent, and so never closes.
+  // The response to a pipelined request has no socket until the earlier ones are sent, and some runtimes never close it.
   return response.socket === null ? [response, request.socket] : [response];
 }
 

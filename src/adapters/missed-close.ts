@@ -1,6 +1,7 @@
 // Handlers and streams learn of a disconnect from the event `close`. One that misses it can wait for ever, and so would its lock.
 
 import { EventEmitter } from 'node:events';
+import { codeOf } from '../platform/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 
 /** A request can pass through several locked handlers. */
@@ -29,9 +30,20 @@ export function closeWithConnection({ request, response }: HttpCaller): void {
   response.once('close', forget);
 }
 
-/** Whether the response to a pipelined request is about to be destroyed because its connection has ended. */
-export const endsWithConnection = ({ request, response }: HttpCaller): boolean =>
-  response.socket === null && request.socket?.destroyed === true && !response.destroyed;
+/**
+ * When a connection ends, Node.js calls `destroy` once on each response that still waits for its socket, with a new error.
+ * The returned function tells that call from those of the handler. Pass it the error of each call.
+ */
+export function runtimeDestroyCheck({ request, response }: HttpCaller): (error: unknown) => boolean {
+  // `closeWithConnection` can come first: the socket is destroyed, a handler begins, and only then the socket closes.
+  let isExpected = !response.destroyed || closedHere.has(response);
+  return (error) => {
+    const isDropped = response.socket === null && request.socket?.destroyed === true;
+    if (!isExpected || !isDropped || codeOf(error) !== 'ECONNRESET' || error === request.errored) return false;
+    isExpected = false;
+    return true;
+  };
+}
 
 /** If the client has left during the wait for the lock, listeners for `close` that are added from now on are called at once. */
 export function repeatClose({ request, response }: HttpCaller): void {

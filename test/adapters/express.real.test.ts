@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type HandlerLock, withLock } from '../../src/adapters/express.ts';
 import { latch } from '../../src/adapters/lazy-result.ts';
-import { type LockHandle, TimeoutError } from '../../src/index.ts';
+import { type HoldfastProvider, type LockHandle, TimeoutError } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { type ExpressResponse, expressApplication, type Next } from './express-application.ts';
 import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
@@ -212,24 +212,64 @@ describe('the lock of a handler of Express', () => {
     },
   );
 
-  it('lasts until the answer of a callback, although its pipelined client has left before any output', async () => {
-    const { app, port, name, responses, begun } = await serving(() => undefined);
-    app.get('/never/answers', () => undefined);
-    fakeTimeouts();
-    const client = connect(port, '127.0.0.1');
-    client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
-    await begun;
+  describe.each(['before the grant', 'with the grant', 'after the grant'])(
+    'of a pipelined request whose client leaves %s',
+    (when) => {
+      /** Resolves 10 s after the disconnect. The handler has returned without any output. */
+      async function leftWithoutOutput() {
+        const { app, port, close } = await expressApplication();
+        onTestFinished(close);
+        const name = freshName();
+        const arrived = Promise.withResolvers<ExpressResponse>();
+        const begun = latch();
+        const socket = async () => (await arrived.promise).req.socket;
+        const acquireLock: HoldfastProvider['acquireLock'] = async (...args) => {
+          if (when === 'before the grant') await once((await socket()).destroy(), 'close');
+          const handle = await provider().acquireLock(...args);
+          if (when === 'with the grant') (await socket()).destroy();
+          return handle;
+        };
+        app.get('/never/answers', () => undefined);
+        const note = (_request: IncomingMessage, response: ExpressResponse, next: Next) => {
+          arrived.resolve(response);
+          next();
+        };
+        app.get('/', note, withLock({ acquireLock }, name, begun.open));
+        fakeTimeouts();
+        const client = connect(port, '127.0.0.1').on('error', () => undefined);
+        client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+        const closed = once(await socket(), 'close');
+        await begun.opened;
+        client.destroy();
+        await closed;
+        await isHeld(name);
+        await vi.advanceTimersByTimeAsync(10_000);
+        await setImmediate();
+        return { name, response: await arrived.promise };
+      }
 
-    client.destroy();
-    await Promise.all(responses.map((response) => once(response, 'close')));
-    await isHeld(name);
-    await vi.advanceTimersByTimeAsync(10_000);
-    await setImmediate();
+      it('lasts until a callback answers', async () => {
+        const { name, response } = await leftWithoutOutput();
 
-    expect(await isHeld(name)).toBe(true);
-    for (const response of responses) response.end();
-    await expect.poll(() => isHeld(name)).toBe(false);
-  });
+        expect(await isHeld(name)).toBe(true);
+        response.end();
+        await expect.poll(() => isHeld(name)).toBe(false);
+      });
+
+      it.each([
+        ['no error', () => undefined],
+        ['the error of the request', (request: IncomingMessage) => request.errored ?? undefined],
+      ])('ends 10 s after a callback has destroyed the response with %s', async (_what, errorOf) => {
+        const { name, response } = await leftWithoutOutput();
+
+        response.destroy(errorOf(response.req));
+        await vi.advanceTimersByTimeAsync(10_000);
+        await setImmediate();
+
+        expect(await isHeld(name)).toBe(false);
+      });
+    },
+  );
 
   it('closes the response to a pipelined request once, although it has passed two locked handlers', async () => {
     const { app, port } = await serving((_handle, _response, next) => next());

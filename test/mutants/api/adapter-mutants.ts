@@ -64,6 +64,14 @@ export const adapterMutants: readonly Mutant[] = [
     killer: express,
   },
   {
+    id: 'express-counts-runtime-destroy',
+    guard: 'the end of a connection is no output of the handler of a pipelined request',
+    in: 'runHandler',
+    find: 'isByRuntime(error)',
+    plant: 'isByRuntime(undefined)',
+    killer: express,
+  },
+  {
     id: 'express-frees-stopping-source',
     guard: 'the source of a pipeline keeps the lock until it has stopped',
     in: 'runHandler',

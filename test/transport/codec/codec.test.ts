@@ -86,51 +86,51 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 
 describe('the codec', () => {
   it('round-trips every value', async () => {
-    void (await fc.assert(
+    await fc.assert(
       fc.property(value, (original) => {
         expect(decodeValue(encodeValue(original))).toEqual({ ok: true, value: original });
       }),
-    ));
+    );
   });
 
   it('round-trips every message', async () => {
-    void (await fc.assert(
+    await fc.assert(
       fc.property(message, (original) => {
         expect(decodeMessage(encodeMessage(original))).toEqual({ ok: true, value: original });
       }),
-    ));
+    );
   });
 
   it('never throws, whatever the input', async () => {
-    void (await fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeMessage(bytes);
         decodeValue(bytes);
       }),
       { numRuns: 2_000 },
-    ));
+    );
   });
 
   it('never throws, whichever bytes of a good message are changed', async () => {
     const flips = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
-    void (await fc.assert(
+    await fc.assert(
       fc.property(message, flips, (original, changes) => {
         const bytes = Uint8Array.from(encodeMessage(original));
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
         decodeMessage(bytes);
       }),
       { numRuns: 1_000 },
-    ));
+    );
   });
 
   it('refuses every message that is truncated or has trailing bytes', async () => {
-    void (await fc.assert(
+    await fc.assert(
       fc.property(message, fc.nat(), (original, at) => {
         const bytes = encodeMessage(original);
         expect(decodeMessage(bytes.subarray(0, at % bytes.length)).ok).toBe(false);
         expect(decodeMessage(Buffer.concat([bytes, bytes])).ok).toBe(false);
       }),
-    ));
+    );
   });
 
   it('keeps decoded values intact when the input buffer is reused', () => {
