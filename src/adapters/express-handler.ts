@@ -5,7 +5,7 @@ import { afterEffect } from '../api/locks/index.ts';
 import { codeOf } from '../platform/index.ts';
 import { whenDisconnected } from './disconnect.ts';
 import { latch } from './lazy-result.ts';
-import { closeWithConnection, repeatClose, runtimeDestroyCheck } from './missed-close.ts';
+import { closeWithConnection, isDestroyedWithConnection, repeatClose } from './missed-close.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
 import { chosenStatus } from './route-lock.ts';
 import { intercepted, WatchedResponse } from './watched-response.ts';
@@ -23,7 +23,6 @@ interface Route {
 export async function runHandler(handler: (next: Next) => unknown, lock: RequestLock, route: Route): Promise<void> {
   const { response, next } = route;
   let isPassedOn = false;
-  const isByRuntime = runtimeDestroyCheck(route);
   closeWithConnection(route);
   repeatClose(route);
   const watched = new WatchedResponse(response, () =>
@@ -32,7 +31,7 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
   // `pipeline` also destroys a response, possibly while its source still works. So that is no answer. Node.js destroys
   // that of a pipelined request whose client has left, which is not even output.
   response.destroy = intercepted(response.destroy, ([error]) =>
-    isByRuntime(error) ? undefined : watched.noteOutput(),
+    isDestroyedWithConnection(route, error) ? undefined : watched.noteOutput(),
   );
   watchFiles(response, watched);
   replaceAnswerIf(response, () => !isPassedOn && lock.loss !== undefined, watched);

@@ -7,6 +7,12 @@ import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 /** A request can pass through several locked handlers. */
 const closedHere = new WeakSet<object>();
 
+/** The response whose `destroy` this file is calling just now. */
+const destroyingHere = new WeakSet<object>();
+
+/** For each socket with pipelined requests, whether it is emitting `close` just now. */
+const emitsClose = new WeakMap<object, boolean>();
+
 /**
  * Deno and Node.js 26.0 never close the response to a pipelined request that still waits for its socket. This closes it with
  * the connection, unless the runtime does.
@@ -14,11 +20,13 @@ const closedHere = new WeakSet<object>();
 export function closeWithConnection({ request, response }: HttpCaller): void {
   // Adapters for serverless functions have no real socket.
   if (response.socket !== null || !(request.socket instanceof EventEmitter)) return;
-  const destroy = response.destroy.bind(response);
+  watchClose(request.socket);
   const forget = whenDisconnected({ request, response }, () => {
     if (response.socket !== null || response.closed || closedHere.has(response)) return;
     closedHere.add(response);
-    destroy();
+    destroyingHere.add(response);
+    response.destroy();
+    destroyingHere.delete(response);
     process.nextTick(() => {
       if (response.closed) return;
       const emitter: EventEmitter = response;
@@ -31,18 +39,23 @@ export function closeWithConnection({ request, response }: HttpCaller): void {
 }
 
 /**
- * When a connection ends, Node.js calls `destroy` once on each response that still waits for its socket, with a new error.
- * The returned function tells that call from those of the handler. Pass it the error of each call.
+ * Whether a call of `response.destroy` with this error only follows the end of the connection, and so says nothing about the
+ * handler. It is either that of `closeWithConnection`, or that of Node.js, which passes a new error while the socket emits `close`.
  */
-export function runtimeDestroyCheck({ request, response }: HttpCaller): (error: unknown) => boolean {
-  // `closeWithConnection` can come first: the socket is destroyed, a handler begins, and only then the socket closes.
-  let isExpected = !response.destroyed || closedHere.has(response);
-  return (error) => {
-    const isDropped = response.socket === null && request.socket?.destroyed === true;
-    if (!isExpected || !isDropped || codeOf(error) !== 'ECONNRESET' || error === request.errored) return false;
-    isExpected = false;
-    return true;
-  };
+export const isDestroyedWithConnection = ({ request, response }: HttpCaller, error: unknown): boolean =>
+  destroyingHere.has(response) ||
+  (response.socket === null &&
+    emitsClose.get(request.socket) === true &&
+    codeOf(error) === 'ECONNRESET' &&
+    error !== request.errored);
+
+function watchClose(socket: EventEmitter): void {
+  if (emitsClose.has(socket)) return;
+  emitsClose.set(socket, false);
+  socket.prependOnceListener('close', () => {
+    emitsClose.set(socket, true);
+    process.nextTick(() => emitsClose.set(socket, false));
+  });
 }
 
 /** If the client has left during the wait for the lock, listeners for `close` that are added from now on are called at once. */

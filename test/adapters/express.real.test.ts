@@ -216,7 +216,7 @@ describe('the lock of a handler of Express', () => {
     'of a pipelined request whose client leaves %s',
     (when) => {
       /** Resolves 10 s after the disconnect. The handler has returned without any output. */
-      async function leftWithoutOutput() {
+      async function leftWithoutOutput({ isNested = false } = {}) {
         const { app, port, close } = await expressApplication();
         onTestFinished(close);
         const name = freshName();
@@ -234,7 +234,13 @@ describe('the lock of a handler of Express', () => {
           arrived.resolve(response);
           next();
         };
-        app.get('/', note, withLock({ acquireLock }, name, begun.open));
+        const inner = withLock({ acquireLock }, isNested ? freshName() : name, begun.open);
+        const outer = withLock(
+          provider(),
+          name,
+          (_handle, request, response, next) => void inner(request, response, next),
+        );
+        app.get('/', note, isNested ? outer : inner);
         fakeTimeouts();
         const client = connect(port, '127.0.0.1').on('error', () => undefined);
         client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
@@ -248,8 +254,11 @@ describe('the lock of a handler of Express', () => {
         return { name, response: await arrived.promise };
       }
 
-      it('lasts until a callback answers', async () => {
-        const { name, response } = await leftWithoutOutput();
+      it.each([
+        ['a callback', false],
+        ['a second locked handler', true],
+      ])('lasts until %s answers', async (_what, isNested) => {
+        const { name, response } = await leftWithoutOutput({ isNested });
 
         expect(await isHeld(name)).toBe(true);
         response.end();
@@ -258,6 +267,7 @@ describe('the lock of a handler of Express', () => {
 
       it.each([
         ['no error', () => undefined],
+        ['the reset of another connection', () => Object.assign(new Error('reset'), { code: 'ECONNRESET' })],
         ['the error of the request', (request: IncomingMessage) => request.errored ?? undefined],
       ])('ends 10 s after a callback has destroyed the response with %s', async (_what, errorOf) => {
         const { name, response } = await leftWithoutOutput();

@@ -67,8 +67,8 @@ export const adapterMutants: readonly Mutant[] = [
     id: 'express-counts-runtime-destroy',
     guard: 'the end of a connection is no output of the handler of a pipelined request',
     in: 'runHandler',
-    find: 'isByRuntime(error)',
-    plant: 'isByRuntime(undefined)',
+    find: 'isDestroyedWithConnection(route, error)',
+    plant: 'isDestroyedWithConnection(route, undefined)',
     killer: express,
   },
   {
