@@ -47,7 +47,8 @@ export const isDestroyedWithConnection = ({ request, response }: HttpCaller, err
   (response.socket === null &&
     emitsClose.get(request.socket) === true &&
     codeOf(error) === 'ECONNRESET' &&
-    error !== request.errored);
+    error !== request.errored &&
+    error !== request.socket.errored);
 
 function watchClose(socket: EventEmitter): void {
   if (emitsClose.has(socket)) return;

@@ -281,6 +281,26 @@ describe('the lock of a handler of Express', () => {
     },
   );
 
+  it('ends 10 s after a handler has destroyed a pipelined response with the error of its socket', async () => {
+    const { app, port, name, responses, begun } = await serving((_handle, response) => {
+      const { socket } = response.req;
+      socket.on('close', () => response.destroy(socket.errored ?? undefined));
+    });
+    app.get('/never/answers', () => undefined);
+    fakeTimeouts();
+    const client = connect(port, '127.0.0.1');
+    client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+    await begun;
+
+    client.resetAndDestroy();
+    await Promise.all(responses.map((response) => once(response, 'close')));
+    await isHeld(name);
+    await vi.advanceTimersByTimeAsync(10_000);
+    await setImmediate();
+
+    expect(await isHeld(name)).toBe(false);
+  });
+
   it('closes the response to a pipelined request once, although it has passed two locked handlers', async () => {
     const { app, port } = await serving((_handle, _response, next) => next());
     const [closes, begun] = [vi.fn(), latch()];
