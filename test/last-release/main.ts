@@ -53,15 +53,18 @@ function assemble(folder: string, commit: string): void {
   execFileSync('tar', ['-xf', '-'], { cwd: folder, input: archive });
   for (const path of product) cpSync(path, join(folder, path), { recursive: true });
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'), 'junction');
-  installFastCheck(join(folder, 'test'), commit);
+  installTestLibraries(join(folder, 'test'), commit);
 }
 
-/** Tests only work with the major version of fast-check that they were written for. In `folder`, they find it before ours. */
-function installFastCheck(folder: string, commit: string): void {
+/** Tests only work with the major versions of these libraries that they were written for. In `folder`, they find them before ours. */
+function installTestLibraries(folder: string, commit: string): void {
   const { devDependencies } = JSON.parse(execFileSync('git', ['show', `${commit}:package.json`], { encoding: 'utf8' }));
   const flags = '--prefix . --no-save --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error';
+  const packages = Object.keys(devDependencies)
+    .filter((name) => name === 'fast-check' || name.startsWith('@opentelemetry/'))
+    .map((name) => `${name}@${devDependencies[name]}`);
   // On Windows, npm is a batch file, which only a shell can start.
-  execSync(`npm install ${flags} fast-check@${devDependencies['fast-check']}`, { cwd: folder, stdio: 'inherit' });
+  execSync(`npm install ${flags} ${packages.join(' ')}`, { cwd: folder, stdio: 'inherit' });
 }
 
 function runTests(folder: string, filters: readonly string[]): Report {
