@@ -25,6 +25,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   nodes: {
     seeds: [
       3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183, 104, 132, 276, 281, 839,
+      749249670,
     ],
     required: [
       ...nodeWorkloadEvents,

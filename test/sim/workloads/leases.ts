@@ -81,7 +81,7 @@ export class Leases {
         const isExtended = this.#stream.chance(0.5);
         while (isExtended && !['done', 'refused'].includes(await this.#call('extend', name, 'ann', 100)))
           await world.sleep(1_000);
-        while ((await this.#call('tryAcquire', name, 'last', 100)) !== 'done') await world.sleep(1_000);
+        while (!(await this.#takeLast(name))) await world.sleep(1_000);
         left.delete(name);
       });
     }
@@ -96,6 +96,12 @@ export class Leases {
   /** Judges all calls so far. */
   check(): void {
     for (const text of this.#oracle.violations(this.#setting.areUnrelated)) this.#world.journal.violate('E1', text);
+  }
+
+  /** Takes a lease briefly. That does not count beside an open call, which could take it afterwards, and for much longer. */
+  async #takeLast(name: string): Promise<boolean> {
+    const isAlone = !this.#world.openCalls.some((call) => call.includes(name));
+    return (await this.#call('tryAcquire', name, 'last', 100)) === 'done' && isAlone;
   }
 
   /** One id renews a long lease and never releases it, so that rare faults meet one. Another id keeps trying to get it. */
