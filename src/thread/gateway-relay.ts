@@ -191,14 +191,17 @@ export class GatewayRelay {
 
   /**
    * Ticks wait in the port while the application is blocked, each with the outage of its time. From them it learns afterwards
-   * that this thread ran, and what it saw. Ticks after the deadline explain nothing, and would only fill the port.
+   * that this thread ran, and what it saw. Long after the deadline, further ticks would only fill the port.
    */
   #scheduleTick(): void {
     const { clock, ttlMs, blockMsMax } = this.#deps;
+    const isOfUse = (): boolean => this.application.silentMs < blockMsMax + 2 * ttlMs;
+    // If this thread stalls now, its next tick shows when the stall has ended, however late that is.
+    const wasOfUse = isOfUse();
     this.#tickTimer ??= clock.after(pulseMsFor(heartbeatIntervalOf(ttlMs)), () => {
       this.#tickTimer = undefined;
       if (this.#sessions.size === 0) return;
-      if (this.application.silentMs < blockMsMax + 2 * ttlMs) this.#outbox.add({ kind: 'tick' });
+      if (wasOfUse || isOfUse()) this.#outbox.add({ kind: 'tick' });
       this.#scheduleTick();
     });
   }

@@ -55,6 +55,13 @@ it.each([
   expect(message).toContain(reason);
 });
 
+it('a holder does not overstate a stop of its thread that has ended while the application was blocked', async () => {
+  const { failure, loss: message } = await simulateLoss(977055410);
+
+  expect(failure?.report).toBeUndefined();
+  expect(message).toContain('the thread of Holdfast did not run');
+});
+
 it('a holder names the last finding of its thread, although it arrived just after an older one', async () => {
   const { failure, loss: message } = await simulateLoss(811576516);
 
