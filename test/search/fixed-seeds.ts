@@ -40,6 +40,6 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
     seeds: [2, 4, 191, 292, 297, 370, 389, 406, 535, 588, 590, 711],
     required: ['pairs that were timed', ...majorityEvents],
   },
-  limits: { seeds: [1, 2, 3], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
+  limits: { seeds: [1, 2, 3, 977050212], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
   overload: { seeds: [1], required: ['calls that ended unsent'] },
 };

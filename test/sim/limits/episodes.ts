@@ -146,7 +146,7 @@ export class Episode {
 }
 
 /** A distant client starts more flights than it can read within their `maxHold`. */
-export async function runBurst(world: LimitWorld): Promise<void> {
+export async function runBurst(world: LimitWorld, watch: ClusterWatch): Promise<void> {
   const host = 'far';
   await world.sleep(world.stream('burst').between(0, world.conditions.faultsMs));
   world.distant.add(host);
@@ -154,6 +154,7 @@ export async function runBurst(world: LimitWorld): Promise<void> {
   const client = world.startClient(host).provider;
   const maxHold = Math.max(1_400, world.conditions.ttlMs / 5);
   for (let key = 0; key < 250; key += 1) {
+    watch.maxHolds.set(`burst/${key}`, maxHold);
     world.spawn(() =>
       world.call(
         host,

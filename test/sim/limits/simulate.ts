@@ -80,7 +80,7 @@ async function run(world: LimitWorld): Promise<void> {
     ? new Leases(world, new ClientPair(world), { ttlMsMax: conditions.limitMsMax })
     : undefined;
   world.spawn(async () => leases?.race(world.commitMs));
-  if (world.has('bursts')) world.spawn(() => runBurst(world));
+  if (world.has('bursts')) world.spawn(() => runBurst(world, watch));
   followPlan(world, planOf(world));
   await world.advance(faults.endAt - world.now);
   await awaitRest(world);
