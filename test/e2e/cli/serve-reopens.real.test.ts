@@ -22,7 +22,7 @@ test('serve keeps its data and the locks of clients through repeated clean-ups o
 
   for (const round of [1, 2, 3]) {
     await untilLogged(cluster, 'node a is ready', round);
-    execFileSync('find', [cluster.dataDir('a'), '-empty', '-delete']);
+    execFileSync('find', [cluster.dataDir('a'), '-ignore_readdir_race', '-empty', '-delete']);
   }
 
   await untilLogged(cluster, 'node a is ready', 4);
@@ -44,7 +44,8 @@ test.each([
   const lockFile = join(cluster.dataDir('a'), 'lock', 'LOCK');
   const identity = join(cluster.dataDir('a'), 'identity.json');
   cluster.start('a');
-  await expect.poll(() => JSON.parse(readFileSync(identity, 'utf8')).run).toBe(hasFormed ? 2 : 1);
+  const run = (): unknown => existsSync(identity) && JSON.parse(readFileSync(identity, 'utf8')).run;
+  await until('it has recorded its start', () => run() === (hasFormed ? 2 : 1));
 
   rmSync(lockFile);
 

@@ -170,7 +170,7 @@ const outcomes = {
   async 'a new member takes its place'(site, victims, before) {
     for (const id of victims) {
       const isNew = (): boolean => site.identityOf(id).incarnation !== before.get(id)?.incarnation;
-      await expect.poll(isNew).toBe(true);
+      await vi.waitFor(() => expect(isNew()).toBe(true), pollMsMax);
     }
 
     expect(await site.progress()).toBe('row 2');
@@ -178,7 +178,7 @@ const outcomes = {
   },
 
   async 'the founders found a new cluster, as after the loss of all disks'(site, _, before) {
-    await expect.poll(() => site.identityOf('a').clusterId).toEqual(expect.any(String));
+    await vi.waitFor(() => expect(site.identityOf('a').clusterId).toEqual(expect.any(String)), pollMsMax);
 
     expect(site.identityOf('a').clusterId).not.toBe(before.get('a')?.clusterId);
   },
