@@ -28,6 +28,8 @@ export class SimulatedThread {
   readonly blockMsMax: number;
   /** The tokens whose revocations the thread has put into the port. */
   readonly revoked: Set<number> = new Set();
+  /** How many batches the thread has put into the port. */
+  sentBatches = 0;
   /** Called when the thread has put a revocation into the port. */
   onRevoked: () => void = () => undefined;
   /** Called when the application learns of an acknowledged heartbeat that the thread has sent by itself. */
@@ -46,6 +48,7 @@ export class SimulatedThread {
     const calls = new Channel<CallBatch>(time, clock);
     const replies = new Channel<ReplyBatch>(time, this.application);
     replies.onSent = () => {
+      this.sentBatches += 1;
       for (const token of this.#unsentRevocations.splice(0)) {
         this.revoked.add(token);
         this.onRevoked();

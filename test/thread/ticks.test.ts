@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { Boundary, ttlMs } from './boundary.ts';
+
+it('the ticks of a thread do not fill the port while the application stays blocked', () => {
+  const boundary = new Boundary({ blockMsMax: 0 });
+  const { thread, time } = boundary;
+  boundary.hold();
+  const atStart = thread.sentBatches;
+  boundary.block(3 * ttlMs);
+  const afterDeadline = thread.sentBatches;
+
+  time.advance(100 * ttlMs);
+
+  expect(afterDeadline).toBeGreaterThan(atStart);
+  expect(thread.sentBatches).toBe(afterDeadline);
+});
