@@ -310,6 +310,14 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return awaitRelease(this.#release, this, options);
   }
 
+  /**
+   * Ends the hold as a loss, because its work may still run. See `Hold.abandon`.
+   * @internal
+   */
+  abandon(text: string): boolean {
+    return this.#hold.abandon(text);
+  }
+
   #releaseHold(): Promise<ReleaseOutcome> {
     const released = new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve));
     if (this.#hold.isConverting) this.#context.delayClose?.(released);

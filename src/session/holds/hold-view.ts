@@ -197,6 +197,15 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     });
   }
 
+  abandon(text: string): boolean {
+    return this.#deps.changes.batch(() => {
+      this.#check();
+      if (this.isGone) return false;
+      this.grant.abandon(this, { reason: 'overdue', finding: 'abandoned', text });
+      return true;
+    });
+  }
+
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall {
     this.grant.conversions ??= new Conversions(this.grant, this);
     const { conversions } = this.grant;

@@ -69,6 +69,11 @@ export interface Hold {
    * `unknown` means that the clocks showed the lock as held until this call. Only the first call counts.
    */
   release(done: (outcome: ReleaseOutcome) => void): void;
+  /**
+   * Ends the hold as a loss, because its work may still run: the listener is told, and the lock delay applies. Other reentries
+   * keep the lock. `text` says why. False if the hold had ended before.
+   */
+  abandon(text: string): boolean;
   /** Changes the mode; `done` is called once. Call it only while the lock is held. See `Conversions`. */
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall;
   /** Why `extend` would be refused, if it would. Compares clocks, like `isHeld`. */

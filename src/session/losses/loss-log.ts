@@ -93,12 +93,12 @@ export class LossLog {
       this.#write(leftOut, `lost ${shownLocks(leftOut, 'more ')} in the last minute; the first`);
   }
 
-  /** A program that closes with locks, or passes on their tickets, knows that. So only its own logger hears of it. */
-  #write({ cause: { reason, text: cause }, count }: Line, what: string): void {
+  /** A program that closes with locks, abandons them or passes on their tickets knows that. So only its own logger hears of it. */
+  #write({ cause: { reason, finding, text: cause }, count }: Line, what: string): void {
     const { logger, label } = this.#deps;
     const about = { label: escapeControls(label), reason, lost: count };
     const text = escapeControls(`${what}: ${cause}`);
-    if (reason === 'handed-over') logger?.info(about, text);
+    if (reason === 'handed-over' || finding === 'abandoned') logger?.info(about, text);
     else if (reason === 'closed') logger?.warn(about, text);
     else if (logger !== undefined) report(logger, { logLevel: 'warn', text, about });
   }
