@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
+import type { Socket } from 'node:net';
 import { CancelledError, wrongType } from '../errors.ts';
 import { isAbortSignal, reasonOf, whenAborted } from '../platform/index.ts';
 
@@ -8,9 +9,25 @@ import { isAbortSignal, reasonOf, whenAborted } from '../platform/index.ts';
 export interface HttpCaller {
   readonly request: IncomingMessage | Http2ServerRequest;
   readonly response: ServerResponse | Http2ServerResponse;
+  /** With HTTP/2, it stands for the stream. Adapters for serverless functions have none, or a stub. */
+  readonly socket: Socket | undefined;
   /** Whether a wait goes on once the request has its whole answer. */
   readonly outlastsAnswer?: boolean;
 }
+
+/** Call it early: Node.js sets `request.socket` to null when a reader of the request stops before its end. */
+export const httpCaller = <Response extends HttpCaller['response']>(
+  request: HttpCaller['request'],
+  response: Response,
+): HttpCaller & { readonly response: Response } => ({
+  request,
+  response,
+  socket: request.socket ?? response.socket ?? undefined,
+});
+
+/** Whether the connection has ended before the answer. With HTTP/2, `writableEnded` is also true after a disconnect. */
+export const hasLeft = ({ response, socket }: HttpCaller): boolean =>
+  (socket ?? response).destroyed === true && !response.finished;
 
 /** For a request of the Fetch standard, its `signal` stands for the caller. */
 export type Caller = HttpCaller | AbortSignal;
@@ -54,24 +71,24 @@ export async function whileConnected<T>(
  */
 export function whenDisconnected(caller: Caller, left: () => void): () => void {
   if (isAbortSignal(caller)) return onceAborted(caller, left);
-  const { request, response, outlastsAnswer = false } = caller;
+  const { response, socket, outlastsAnswer = false } = caller;
   const closed = (): void => {
     // With HTTP/2, `writableEnded` is also true after a disconnect.
     if (!(outlastsAnswer && response.finished)) left();
   };
-  // The client may have left during a hook. With HTTP/2, this socket stands for the stream.
-  if (request.socket?.destroyed === true) closed();
+  // The client may have left during a hook.
+  if ((socket ?? response).destroyed === true) closed();
   const forget = closingParts(caller).map((part) => onceAborted(closeSignals.get(part) ?? watch(part), closed));
   return () => {
     for (const each of forget) each();
   };
 }
 
-function closingParts({ request, response }: HttpCaller): readonly EventEmitter[] {
+function closingParts({ request, response, socket }: HttpCaller): readonly EventEmitter[] {
   // With HTTP/2, the response to HEAD does not close before it is ended.
   if ('stream' in response && request.httpVersionMajor === 2) return [response.stream];
   // The response to a pipelined request has no socket until the earlier ones are sent, and some runtimes never close it.
-  return response.socket === null ? [response, request.socket] : [response];
+  return response.socket === null && socket !== undefined ? [response, socket] : [response];
 }
 
 /** All waits share one listener on each part, because Node.js warns of more than ten. */

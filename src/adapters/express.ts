@@ -4,12 +4,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { LockHandle } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { bindContext } from '../platform/index.ts';
-import { isDisconnect } from './disconnect.ts';
+import { httpCaller, isDisconnect } from './disconnect.ts';
 import { runHandler } from './express-handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
 import { fieldOf } from './name-template.ts';
+import type { RequestLock } from './request-lock.ts';
 import { refusal } from './route-lock.ts';
-import { acquirer, checkProvider, RequestLock } from './wrapped-handler.ts';
+import { acquirer, checkProvider } from './wrapped-handler.ts';
 
 export type { HandlerLock } from './handler-lock.ts';
 
@@ -43,19 +44,21 @@ export function withLock<Request extends IncomingMessage, Response extends Serve
   checkProvider(provider);
   const acquire = acquirer(lock, handler, ([request]) => fieldOf(request, 'params'));
   return async (request, response, next) => {
-    const caller = { request, response };
-    let handle: LockHandle;
+    const caller = httpCaller(request, response);
+    let held: RequestLock;
     try {
-      handle = await acquire(provider, [request, response], caller);
+      held = await acquire(provider, [request, response], caller);
     } catch (error) {
       if (isDisconnect(error) && response.writableEnded) return;
       // For a value such as undefined, `next` would go on to the next handler.
       return next(refusal(error) || new Error('the function for the lock name has failed'));
     }
-    // A time limit of the application may have answered during the wait.
-    if (response.writableEnded) return await handle[Symbol.asyncDispose]();
-    // Later handlers must not inherit an owner that this one has set, because they could enter its reentrant locks.
-    const route = { ...caller, next: bindContext(next) };
-    await runHandler((passOn) => handler(handle, request, response, passOn), new RequestLock(handle), route);
+    await held.guard(async () => {
+      // A time limit of the application may have answered during the wait.
+      if (response.writableEnded) return void (await held.end());
+      // Later handlers must not inherit an owner that this one has set, because they could enter its reentrant locks.
+      const route = { ...caller, next: bindContext(next) };
+      await runHandler((passOn) => handler(held.handle, request, response, passOn), held, route);
+    });
   };
 }

@@ -1,27 +1,46 @@
+import { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
-import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
-import { closeWithConnection } from './missed-close.ts';
-import { intercepted, WatchedResponse } from './watched-response.ts';
+import { type HttpCaller, hasLeft, whenDisconnected } from './disconnect.ts';
+import { intercepted } from './intercepted.ts';
+import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
+import type { RequestLock } from './request-lock.ts';
+import { cutOffText } from './unfinished-work.ts';
+import { WatchedResponse } from './watched-response.ts';
+
+/** A request of Fastify that has its lock. */
+export interface LockedRequest {
+  readonly reply: FastifyReply;
+  readonly caller: HttpCaller & { readonly response: FastifyReply['raw'] };
+  readonly lock: RequestLock;
+}
 
 /** Watches the answer to a request, to know when the work of its handler has ended. */
 export class WatchedAnswer {
   readonly #reply: FastifyReply;
+  readonly #caller: HttpCaller;
+  readonly #lock: RequestLock;
   /** It counts as answered at `reply.send` or `reply.raw.end`. */
   readonly #raw: WatchedResponse;
   readonly #lazy: LazyResult[] = [];
   /** Of the socket, which may have served earlier requests. */
   readonly #bytesBefore: number | undefined;
+  readonly #closed = latch();
+  #isHijacked = false;
   #ended: Promise<void> | undefined;
 
   /** `vet` gets each payload of `reply.send`, and returns what is sent. */
-  constructor(reply: FastifyReply, vet: (payload: unknown) => unknown) {
+  constructor({ reply, caller, lock }: LockedRequest, vet: (payload: unknown) => unknown) {
     this.#reply = reply;
-    this.#bytesBefore = this.#bytes;
-    closeWithConnection({ request: reply.request.raw, response: reply.raw });
-    this.#raw = new WatchedResponse(reply.raw, () =>
-      reply.log.warn('the client has left and reply.raw.end() was not called: releasing the lock'),
-    );
+    this.#caller = caller;
+    this.#lock = lock;
+    this.#bytesBefore = caller.socket?.bytesWritten;
+    this.#raw = new WatchedResponse(caller, lock);
+    const forget = whenDisconnected(caller, this.#closed.open);
+    void this.#closed.opened.then(forget).then(() => this.#watchSocket());
+    reply.hijack = intercepted(reply.hijack, () => {
+      this.#isHijacked = true;
+    });
     reply.send = intercepted(reply.send, ([payload]) => {
       const sent = vet(this.#follow(payload));
       this.#raw.noteAnswer();
@@ -33,7 +52,7 @@ export class WatchedAnswer {
 
   /** Whether it is too late to answer with an error. */
   get hasBegun(): boolean {
-    return this.#raw.isAnswered || this.#reply.sent || this.#reply.raw.headersSent;
+    return this.#raw.isAnswered || this.#isSent || this.#reply.raw.headersSent;
   }
 
   /** Calls the handler. Resolves when its work has ended, with the payload that Fastify must still send. */
@@ -41,22 +60,23 @@ export class WatchedAnswer {
     try {
       const result = handler();
       const value = await result;
-      const lazy = this.#reply.sent ? undefined : followResult(value);
+      const lazy = this.#isSent ? undefined : followResult(value);
       if (lazy !== undefined) {
         this.#lazy.push(lazy);
         void this.#reply.send(lazy.value);
         return undefined;
       }
       // For an async handler that has neither returned nor sent anything, Fastify sends an empty answer after this.
-      if (result === undefined || this.#reply.sent || (value === undefined && this.hasBegun)) await this.#end();
+      if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#end();
       return value;
     } finally {
       if (this.#lazy.length > 0) await this.#end();
     }
   }
 
-  get #bytes(): number | undefined {
-    return this.#reply.request.raw.socket?.bytesWritten;
+  /** Like `reply.sent`, which with HTTP/2 is also true after a disconnect. */
+  get #isSent(): boolean {
+    return this.#isHijacked || this.#reply.raw.finished;
   }
 
   #follow(payload: unknown): unknown {
@@ -74,19 +94,25 @@ export class WatchedAnswer {
 
   async #awaitEnd(): Promise<void> {
     const { raw } = this.#reply;
-    if (!raw.writableEnded) await finished(raw).catch(() => undefined);
-    if (!this.#raw.isAnswered && !raw.writableEnded) await this.#outliveClient();
+    if (!raw.finished) await Promise.race([finished(raw).catch(() => undefined), this.#closed.opened]);
+    if (!this.#raw.isAnswered && !raw.finished) await this.#raw.outliveClient();
     for (const lazy of this.#lazy) {
       // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
-      const isDraining = raw.writableEnded && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
+      const isDraining = raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
       if (!isDraining) lazy.stop();
-      await lazy.ended;
+      await this.#lock.outlast(lazy.ended);
+      lazy.stop();
+      if (!lazy.isComplete()) this.#lock.doubt(cutOffText);
     }
   }
 
-  #outliveClient(): Promise<void> {
-    // A hijacked reply can also write to its socket.
-    if (this.#reply.sent && this.#bytes !== this.#bytesBefore) this.#raw.noteOutput();
-    return this.#raw.outliveClient();
+  /** A hijacked reply can also answer on its socket, before or after the client has left. */
+  #watchSocket(): void {
+    const { socket, request } = this.#caller;
+    if (request.httpVersionMajor !== 1 || !(socket instanceof Socket) || !hasLeft(this.#caller)) return;
+    const noteOutput = (): undefined => (this.#isHijacked ? this.#raw.noteOutput() : undefined);
+    if (socket.bytesWritten !== this.#bytesBefore) noteOutput();
+    socket.write = intercepted(socket.write, noteOutput);
+    socket.end = intercepted(socket.end, noteOutput);
   }
 }

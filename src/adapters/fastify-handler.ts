@@ -1,17 +1,17 @@
 import { types } from 'node:util';
-import type { FastifyReply } from 'fastify';
-import { afterEffect, type LockHandle } from '../api/locks/index.ts';
+import { afterEffect } from '../api/locks/index.ts';
 import type { LockLostError } from '../errors.ts';
-import { WatchedAnswer } from './fastify-answer.ts';
+import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
 import { fieldOf } from './name-template.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
-import { chosenStatus, lossOf, lostText, release } from './route-lock.ts';
+import { chosenStatus } from './route-lock.ts';
 
 /**
  * Calls the handler of a route, and releases its lock when its work has ended. Resolves with what Fastify must still send.
  * A lost lock is reported once: as the answer if that is still possible, otherwise in the log of the request.
  */
-export async function runHandler(handler: () => unknown, handle: LockHandle, reply: FastifyReply): Promise<unknown> {
+export async function runHandler(handler: () => unknown, request: LockedRequest): Promise<unknown> {
+  const { reply, lock } = request;
   let isReported = false;
   const asAnswer = (loss: LockLostError): Error => {
     isReported = true;
@@ -20,27 +20,27 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
     return neutralError(loss);
   };
   const asError = (error: unknown): unknown => {
-    const loss = lossOf(handle);
+    const { loss } = lock;
     if (loss === undefined || isReported) return neutralized(error, chosenStatus(error, reply.statusCode));
     if (error === loss) return asAnswer(loss);
     isReported = fieldOf(error, 'cause') === loss;
     return neutralized(error, chosenStatus(error, reply.statusCode));
   };
-  const answer: WatchedAnswer = new WatchedAnswer(reply, (payload) => {
+  const answer: WatchedAnswer = new WatchedAnswer(request, (payload) => {
     if (types.isNativeError(payload)) return asError(payload);
-    const loss = answer.hasBegun || isOver ? undefined : lossOf(handle);
+    const loss = answer.hasBegun || isOver ? undefined : lock.loss;
     return loss === undefined ? payload : asAnswer(loss);
   });
 
   let isOver = false;
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
-  const loss = await release(handle, (text, err) => reply.log.warn({ err, lock: handle.name }, text));
+  const loss = await lock.end();
   isOver = true;
   const failure = outcome.status === 'rejected' ? { error: asError(afterEffect(outcome.reason)) } : undefined;
   if (loss !== undefined && !isReported) {
     if (failure === undefined && !answer.hasBegun) throw asAnswer(loss);
     isReported = true;
-    reply.log.error({ err: loss, lock: handle.name }, lostText);
+    lock.logLoss(loss);
   }
   if (failure !== undefined) throw failure.error;
   return outcome.status === 'fulfilled' ? outcome.value : undefined;

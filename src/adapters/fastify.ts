@@ -7,11 +7,12 @@ import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
-import { isDisconnect, whileConnected } from './disconnect.ts';
+import { type HttpCaller, httpCaller, isDisconnect, whileConnected } from './disconnect.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
 import { NameTemplate } from './name-template.ts';
+import { lockForRequest, type RequestLock } from './request-lock.ts';
 import { checkRouteLock, nameFor, type RouteWait, refusal } from './route-lock.ts';
 
 declare module 'fastify' {
@@ -62,8 +63,8 @@ export type HoldfastPluginOptions =
   | ConnectOptions
   | { readonly provider: HoldfastNode | HoldfastClient | FleetProvider };
 
-/** Marks the `config` of routes whose handler takes the lock. */
-const locking = Symbol('holdfast.locking');
+/** Marks the `config` of routes whose handler takes the lock, also for another copy of this package. */
+const locking = Symbol.for('holdfast.locking');
 
 /** What the routes of an application share. */
 interface RouteLocks {
@@ -87,7 +88,7 @@ const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Prom
   app.decorate<HoldfastProvider, string>('holdfast', { getter: () => provider });
   app.decorateRequest('lock', null);
   app.addHook('onRoute', (route) => lockRoute({ provider, waits, running }, route));
-  app.addHook('onRequest', (request, _reply, done) => done(missedRouteError(request)));
+  rootOf(app).addHook('onRequest', (request, _reply, done) => done(missedRouteError(request)));
   app.addHook('preClose', async () => waits.close());
 };
 
@@ -117,10 +118,19 @@ export const holdfastPlugin: FastifyPluginCallback<HoldfastPluginOptions> = Obje
   { [Symbol.for('skip-override')]: true, [Symbol.for('fastify.display-name')]: 'holdfast' },
 );
 
-/** Fastify shows a plugin only the routes that are declared after it was loaded. Others would run without their lock. */
+/** Fastify gives each plugin an object that inherits from that of its parent. Hooks of the root are for all routes. */
+function rootOf(app: FastifyInstance): FastifyInstance {
+  const parent: FastifyInstance | null = Object.getPrototypeOf(app);
+  return typeof parent?.addHook === 'function' ? rootOf(parent) : app;
+}
+
+/** Fastify shows a plugin only the routes that are declared after it, in its scope. Others would run without their lock. */
 function missedRouteError({ routeOptions: { config, url } }: FastifyRequest): Error | undefined {
   if (config?.lock === undefined || locking in config) return undefined;
-  return wrongType(`the route ${url} cannot take its lock: declare it after "await app.register(holdfastPlugin, ...)"`);
+  return wrongType(
+    `the route ${url} cannot take its lock: declare it after "await app.register(holdfastPlugin, ...)", ` +
+      'and register that plugin on the application itself',
+  );
 }
 
 function lockRoute(locks: RouteLocks, route: RouteOptions): void {
@@ -134,12 +144,15 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {
-    const handle = await acquire(locks, () => nameOf(request), wait, reply);
-    if (handle === undefined) return;
-    request.lock = handle;
-    // A time limit of the application may have answered during the wait.
-    if (reply.sent) return await handle[Symbol.asyncDispose]();
-    const handled = runHandler(() => Reflect.apply(handler, this, [request, reply]), handle, reply);
+    const caller = httpCaller(request.raw, reply.raw);
+    const lock = await acquire(locks, () => nameOf(request), wait, { reply, caller });
+    if (lock === undefined) return;
+    const handled = lock.guard(async () => {
+      request.lock = lock.handle;
+      // A time limit of the application may have answered during the wait.
+      if (reply.sent) return void (await lock.end());
+      return await runHandler(() => Reflect.apply(handler, this, [request, reply]), { reply, caller, lock });
+    });
     return await keptIn(locks.running, handled);
   };
 }
@@ -154,11 +167,10 @@ async function acquire(
   { provider, waits }: RouteLocks,
   nameOf: () => string,
   { options, cancelOnDisconnect }: RouteWait,
-  reply: FastifyReply,
-): Promise<LockHandle | undefined> {
-  const wait = (given: AbortSignal | undefined): Promise<LockHandle> =>
-    waits.run(given, (signal) => provider.acquireLock(nameOf(), { ...options, signal }));
-  const caller = { request: reply.request.raw, response: reply.raw };
+  { reply, caller }: { readonly reply: FastifyReply; readonly caller: HttpCaller },
+): Promise<RequestLock | undefined> {
+  const wait = (given: AbortSignal | undefined): Promise<RequestLock> =>
+    waits.run(given, (signal) => lockForRequest(provider.acquireLock(nameOf(), { ...options, signal }), reply.log));
   try {
     return await (cancelOnDisconnect ? whileConnected(caller, options.signal, wait) : wait(options.signal));
   } catch (error) {

@@ -1,7 +1,8 @@
-import { types } from 'node:util';
 import { whenDisconnected } from './disconnect.ts';
 import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from './lazy-result.ts';
-import type { RequestLock } from './wrapped-handler.ts';
+import type { RequestLock } from './request-lock.ts';
+import { cutOffText } from './unfinished-work.ts';
+import { WebReader } from './web-reader.ts';
 
 /**
  * How long a reader may leave the next chunk unasked for, in milliseconds. A pipe that a middleware has dropped, or a server
@@ -9,13 +10,14 @@ import type { RequestLock } from './wrapped-handler.ts';
  */
 const stalledMs = 60_000;
 
+/** A server asks for the next chunk when it has sent the last. So with one large chunk, a slow client would look stalled. */
 const sliceBytesMax = 64 * 1_024;
 
 /** Follows the body of a response, and releases the lock when its work has ended. */
 export function holdForBody(source: ReadableStream, lock: RequestLock, request: Request): WebStreamResult {
   let stall: NodeJS.Timeout | undefined;
   let isOver = false;
-  const warnOfReader = (): void => lock.warn('nobody reads the body of the response: releasing the lock');
+  const warnOfReader = (): void => lock.warn('nobody reads the body of the response: giving up the lock');
   const giveUp = (): void => {
     warnOfReader();
     body.stop(notReadInTime());
@@ -24,7 +26,7 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
     clearTimeout(stall);
     if (!isWaiting && !isOver) stall = setTimeout(giveUp, stalledMs).unref();
   };
-  const body = followWebStream(sliced(source), onRead);
+  const body = followWebStream(new WebReader(source, sliceBytesMax), onRead);
   onRead(false);
   // A server does not always cancel a body whose client has left, above all if it left before the handler returned.
   const forgetClient = whenDisconnected(request.signal, () => body.stop(new Error('the client has left')));
@@ -36,19 +38,8 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
     forgetClient();
     forgetReader();
     await lock.outlast(body.ended);
+    if (!body.isComplete()) lock.doubt(cutOffText);
     await lock.release();
   });
   return body;
-}
-
-/** A server asks for the next chunk when it has sent the last. So with one large chunk, a slow client would look stalled. */
-function sliced(source: ReadableStream): ReadableStream {
-  const reader = source.getReader();
-  const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
-    const { done, value } = await reader.read();
-    if (done) return controller.close();
-    if (!types.isUint8Array(value) || value.length <= sliceBytesMax) return controller.enqueue(value);
-    for (let at = 0; at < value.length; at += sliceBytesMax) controller.enqueue(value.subarray(at, at + sliceBytesMax));
-  };
-  return new ReadableStream({ pull, cancel: (reason) => reader.cancel(reason) }, { highWaterMark: 0 });
 }

@@ -4,8 +4,9 @@ import { isAbortOf } from '../platform/index.ts';
 import { holdForBody } from './fetch-body.ts';
 import { isResponse } from './lazy-result.ts';
 import { neutralized } from './neutral-error.ts';
+import type { RequestLock } from './request-lock.ts';
 import { chosenStatus } from './route-lock.ts';
-import { neutralAnswer, type RequestLock } from './wrapped-handler.ts';
+import { neutralAnswer } from './wrapped-handler.ts';
 
 /** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. */
 export async function runHandler(handler: () => unknown, lock: RequestLock, request: Request): Promise<Response> {

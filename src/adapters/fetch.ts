@@ -7,9 +7,10 @@ import { isAbortSignal, messageOf } from '../platform/index.ts';
 import { neutralResponse, runHandler } from './fetch-handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
 import { fieldOf } from './name-template.ts';
+import type { RequestLock } from './request-lock.ts';
 import { refusalStatus } from './route-lock.ts';
 import { warn } from './warning.ts';
-import { acquirer, checkProvider, RequestLock } from './wrapped-handler.ts';
+import { acquirer, checkProvider } from './wrapped-handler.ts';
 
 export type { HandlerLock } from './handler-lock.ts';
 
@@ -46,11 +47,11 @@ export function withLock<Args extends readonly unknown[]>(
   const acquire = acquirer(lock, handler, paramsOf);
   const wrapped = async (...args: Args): Promise<Response> => {
     const request = requestOf(args);
-    let handle: LockHandle;
+    let held: RequestLock;
     try {
       const opened = typeof provider === 'function' ? await provider() : provider;
       checkProvider(opened);
-      handle = await acquire(opened, args, request.signal);
+      held = await acquire(opened, args, request.signal);
     } catch (error) {
       if (!(error instanceof LockError)) throw error;
       const status = refusalStatus(error);
@@ -58,7 +59,7 @@ export function withLock<Args extends readonly unknown[]>(
       if (status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });
       return neutralResponse(status);
     }
-    return await runHandler(() => handler(handle, ...args), new RequestLock(handle), request);
+    return await held.guard(() => runHandler(() => handler(held.handle, ...args), held, request));
   };
   // Deno passes only as many arguments as a handler declares.
   return Object.defineProperty(wrapped, 'length', { value: 2 });

@@ -1,14 +1,20 @@
+import { ReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { types } from 'node:util';
 import { bindContext } from '../platform/index.ts';
+import { WebReader } from './web-reader.ts';
 
 /** A result whose work happens while it is read, after the function that made it has returned. */
 export interface LazyResult {
   /** What the reader gets in place of the result. */
   readonly value: unknown;
-  /** Resolves when the work has ended, in whatever way. */
+  /** Resolves when the result has ended, in whatever way. */
   readonly ended: Promise<void>;
+  /** Resolves when `stop`, or the reader of a web stream, has asked the work to end. */
+  readonly cancelling: Promise<void>;
+  /** Whether the work is known to have ended. What feeds a result that was cut off may go on. */
+  isComplete(): boolean;
   hasReader(): boolean;
   /** Whether the reader would miss the error of `stop`, as one that only calls `pipe` does. */
   ignoresErrors?(): boolean;
@@ -19,8 +25,6 @@ export interface LazyResult {
 /** What `followWebStream` returns. */
 export interface WebStreamResult extends LazyResult {
   readonly value: ReadableStream;
-  /** Resolves when the reader or `stop` has asked the work to end. */
-  readonly cancelling: Promise<void>;
 }
 
 /** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
@@ -42,16 +46,19 @@ export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => vo
 /** Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. */
 export function followResult(value: unknown): LazyResult | undefined {
   if (isNodeStream(value)) return followNodeStream(value);
-  if (isWebStream(value)) return followWebStream(value);
+  if (isWebStream(value)) return followWebStream(new WebReader(value));
   if (isAsyncGenerator(value)) return followGenerator(value);
   if (!isResponse(value) || value.bodyUsed || !isWebStream(value.body)) return undefined;
-  const body = followWebStream(value.body);
+  const body = followWebStream(new WebReader(value.body));
   return { ...body, value: new Response(body.value, value) };
 }
 
 /** Also true for the streams of packages such as `readable-stream`. */
 export const isNodeStream = (value: unknown): value is Readable =>
   hasMethods(value, 'pipe', 'on') && 'readable' in value && value.readable === true;
+
+/** Whether no work can be left behind a stream of Node.js. There is none behind a file. */
+export const isStreamComplete = (stream: Readable): boolean => stream.readableEnded || stream instanceof ReadStream;
 
 export const isResponse = (value: unknown): value is Response =>
   Object.prototype.toString.call(value) === '[object Response]';
@@ -77,16 +84,26 @@ export function latch(): { readonly opened: Promise<void>; readonly open: () => 
 
 function followNodeStream(stream: Readable): LazyResult {
   const { opened: ended, open: end } = latch();
+  const cancelling = latch();
   const isOfNode: boolean = stream instanceof Readable;
-  finished(stream, { writable: false }).then(end, end);
+  let isFinished = false;
+  const finish = (): void => {
+    isFinished = true;
+    end();
+  };
+  finished(stream, { writable: false }).then(finish, end);
+  const isListenedTo = (): boolean => ['data', 'readable'].some((to) => stream.listenerCount(to) > 0);
   const listenersBeforeReader = stream.listenerCount('error');
   return {
     value: stream,
     ended,
-    hasReader: () => stream.readableFlowing === true || ['data', 'readable'].some((to) => stream.listenerCount(to) > 0),
+    cancelling: cancelling.opened,
+    isComplete: () => isFinished || isStreamComplete(stream),
+    hasReader: () => !stream.destroyed && (stream.readableFlowing === true || isListenedTo()),
     ignoresErrors: () => stream.listenerCount('error') <= listenersBeforeReader,
     stop: (error) => {
       if (stream.readableEnded) return;
+      cancelling.open();
       if (hasMethods(stream, 'destroy')) stream.destroy(error);
       // Streams of other packages do not all tell when they have closed.
       if (!isOfNode) end();
@@ -142,24 +159,14 @@ class Reading {
   }
 }
 
-/** The source must have no reader. `onRead` is told when a read begins to wait for it, and when it has its chunk. */
-export function followWebStream(
-  source: ReadableStream,
-  onRead: (isWaiting: boolean) => void = nothing,
-): WebStreamResult {
+/** `onRead` is told when a read begins to wait for the source, and when it has its chunk. */
+export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) => void = nothing): WebStreamResult {
   const cancelling = latch();
-  const reader = source.getReader();
-  let cancelled: Promise<void> | undefined;
   const reading = new Reading(
-    async () => {
-      const { done, value } = await reader.read();
-      return done ? { done, value } : { value };
-    },
+    () => reader.read(),
     () => {
       cancelling.open();
-      // A second call would resolve before the source has finished the first.
-      cancelled ??= reader.cancel();
-      return cancelled;
+      return reader.cancel();
     },
   );
   const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
@@ -174,6 +181,7 @@ export function followWebStream(
     value,
     ended: reading.ended,
     cancelling: cancelling.opened,
+    isComplete: () => reader.isComplete,
     hasReader: () => value.locked,
     stop: (error) => reading.stop(error),
   };
@@ -194,5 +202,20 @@ function followGenerator(source: AsyncGenerator): LazyResult {
     return: (result?: unknown) => reading.cancel().then(() => ({ done: true, value: result })),
     throw: (error?: unknown) => reading.cancel().then(() => Promise.reject(error)),
   };
-  return { value, ended: reading.ended, hasReader: () => reading.hasBegun, stop: (error) => reading.stop(error) };
+  const cancelling = latch();
+  let hasEnded = false;
+  return {
+    value,
+    // `return` resolves only when the generator has left its body.
+    ended: reading.ended.then(() => {
+      hasEnded = true;
+    }),
+    cancelling: cancelling.opened,
+    isComplete: () => hasEnded,
+    hasReader: () => reading.hasBegun,
+    stop: (error) => {
+      cancelling.open();
+      reading.stop(error);
+    },
+  };
 }

@@ -2,7 +2,7 @@
 
 import { EventEmitter } from 'node:events';
 import { codeOf } from '../platform/index.ts';
-import { type HttpCaller, whenDisconnected } from './disconnect.ts';
+import { type HttpCaller, hasLeft, whenDisconnected } from './disconnect.ts';
 
 /** A request can pass through several locked handlers. */
 const closedHere = new WeakSet<object>();
@@ -17,11 +17,12 @@ const emitsClose = new WeakMap<object, boolean>();
  * Deno and Node.js 26.0 never close the response to a pipelined request that still waits for its socket. This closes it with
  * the connection, unless the runtime does.
  */
-export function closeWithConnection({ request, response }: HttpCaller): void {
+export function closeWithConnection(caller: HttpCaller): void {
+  const { response, socket } = caller;
   // Adapters for serverless functions have no real socket.
-  if (response.socket !== null || !(request.socket instanceof EventEmitter)) return;
-  watchClose(request.socket);
-  const forget = whenDisconnected({ request, response }, () => {
+  if (response.socket !== null || !(socket instanceof EventEmitter)) return;
+  watchClose(socket);
+  const forget = whenDisconnected(caller, () => {
     if (response.socket !== null || response.closed || closedHere.has(response)) return;
     closedHere.add(response);
     destroyingHere.add(response);
@@ -42,13 +43,14 @@ export function closeWithConnection({ request, response }: HttpCaller): void {
  * Whether a call of `response.destroy` with this error only follows the end of the connection, and so says nothing about the
  * handler. It is either that of `closeWithConnection`, or that of Node.js, which passes a new error while the socket emits `close`.
  */
-export const isDestroyedWithConnection = ({ request, response }: HttpCaller, error: unknown): boolean =>
+export const isDestroyedWithConnection = ({ request, response, socket }: HttpCaller, error: unknown): boolean =>
   destroyingHere.has(response) ||
   (response.socket === null &&
-    emitsClose.get(request.socket) === true &&
+    socket !== undefined &&
+    emitsClose.get(socket) === true &&
     codeOf(error) === 'ECONNRESET' &&
     error !== request.errored &&
-    error !== request.socket.errored);
+    error !== socket.errored);
 
 function watchClose(socket: EventEmitter): void {
   if (emitsClose.has(socket)) return;
@@ -59,14 +61,24 @@ function watchClose(socket: EventEmitter): void {
   });
 }
 
-/** If the client has left during the wait for the lock, listeners for `close` that are added from now on are called at once. */
-export function repeatClose({ request, response }: HttpCaller): void {
-  if (request.socket?.destroyed !== true) return;
-  // A request whose body was read has closed for that reason.
-  for (const part of request.readableEnded ? [response] : [request, response]) callLateListeners(part);
+/** Once the client has left, as during the wait for the lock, listeners for `close` that come too late are called at once. */
+export function repeatClose(caller: HttpCaller): void {
+  const { request, response, socket } = caller;
+  const forget = whenDisconnected(caller, () => {
+    if (!hasLeft(caller)) return;
+    callLateListeners(response);
+    // A request whose body was read has closed for that reason.
+    if (!request.readableEnded) callLateListeners(request);
+    if (request.httpVersionMajor === 1 && socket instanceof EventEmitter) callLateListeners(socket);
+  });
+  response.once('close', forget);
 }
 
+const callsLateListeners = new WeakSet<EventEmitter>();
+
 function callLateListeners(part: EventEmitter): void {
+  if (callsLateListeners.has(part)) return;
+  callsLateListeners.add(part);
   let closes = 0;
   part.on('close', () => (closes += 1));
   part.on('newListener', (event: unknown, listener: () => void) => {

@@ -1,7 +1,7 @@
-// What the adapters for HTTP share: the lock of a route, from its options to its release.
+// What the adapters for HTTP share: the lock of a route, from its options to the status of a refusal.
 
-import { afterEffect, checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../api/locks/index.ts';
-import { LockError, LockLostError } from '../errors.ts';
+import { checkAcquireOptions, type ReentrantOptions } from '../api/locks/index.ts';
+import { LockError } from '../errors.ts';
 import { checkCancelOnDisconnect, isDisconnect } from './disconnect.ts';
 import { fieldOf, type NameTemplate } from './name-template.ts';
 import { neutralError, statusOf } from './neutral-error.ts';
@@ -38,27 +38,3 @@ export const chosenStatus = (error: unknown, ofResponse?: number): number | unde
   [fieldOf(error, 'statusCode'), fieldOf(error, 'status'), ofResponse].find(
     (status): status is number => typeof status === 'number' && status >= 400 && status <= 599,
   );
-
-export const lostText = 'the lock of this request was lost while its handler ran';
-
-/** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
-export function lossOf(handle: LockHandle): LockLostError | undefined {
-  if (handle.isHeld) return undefined;
-  const { reason } = handle.signal;
-  return reason instanceof LockLostError ? afterEffect(reason) : undefined;
-}
-
-/** Releases the lock of a handler, and resolves with the loss if it was lost. It never rejects. */
-export async function release(
-  handle: LockHandle,
-  warn: (text: string, error: unknown) => void,
-): Promise<LockLostError | undefined> {
-  try {
-    await handle.release();
-  } catch (error) {
-    if (error instanceof LockLostError) return afterEffect(error);
-    warn('the release of a lock is not confirmed yet', error);
-  }
-  // Only the first release rejects, and the handler may have made that one.
-  return lossOf(handle);
-}

@@ -71,7 +71,7 @@ export function WithLock(
   options?: ReentrantOptions | WithLockOptions,
 ): MethodDecorator {
   const { acquire, cancelOnDisconnect } = checkLockOptions(options);
-  if (cancelOnDisconnect) trackCallers();
+  trackCallers();
   return methodDecorator('WithLock', (method, target, key) => {
     const runtimeOf = injectRuntime(target, key);
     const nameFor = typeof name === 'function' ? callWith(name) : nameFrom(new NameTemplate(name), method, key);

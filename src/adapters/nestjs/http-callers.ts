@@ -1,11 +1,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Inject, Module, type NestModule } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
-import type { HttpCaller } from '../disconnect.ts';
+import { type HttpCaller, httpCaller } from '../disconnect.ts';
 
 const storage = new AsyncLocalStorage<HttpCaller>();
 
-/** Requests get an async context of their own only if a method needs it. */
+/** Requests get an async context of their own only if a method has `@WithLock`. */
 let isTracking = false;
 
 /** From now on, `currentCaller` knows the requests that arrive. */
@@ -53,6 +53,6 @@ type Raw<Part extends keyof HttpCaller> = { readonly raw: HttpCaller[Part] };
 
 /** Work that a request leaves running after its answer inherits the context, and must not be cancelled. */
 function runFor(request: HttpCaller['request'], response: HttpCaller['response'], next: () => void): void {
-  if (isTracking) storage.run({ request, response, outlastsAnswer: true }, next);
+  if (isTracking) storage.run({ ...httpCaller(request, response), outlastsAnswer: true }, next);
   else next();
 }

@@ -4,8 +4,10 @@ import { LockError, LockLostError } from '../../errors.ts';
 import { whenAborted } from '../../platform/index.ts';
 import { whileConnected } from '../disconnect.ts';
 import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
+import { repeatClose } from '../missed-close.ts';
 import { neutralError, neutralized } from '../neutral-error.ts';
 import { refusalStatus } from '../route-lock.ts';
+import { cutOffText, endsInTime, giveUp, isGivenUp, notStoppedText } from '../unfinished-work.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
 import { followNestResult, type NestResult } from './nest-results.ts';
@@ -27,12 +29,13 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
   const { runtime, nameOf, options } = call;
   const isNested = currentLock()?.isHeld === true;
   const waits = isNested ? runtime.nestedWaits : runtime.waits;
+  const requester = currentCaller();
   // Under another lock, work has begun.
-  const caller = call.cancelOnDisconnect && !isNested ? currentCaller() : undefined;
+  const caller = call.cancelOnDisconnect && !isNested ? requester : undefined;
   const settled = new Promise<unknown>((resolve, reject) => {
     let hasBegun = false;
     let handedOut: NestResult | undefined;
-    let isLossTold = false;
+    let isLossKnown = false;
     const work = async (handle: LockHandle): Promise<unknown> => {
       hasBegun = true;
       const value = await method();
@@ -43,9 +46,11 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       // Its work must not begin without the lock. `use` rejects with the loss.
       if (!handle.isHeld && handle.signal.aborted) return lazy.stop();
       handedOut = lazy;
+      // Whoever sends the result must hear of a client that has left already.
+      if (requester !== undefined) repeatClose(requester);
       resolve(lazy.value);
       void runtime.lazyResult(used.catch(() => undefined));
-      isLossTold = await holdFor(lazy, handle, runtime);
+      isLossKnown = (await holdFor(lazy, handle, runtime)) || isGivenUp(handle);
       return undefined;
     };
     const use = (given: AbortSignal | undefined): Promise<unknown> =>
@@ -61,7 +66,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
     };
     used.then(succeed, (error: unknown) => {
       if (handedOut === undefined) return reject(hasBegun ? error : withStatus(error, isNested));
-      if (isLossTold || handedOut.conclude?.(neutralized(error)) === true) return;
+      if (isLossKnown || handedOut.conclude?.(neutralized(error)) === true) return;
       runtime.logger.error(error, 'a lock was lost before the result of its method had ended');
     });
   });
@@ -79,9 +84,11 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: Holdfas
   });
   const text = `nobody reads the result of a method with @WithLock, so its lock ${JSON.stringify(handle.name)} ends`;
   const forgetReader = stopUnlessRead(lazy, () => logger.warn(text));
-  await lazy.ended;
+  await Promise.race([lazy.ended, lazy.cancelling]);
   forgetReader();
+  if (!(await endsInTime(lazy.ended))) logger.warn(`${notStoppedText} ${JSON.stringify(handle.name)}`);
   forget();
+  if (!lazy.isComplete()) giveUp(handle, cutOffText);
   return isTold;
 }
 

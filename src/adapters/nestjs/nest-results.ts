@@ -52,12 +52,20 @@ function followObservable(
   /** The subscriber that runs under this hold. */
   let first: Subscriber<unknown> | undefined;
   let isStopped = false;
+  // Unsubscribing does not stop a promise within the source.
+  let isComplete = false;
   const subscribe = bindContext(
     (subscriber: Subscriber<unknown>): Subscription =>
       source.subscribe({
         next: (each) => subscriber.next(each),
-        error: (error) => subscriber.error(error),
-        complete: end,
+        error: (error) => {
+          isComplete = true;
+          subscriber.error(error);
+        },
+        complete: () => {
+          isComplete = true;
+          end();
+        },
       }),
   );
   const value = new Observable<unknown>((subscriber) => {
@@ -78,7 +86,7 @@ function followObservable(
     else first?.error(error);
     return true;
   };
-  return { value, ended, hasReader, stop, conclude };
+  return { value, ended, cancelling: ended, isComplete: () => isComplete, hasReader, stop, conclude };
 }
 
 function subscribeLater(locked: Promise<unknown>, subscriber: Subscriber<unknown>): void {

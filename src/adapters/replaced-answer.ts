@@ -1,0 +1,62 @@
+import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import { neutralAnswer } from './wrapped-handler.ts';
+
+/**
+ * Answers with 500 if `failure` returns an error at the first output of a handler of Express. Its writes then fail with that
+ * error. An error handler cannot give that answer, because it would share the response with a handler that goes on writing.
+ */
+export function replaceAnswerIf(
+  response: ServerResponse,
+  failure: () => Error | undefined,
+  onReplaced: (error: Error) => void,
+): void {
+  const headersBefore = response.getHeaders();
+  const { end, write, writeHead } = response;
+  const { status, headers, text } = neutralAnswer(500);
+  let isOpen = !response.headersSent;
+  let error: Error | undefined;
+
+  const isReplaced = (): boolean => {
+    if (!isOpen) return error !== undefined;
+    isOpen = false;
+    error = failure();
+    if (error === undefined) return false;
+    resetHead(response, status, { ...headersBefore, ...headers });
+    Reflect.apply(end, response, [text]);
+    // Otherwise `pipeline` takes the end of this answer for a success, and waits for `drain` for ever.
+    Object.defineProperty(response, 'writableErrored', { value: error, configurable: true });
+    response.on('error', () => undefined);
+    onReplaced(error);
+    return true;
+  };
+  const unlessReplaced = <F extends (...args: never) => unknown>(method: F, refuse: () => unknown): F =>
+    new Proxy(method, {
+      apply: (target, receiver, args: readonly unknown[]) => {
+        if (!isReplaced()) return Reflect.apply(target, receiver, args);
+        const callback = args.at(-1);
+        if (typeof callback === 'function') process.nextTick(callback, error);
+        return refuse();
+      },
+    });
+
+  response.end = unlessReplaced(end, () => response);
+  response.write = unlessReplaced(write, () => {
+    // As Node.js does for a write after the end.
+    process.nextTick(() => response.emit('error', error));
+    return false;
+  });
+  response.writeHead = new Proxy(writeHead, {
+    apply: (target, receiver, args) => {
+      if (!isReplaced()) return Reflect.apply(target, receiver, args);
+      // The `end` of the replacement calls this too, and does so later if a middleware delays it.
+      return response.headersSent ? response : Reflect.apply(target, receiver, [status]);
+    },
+  });
+}
+
+function resetHead(response: ServerResponse, status: number, headers: OutgoingHttpHeaders): void {
+  for (const name of response.getHeaderNames()) response.removeHeader(name);
+  for (const [name, value] of Object.entries(headers)) if (value !== undefined) response.setHeader(name, value);
+  response.statusCode = status;
+  response.statusMessage = '';
+}

@@ -1,0 +1,100 @@
+import { afterEffect, type LockHandle } from '../api/locks/index.ts';
+import { LockLostError } from '../errors.ts';
+import { type Logger, report } from '../platform/index.ts';
+import { endsInTime, giveUp, isGivenUp, notStoppedText } from './unfinished-work.ts';
+
+/** Waits for a grant. Rejects with the loss if the lock is lost already, so that no handler begins without it. */
+export async function lockForRequest(granted: Promise<LockHandle>, logger?: Logger): Promise<RequestLock> {
+  const lock = new RequestLock(await granted, logger);
+  const { loss } = lock.handle;
+  if (loss === undefined) return lock;
+  await lock.end();
+  throw loss;
+}
+
+/** The lock of an HTTP handler, from its grant to its release. */
+export class RequestLock {
+  readonly handle: LockHandle;
+  readonly #logger: Logger;
+  /** Why the work may outlast the lock. */
+  #doubt: string | undefined;
+  #end: Promise<LockLostError | undefined> | undefined;
+
+  /** By default, trouble goes to the logger of the provider, or else into process warnings. */
+  constructor(handle: LockHandle, logger: Logger = handle.logger) {
+    this.handle = handle;
+    this.#logger = logger;
+  }
+
+  /** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
+  get loss(): LockLostError | undefined {
+    if (this.handle.isHeld) return undefined;
+    const { reason } = this.handle.signal;
+    return reason instanceof LockLostError ? afterEffect(reason) : undefined;
+  }
+
+  warn(text: string): void {
+    report(this.#logger, { logLevel: 'warn', text, about: { lock: this.handle.name } });
+  }
+
+  /** For an error of the handler that its framework does not get. */
+  logThrown(err: unknown): void {
+    this.#log('error', 'a handler has thrown after the loss of its lock', err);
+  }
+
+  logLoss(loss: LockLostError): void {
+    this.#log('error', 'the lock of this request was lost while its handler ran', loss);
+  }
+
+  /** The work may still run when the lock ends. So the hold will end as a loss, with this text in the error. */
+  doubt(why: string): void {
+    this.#doubt ??= why;
+  }
+
+  /** Waits for the end of a stream that was cut off, within the limit of `endsInTime`. */
+  async outlast(ended: Promise<unknown>): Promise<void> {
+    if (await endsInTime(ended)) return;
+    this.doubt('its stream was cut off, and has not stopped');
+    this.warn(notStoppedText);
+  }
+
+  /** Runs steps that see to the release themselves. If they throw before that, the lock is given up. */
+  async guard<T>(steps: () => Promise<T>): Promise<T> {
+    try {
+      return await steps();
+    } catch (error) {
+      this.doubt('its handler could not be followed to its end');
+      await this.end();
+      throw error;
+    }
+  }
+
+  /** Ends the hold, once. Resolves with the loss if the lock was lost before that. */
+  end(): Promise<LockLostError | undefined> {
+    this.#end ??= this.#release().then((loss) => (isGivenUp(this.handle) ? undefined : loss));
+    return this.#end;
+  }
+
+  /** Like `end`, and logs the loss. */
+  async release(): Promise<LockLostError | undefined> {
+    const loss = await this.end();
+    if (loss !== undefined) this.logLoss(loss);
+    return loss;
+  }
+
+  async #release(): Promise<LockLostError | undefined> {
+    if (this.#doubt !== undefined) giveUp(this.handle, this.#doubt);
+    try {
+      await this.handle.release();
+    } catch (error) {
+      if (error instanceof LockLostError) return afterEffect(error);
+      this.#log('warn', 'the release of a lock is not confirmed yet', error);
+    }
+    // Only the first release rejects, and the handler may have made that one.
+    return this.loss;
+  }
+
+  #log(logLevel: 'warn' | 'error', text: string, err: unknown): void {
+    report(this.#logger, { logLevel, text, err, about: { lock: this.handle.name } });
+  }
+}

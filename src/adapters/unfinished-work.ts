@@ -1,0 +1,32 @@
+// An adapter cannot always know that work has ended. Then its hold ends as a loss, so that the work is told.
+
+import type { LockHandle } from '../api/locks/index.ts';
+import { silenceMs } from './disconnect.ts';
+
+export const cutOffText = 'its result was cut off before its end, and the work behind it may go on';
+
+export const notStoppedText = 'a stream was cut off and has not stopped: giving up the lock';
+
+const givenUp = new WeakSet<LockHandle>();
+
+/** Aborts the signal of the handle, and lets the lock pass on after its lock delay. `why` goes into the error. */
+export function giveUp(handle: LockHandle, why: string): void {
+  if (handle.abandon(why)) givenUp.add(handle);
+}
+
+/** Whether `giveUp` has caused the loss of this handle. That is no failure to report. */
+export const isGivenUp = (handle: LockHandle): boolean => givenUp.has(handle);
+
+/**
+ * Waits for the end of a stream that was cut off, but for `silenceMs` at most. It can wait for an event that never comes, or
+ * for the other copy of a cloned body. Without a limit, every client could then keep the lock for ever.
+ */
+export async function endsInTime(ended: Promise<unknown>): Promise<boolean> {
+  const late = Promise.withResolvers<false>();
+  const timer = setTimeout(late.resolve, silenceMs, false).unref();
+  try {
+    return await Promise.race([ended.then(() => true), late.promise]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
