@@ -45,6 +45,11 @@ export class HoldfastNode extends Provider {
       isHome: true,
       measured: measuredNode(host, label),
       catchingUp: () => inbox.catchingUp,
+      stopping: {
+        drain: () => host.drain(),
+        // A node that has left cannot serve its last clients.
+        retire: (leftMs) => host.retire(this.#isLeaving ? 0 : leftMs),
+      },
       shutDown: (leftMs) => this.#shutDown(leftMs),
     });
     this.#host = host;
@@ -114,10 +119,6 @@ export class HoldfastNode extends Provider {
    */
   override close(options: CloseOptions = {}): Promise<void> {
     if (options?.leave === true) this.#isLeaving = true;
-    // During a grace period, clients still use the node.
-    if (this.allowsGrace(options ?? {})) this.#host.drain();
-    // A node that has left cannot serve its last clients.
-    else this.#host.retire(this.#isLeaving ? 0 : this.#settings.closeTimeout);
     return super.close(options);
   }
 

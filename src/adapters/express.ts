@@ -53,7 +53,7 @@ export function withLock<Request extends IncomingMessage, Response extends Serve
       return next(refusal(error) || new Error('the function for the lock name has failed'));
     }
     // A time limit of the application may have answered during the wait.
-    if (response.writableEnded) return await handle[Symbol.asyncDispose]();
+    if (response.writableEnded) return await handle.releaseQuietly();
     // Later handlers must not inherit an owner that this one has set, because they could enter its reentrant locks.
     const route = { ...caller, next: bindContext(next) };
     await runHandler((passOn) => handler(handle, request, response, passOn), new RequestLock(handle), route);

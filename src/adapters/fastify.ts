@@ -138,7 +138,7 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
     if (handle === undefined) return;
     request.lock = handle;
     // A time limit of the application may have answered during the wait.
-    if (reply.sent) return await handle[Symbol.asyncDispose]();
+    if (reply.sent) return await handle.releaseQuietly();
     const handled = runHandler(() => Reflect.apply(handler, this, [request, reply]), handle, reply);
     return await keptIn(locks.running, handled);
   };

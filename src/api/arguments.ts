@@ -9,7 +9,6 @@ import {
   rethrow,
   warnOfBareValue,
   warnOfUnknownOptions,
-  warnOnce,
   whenAborted,
   withoutStack,
 } from '../platform/index.ts';
@@ -36,11 +35,14 @@ export function checkWhole(value: unknown, what: string, min = 0): number {
   throw outOfRange(`${what} must be a whole number of at least ${min}, not ${value}`);
 }
 
-/** Like `checkWhole`, and warns of a value such as `Date.now() + 5_000`. A far larger one stands for "never". */
-export function checkDuration(value: unknown, what: string, min: number): number {
-  const ms = checkWhole(value, what, min);
+/** Like `checkWhole`, for milliseconds from now. */
+export const checkDuration = (value: unknown, what: string, min = 0): number =>
+  checkNotTimestamp(checkWhole(value, what, min), what);
+
+/** Throws a RangeError for a value such as `Date.now() + 5_000`, which would last for decades. A far larger one stands for "never". */
+export function checkNotTimestamp(ms: number, what: string): number {
   if (ms > 1e12 && ms < 3e12)
-    warnOnce(`${what} looks like a timestamp, and so lasts for decades: pass the milliseconds from now`);
+    throw outOfRange(`${what} looks like a timestamp (${ms}): pass the milliseconds from now`);
   return ms;
 }
 

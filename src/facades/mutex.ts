@@ -6,13 +6,15 @@ import { type SignalOptions, signalIn } from '../api/arguments.ts';
 import {
   type AcquireOptions,
   checkAcquireOptions,
+  checkWork,
   copyOptions,
   type DistributedLock,
   type LockHandle,
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
-import { wrongType } from '../errors.ts';
+import { NotHeldError, wrongType } from '../errors.ts';
 import { reasonOf, report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
+import { escapeControls } from '../session/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -41,6 +43,8 @@ export class Mutex {
   readonly #lock: DistributedLock;
   /** One controller for each pending call. It aborts with the signal of the call, or by `cancel`. */
   readonly #waiting = new Set<AbortController>();
+  /** The calls that are to make this object the holder and have no grant yet, with their signals. */
+  readonly #acquiring = new Map<object, AbortSignal | undefined>();
   #held: LockHandle | undefined;
 
   /**
@@ -76,7 +80,7 @@ export class Mutex {
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
     warnOfCallback('acquire', arguments, 1);
-    return this.#keep(await this.#cancellable(options, (all) => this.#lock.acquire(all)));
+    return this.#take(options, async (all, granted) => releaserOf(granted(await this.#lock.acquire(all))));
   }
 
   /**
@@ -85,8 +89,10 @@ export class Mutex {
    */
   async tryAcquire(options: AcquireOptions = {}): Promise<Releaser | null> {
     warnOfCallback('tryAcquire', arguments, 1);
-    const handle = await this.#cancellable(options, (all) => this.#lock.tryAcquire(all));
-    return handle === null ? null : this.#keep(handle);
+    return this.#take(options, async (all, granted) => {
+      const handle = await this.#lock.tryAcquire(all);
+      return handle && releaserOf(granted(handle));
+    });
   }
 
   /**
@@ -101,12 +107,8 @@ export class Mutex {
    */
   async runExclusive<T>(callback: (handle: LockHandle) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     if (typeof callback !== 'function') throw wrongType('runExclusive(callback): callback must be a function');
-    return this.#cancellable(options, (all) =>
-      this.#lock.use(all, (handle) => {
-        this.#held = handle;
-        return callback(handle);
-      }),
-    );
+    checkWork(callback, 'the callback of runExclusive');
+    return this.#take(options, (all, granted) => this.#lock.use(all, (handle) => callback(granted(handle))));
   }
 
   /**
@@ -122,18 +124,26 @@ export class Mutex {
    * released theirs. Another process may hold the mutex right afterwards.
    */
   async waitForUnlock(options: AcquireOptions = {}): Promise<void> {
-    const release = await this.acquire(options);
-    await release.handle.release({ signal: options.signal });
+    const handle = await this.#cancellable(options, (all) => this.#lock.acquire(all));
+    await handle.release({ signal: options.signal });
   }
 
   /**
    * Like {@link LockHandle.release}, for the latest hold of this object. If that hold is known to be lost, this emits a
    * process warning instead of rejecting: programs for async-mutex do not await the call.
+   *
+   * @throws Rejects with {@link NotHeldError} if this object holds nothing, but one of its acquires is on its way. That
+   * acquire goes on, so await it first, or call `cancel`.
    */
   release(options?: SignalOptions): Promise<void> {
     // Not async: only the handle's own promise may go unawaited.
     const held = this.#held;
     this.#held = undefined;
+    const isEarly = (held?.isReleased ?? true) && this.#acquiring.values().some((signal) => signal?.aborted !== true);
+    if (isEarly) {
+      const text = `mutex ${JSON.stringify(this.name)} cannot be released before it is granted: await its acquire, or cancel it`;
+      return Promise.reject(new NotHeldError(escapeControls(text)));
+    }
     if (held === undefined) return Promise.resolve();
     // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
     if (held.isHeld || !held.signal.aborted) return held.release(options);
@@ -166,8 +176,25 @@ export class Mutex {
     }
   }
 
-  #keep(handle: LockHandle): Releaser {
-    this.#held = handle;
-    return Object.assign(() => handle.release(), { handle });
+  /** Like `#cancellable`, for a call that makes this object the holder. It passes its handle through `granted`. */
+  async #take<T>(
+    options: AcquireOptions,
+    ask: (options: AcquireOptions, granted: (handle: LockHandle) => LockHandle) => Promise<T>,
+  ): Promise<T> {
+    const granted = (handle: LockHandle): LockHandle => {
+      this.#acquiring.delete(granted);
+      this.#held = handle;
+      return handle;
+    };
+    try {
+      return await this.#cancellable(options, (all) => {
+        this.#acquiring.set(granted, all.signal);
+        return ask(all, granted);
+      });
+    } finally {
+      this.#acquiring.delete(granted);
+    }
   }
 }
+
+const releaserOf = (handle: LockHandle): Releaser => Object.assign(() => handle.release(), { handle });

@@ -1,7 +1,14 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
-import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
+import {
+  type AcquireOptions,
+  afterEffect,
+  beginWork,
+  checkWork,
+  checkWorkResult,
+  type LockHandle,
+} from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { isOfOtherCluster, providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
@@ -165,6 +172,7 @@ export class WebLocks {
     if (typeof name !== 'string') throw wrongType(`a name must be a string, not ${typeof name}`);
     if (typeof callback !== 'function')
       throw wrongType('request(name, options?, callback): callback must be a function');
+    checkWork(callback, 'the callback of request');
     const resolved = convertOptions(second === undefined ? undefined : first);
     const refusal = optionsError(name, resolved);
     if (refusal !== undefined) throw refusal;
@@ -278,10 +286,11 @@ const holding = <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> =>
 
 const released = async <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> => {
   let result: T;
+  const endWork = beginWork(handle);
   try {
-    result = await work();
+    result = checkWorkResult(await work().finally(endWork), 'the callback of request');
   } catch (error) {
-    await handle[Symbol.asyncDispose]();
+    await handle.releaseQuietly();
     throw afterEffect(error);
   }
   try {

@@ -46,6 +46,6 @@ export { RecentAmounts } from './recent-amounts.ts';
 export { repeat } from './repeat.ts';
 export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
-export { codeOf, isAbortOf, messageOf } from './thrown.ts';
+export { codeOf, errorsIn, isAbortOf, messageOf } from './thrown.ts';
 export { unpatchedTimers } from './unpatched-timers.ts';
 export { raceClock, sleep, waitAtMost } from './waiting.ts';

@@ -16,12 +16,24 @@ export const codeOf = (thrown: unknown): string | undefined => {
 };
 
 /**
- * Whether an error was caused by the abort of this signal: it is the reason of the signal, has the reason as its
- * `cause`, or is an `AbortError`.
+ * The errors that a thrown value stands for, the latest first. That is the value itself, unless it is a `SuppressedError`,
+ * which `await using` throws if both a block and a disposal have failed.
  */
-export const isAbortOf = ({ aborted, reason }: AbortSignal, thrown: unknown): boolean =>
-  aborted &&
-  (thrown === reason || propertyOf(thrown, 'name') === 'AbortError' || propertyOf(thrown, 'cause') === reason);
+export const errorsIn = (thrown: unknown): readonly unknown[] =>
+  propertyOf(thrown, 'name') === 'SuppressedError'
+    ? [...errorsIn(propertyOf(thrown, 'error')), ...errorsIn(propertyOf(thrown, 'suppressed'))]
+    : [thrown];
+
+/**
+ * Whether an error was caused by the abort of this signal: it is the reason of the signal, has the reason as its
+ * `cause`, or is an `AbortError`. Locks that were found lost while that error left their blocks do not change this.
+ */
+export function isAbortOf({ aborted, reason }: AbortSignal, thrown: unknown): boolean {
+  const isAbort = (error: unknown): boolean =>
+    error === reason || propertyOf(error, 'name') === 'AbortError' || propertyOf(error, 'cause') === reason;
+  const errors = errorsIn(thrown);
+  return aborted && isAbort(errors.at(-1)) && errors.every((error) => isAbort(error) || codeOf(error) === 'LOCK_LOST');
+}
 
 const propertyOf = (thrown: unknown, name: string): unknown =>
   typeof thrown === 'object' && thrown !== null ? Reflect.get(thrown, name) : undefined;

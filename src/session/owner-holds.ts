@@ -1,5 +1,9 @@
-import { ChurnMap } from '../commands/index.ts';
-import { BoundedMap, type Logger, report } from '../platform/index.ts';
+import { ChurnMap, type HoldName } from '../commands/index.ts';
+import { LockLostError, type LockOutcome } from '../errors.ts';
+import { BoundedMap } from '../platform/index.ts';
+import { shownHold } from './requests/answer-errors.ts';
+import type { TerminationCause } from './requests/reply-handler.ts';
+import { escapeControls } from './requests/termination-cause.ts';
 
 /** The key of a lock and its owner, which a take-over does not know. Names have no control characters. */
 export const keyOf = (name: string, owner: string | undefined): string =>
@@ -8,23 +12,20 @@ export const keyOf = (name: string, owner: string | undefined): string =>
 /** A program need not release a lost handle, so only this many of the newest losses are remembered. */
 const lossesMax = 10_000;
 
-const staleReentry =
-  'a reentrant acquire asks for a new hold, because its owner has lost the lock and has not released it yet. A stale ' +
-  'write would pass a fence with the new token. Pass the outer handle as guard, or release it before you acquire again';
+interface Loss extends HoldName {
+  readonly cause: TerminationCause;
+}
 
 /**
  * What the owners of a process hold, in all its sessions. That includes holds which have no owner in the cluster, such as
  * that of a single flight: it serves several owners, so the cluster would find deadlocks that do not exist.
  */
 export class OwnerHolds {
-  readonly #logger: Logger | undefined;
   readonly #held = new ChurnMap<string, number>();
-  /** Exclusive locks that their owners have lost, by `keyOf`. */
-  readonly #lost = new BoundedMap<string, { unreleased: number }>(lossesMax);
-
-  constructor(logger: Logger | undefined) {
-    this.#logger = logger;
-  }
+  /** The lost exclusive holds whose work still runs, by `keyOf`. */
+  readonly #lostUnderWork = new Map<string, Set<Loss>>();
+  /** The lost handles of exclusive locks that their owners have not released, by `keyOf`. */
+  readonly #lostHandles = new BoundedMap<string, Set<Loss>>(lossesMax);
 
   /** Whether the owner holds a lock, and so may take further ones during a grace period. */
   isHolder(owner: string | undefined): boolean {
@@ -39,23 +40,45 @@ export class OwnerHolds {
     else this.#held.set(owner, held);
   }
 
-  /** The owner has lost a handle of this lock. Call the returned function once, when that handle is released. */
-  noteLoss(name: string, owner: string): () => void {
-    const key = keyOf(name, owner);
-    const loss = this.#lost.get(key) ?? { unreleased: 0 };
-    loss.unreleased += 1;
-    this.#lost.set(key, loss);
+  /** The owner has lost a hold. Call the returned function when its work has ended or, if it has none, when it is released. */
+  noteLoss(
+    { name, token, isWorking }: HoldName & { readonly isWorking: boolean },
+    owner: string,
+    cause: TerminationCause,
+  ): () => void {
+    const [key, loss] = [keyOf(name, owner), { name, token, cause }];
+    const byKey = isWorking ? this.#lostUnderWork : this.#lostHandles;
+    const losses = byKey.get(key) ?? new Set();
+    byKey.set(key, losses.add(loss));
     return () => {
-      loss.unreleased -= 1;
-      if (loss.unreleased === 0 && this.#lost.get(key) === loss) this.#lost.delete(key);
+      losses.delete(loss);
+      if (losses.size === 0 && byKey.get(key) === losses) byKey.delete(key);
     };
   }
 
-  /** A reentrant acquire has no hold to enter. Warns once for each loss if the owner may believe that it has one. */
-  warnIfLost(name: string, owner: string): void {
+  /**
+   * The error for a reentry of an owner that may still believe in a lost hold. Otherwise:
+   *
+   *   1. The holder reads a value, and loses the lock. Another process changes the value.
+   *   2. The holder calls a function that enters the lock again to write.
+   *   3. That is granted as a new hold. Its token is the highest, so the stale write passes every fence.
+   */
+  refusalOfReentry(name: string, owner: string): LockLostError | undefined {
     const key = keyOf(name, owner);
-    if (this.#logger === undefined || this.#lost.get(key) === undefined) return;
-    this.#lost.delete(key);
-    report(this.#logger, { logLevel: 'warn', text: staleReentry, about: { lock: name, owner } });
+    const [loss] = this.#lostUnderWork.get(key) ?? this.#lostHandles.get(key) ?? [];
+    return loss && lostBeforeReentry(loss, loss.cause, 'not-applied');
+  }
+
+  /** A reentry has failed with the loss, so the owner knows of it, and may begin anew without releasing its handles. */
+  noteRefusal(name: string, owner: string): void {
+    this.#lostHandles.delete(keyOf(name, owner));
   }
 }
+
+/** The error of a reentry whose hold is lost. */
+export const lostBeforeReentry = (
+  hold: HoldName,
+  { reason, text, by }: TerminationCause,
+  outcome: LockOutcome,
+): LockLostError =>
+  new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), { reason, by, outcome });

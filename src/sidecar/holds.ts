@@ -60,7 +60,7 @@ export class Holds {
       const handle = await this.#request(locks, { timeout, metadata, signal: wait.signal });
       if (!wait.signal.aborted) return this.#add(handle, ttl);
       // Nothing was promised yet.
-      void handle[Symbol.asyncDispose]();
+      void handle.releaseQuietly();
       throw new CancelledError('the caller has gone', { outcome: 'applied' });
     } catch (error) {
       return this.isStopping && error instanceof CancelledError ? stopping(error.outcome) : answerForError(error);

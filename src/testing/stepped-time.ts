@@ -52,6 +52,8 @@ class AutoRunTime extends VirtualTime {
  */
 export class VirtualTimeControl implements TimeControl {
   readonly #time = new AutoRunTime();
+  /** How many calls advance the time. */
+  #advancing = 0;
 
   get time(): VirtualTime {
     return this.#time;
@@ -65,6 +67,19 @@ export class VirtualTimeControl implements TimeControl {
     return this.#pass(holds, this.#time.now + withinMs);
   }
 
+  outlast(wait: Promise<unknown>, ms: number): void {
+    let [isOver, seen] = [false, this.#time.now];
+    const timer = unpatchedTimers.setInterval(() => {
+      if (this.#time.isClosed) unpatchedTimers.clearInterval(timer);
+      if (this.#advancing === 0 && this.#time.now === seen) void this.until(() => isOver, ms);
+      seen = this.#time.now;
+    }, ms);
+    void wait.then(() => {
+      isOver = true;
+      unpatchedTimers.clearInterval(timer);
+    });
+  }
+
   close(): void {
     this.#time.close();
   }
@@ -72,14 +87,19 @@ export class VirtualTimeControl implements TimeControl {
   /** Advances time from event to event. After each one, pending promises get to run before time goes on. */
   async #pass(holds: () => boolean, end: number): Promise<boolean> {
     const time = this.#time;
-    for (;;) {
-      await yieldToEventLoop();
-      if (holds()) return true;
-      if (time.isClosed) return false;
-      const next = time.nextAt;
-      if (next !== undefined && next <= end) time.runTo(next);
-      else if (time.now < end) time.runTo(end);
-      else return false;
+    this.#advancing += 1;
+    try {
+      for (;;) {
+        await yieldToEventLoop();
+        if (holds()) return true;
+        if (time.isClosed) return false;
+        const next = time.nextAt;
+        if (next !== undefined && next <= end) time.runTo(next);
+        else if (time.now < end) time.runTo(end);
+        else return false;
+      }
+    } finally {
+      this.#advancing -= 1;
     }
   }
 }

@@ -75,7 +75,7 @@ export class TestCluster implements AsyncDisposable {
     this.#cluster.linkMs = () => networkDelay;
     this.#cluster.writeMs = () => 0;
     settings.prepare?.(this.#cluster);
-    this.#hosts = new TestHosts(this.#cluster, settings);
+    this.#hosts = new TestHosts(this.#cluster, settings, this.#timeControl);
     if (time === 'real') return;
     this.#standstill = new StandstillWatch({
       clock: systemClock,

@@ -9,6 +9,7 @@ import { NodeClock } from './node-clock.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 import { SimulatedHost } from './simulated-host.ts';
 import { checkHostName, type TestClusterSettings } from './test-cluster-options.ts';
+import type { TimeControl } from './time-control.ts';
 
 /** Time limit for closing a provider, in milliseconds. */
 export const closeTimeoutMs = 1_000;
@@ -29,10 +30,12 @@ export class TestHosts {
   sessionLimits: ProviderDeps['limits'];
   readonly #cluster: SimulatedCluster;
   readonly #settings: TestClusterSettings;
+  readonly #timeControl: TimeControl | undefined;
   readonly #nodes = new Map<string, NodeHome>();
   readonly #clients = new Map<string, ClientHome>();
 
-  constructor(cluster: SimulatedCluster, settings: TestClusterSettings) {
+  constructor(cluster: SimulatedCluster, settings: TestClusterSettings, timeControl?: TimeControl) {
+    this.#timeControl = timeControl;
     this.#cluster = cluster;
     this.#settings = settings;
     cluster.failed = (nodeId, failure) => this.#nodes.get(nodeId)?.host.fail(failure);
@@ -107,9 +110,13 @@ export class TestHosts {
     throw outOfRange(`there is no ${JSON.stringify(name)}; there are ${this.names.join(', ')}`);
   }
 
-  get #providerOptions(): Pick<ProviderDeps, 'settings' | 'limits'> {
+  get #providerOptions(): Pick<ProviderDeps, 'settings' | 'limits' | 'awaitsWork'> {
     const { sessionTtl, logger } = this.#settings;
-    return { settings: { sessionTtl, logger, closeTimeout: closeTimeoutMs }, limits: this.sessionLimits };
+    return {
+      settings: { sessionTtl, logger, closeTimeout: closeTimeoutMs },
+      limits: this.sessionLimits,
+      awaitsWork: (ended) => this.#timeControl?.outlast?.(ended, closeTimeoutMs),
+    };
   }
 
   #home(nodeId: string): NodeHome {

@@ -8,6 +8,8 @@ export interface TimeControl {
   advance(ms: number): Promise<void>;
   /** Advances time until `holds` returns true. Resolves to false if it does not within `withinMs` milliseconds. */
   until(holds: () => boolean, withinMs: number): Promise<boolean>;
+  /** Only for virtual time: if that stands still for `ms` real milliseconds during the wait, as many pass in it. */
+  outlast?(wait: Promise<unknown>, ms: number): void;
   /** Stops all events. Nothing keeps the process running afterwards. */
   close(): void;
 }

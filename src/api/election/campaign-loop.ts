@@ -134,9 +134,11 @@ export class CampaignLoop {
     this.#state = 'leading';
     this.#electedAt = this.#clock.now();
     let isEnded = false;
+    hold.beginWork();
     this.#candidate.leads(hold, (failure) => {
       if (isEnded) return;
       isEnded = true;
+      hold.endWork();
       this.#resign(hold, failure);
     });
   }

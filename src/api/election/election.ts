@@ -15,6 +15,7 @@ import {
   acquireHandle,
   afterEffect,
   checkOwner,
+  checkWork,
   copyOptions,
   type LockContext,
 } from '../locks/index.ts';
@@ -249,6 +250,7 @@ const checkRunOptions = (options: RunOptions) => {
   checkKeys(options, known, 'run');
   const { value = '', lead, signal, again = true, retryDelay = retryDelayMsDefault, onError, owner } = options;
   if (typeof lead !== 'function') throw wrongType('lead must be a function');
+  checkWork(lead, 'lead');
   if (typeof again !== 'boolean') throw wrongType('again must be a boolean');
   if (onError !== undefined && typeof onError !== 'function') throw wrongType('onError must be a function');
   if (typeof retryDelay !== 'number') throw wrongType('retryDelay must be a number of milliseconds');

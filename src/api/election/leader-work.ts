@@ -1,4 +1,5 @@
 import { BoundAbortController, isAbortOf } from '../../platform/index.ts';
+import { checkWorkResult } from '../locks/index.ts';
 import type { Leadership } from './leadership.ts';
 
 /** The function that does the work of a leader. `stop` aborts when the work must end. */
@@ -31,7 +32,7 @@ export class LeaderWork {
     // The work is not started if the term was lost or stopped in the meantime.
     const work = async (): Promise<unknown> => {
       const isOver = this.#leadership.loss !== undefined || this.#stop.signal.aborted;
-      return isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);
+      return isOver ? undefined : checkWorkResult(await this.#lead(this.#leadership, this.#stop.signal), 'lead');
     };
     Promise.resolve()
       .then(work)

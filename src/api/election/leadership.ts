@@ -1,10 +1,10 @@
 import { isMetadataTooLong, metadataBytesMax, validateMetadata } from '../../commands/index.ts';
 import { outOfRange, TimeoutError, wrongType } from '../../errors.ts';
 import { type OutageSource, timeoutError, unsentText } from '../../gateway/index.ts';
-import { rethrow } from '../../platform/index.ts';
+import { withCallerStack } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
-import { type HandleContext, LockHandle } from '../locks/index.ts';
+import { type HandleContext, LockHandle, throwFrom } from '../locks/index.ts';
 
 /**
  * One term of leadership: a handle of the election's exclusive lock, with a value that observers see. It ends with
@@ -64,7 +64,9 @@ export class Leadership extends LockHandle {
     const unsent: Unsent = {};
     const withdraw = (): string | undefined => unsentText(unsent.withdraw?.());
     const call = { signal: signalIn(options, 'proclaim'), what: 'proclaim', outcome: 'unknown', withdraw } as const;
-    return cancellable(call, () => this.#proclaim(checked, unsent)).catch(rethrow);
+    return cancellable(call, () => this.#proclaim(checked, unsent)).catch((error: unknown) =>
+      throwFrom(this, withCallerStack(error)),
+    );
   }
 
   /** Like {@link LockHandle.release}: ends the leadership, so that the next candidate is elected. */

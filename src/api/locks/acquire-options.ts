@@ -9,7 +9,7 @@ import {
   validateOwner,
 } from '../../commands/index.ts';
 import { type FencedError, outOfRange, wrongType } from '../../errors.ts';
-import { checkDuration, checkKeys, checkSignal, checkWhole } from '../arguments.ts';
+import { checkDuration, checkKeys, checkNotTimestamp, checkSignal, checkWhole } from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 
@@ -213,7 +213,7 @@ export const checkOwner = (owner: unknown): string => {
 export const checkTimeout = (timeout: unknown): number | undefined => {
   if (timeout === undefined || timeout === Number.POSITIVE_INFINITY) return undefined;
   if (typeof timeout !== 'number') throw wrongType(`timeout must be a number of milliseconds, not ${typeof timeout}`);
-  if (timeout >= 0 && timeout <= Number.MAX_SAFE_INTEGER) return timeout;
+  if (timeout >= 0 && timeout <= Number.MAX_SAFE_INTEGER) return checkNotTimestamp(timeout, 'timeout');
   throw outOfRange(`timeout must be 0 to 2^53 - 1 milliseconds, not ${timeout}`);
 };
 

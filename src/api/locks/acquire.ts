@@ -41,6 +41,7 @@ import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
 import { isHarmless, stickyReleaseError } from './unconfirmed-release.ts';
 import { accountOf } from './wait-text.ts';
+import { beginWork, checkWork, checkWorkResult } from './work.ts';
 
 export interface LockContext {
   readonly pool: SessionPool;
@@ -253,6 +254,8 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
   });
 }
 
+const workOfUse = 'the function that runs under a lock';
+
 /** Sorts out the arguments of `use` and `useAll`, whose options are optional. Throws a TypeError without a function. */
 export function scopeOf<O extends AcquireOptions, H, T>(
   first: O | undefined | Scope<H, T>,
@@ -267,6 +270,7 @@ export function scopeOf<O extends AcquireOptions, H, T>(
   }
   if (typeof fn !== 'function')
     throw wrongType('use and useAll need a function to run, after the options if there are any');
+  checkWork(fn, workOfUse);
   return { options: typeof first === 'function' ? undefined : first, fn };
 }
 
@@ -274,29 +278,34 @@ export function scopeOf<O extends AcquireOptions, H, T>(
 export type Scope<H, T> = (handle: H) => Promise<T> | T;
 
 /** A handle of one or several locks. */
-interface Releasable extends AsyncDisposable {
+interface Releasable {
   readonly name: string;
   /** @internal */
   readonly holds: readonly Hold[];
   /** @internal */
   readonly loss: LockLostError | undefined;
   release(): Promise<void>;
+  /** @internal */
+  releaseQuietly(): Promise<void>;
 }
 
 /** Runs `fn`, and releases the handle in any case. See `DistributedLock.use`. */
 export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope<H, T>, logger: Logger): Promise<T> {
   let result: T;
   let hasBegun = false;
+  const endWork = beginWork(handle);
   try {
     throwIfLost(handle);
     hasBegun = true;
-    result = await traceUse(handle, fn);
+    result = checkWorkResult(await traceUse(handle, fn), workOfUse);
   } catch (error) {
-    await handle[Symbol.asyncDispose]();
+    endWork();
+    await handle.releaseQuietly();
     // The reason of the handle's signal may be the cause of the error.
     if (hasBegun) for (const { loss } of handle.holds) afterEffect(loss);
     throw hasBegun ? afterEffect(error) : error;
   }
+  endWork();
   try {
     await handle.release();
   } catch (error) {

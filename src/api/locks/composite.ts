@@ -1,10 +1,10 @@
 import { LockLostError } from '../../errors.ts';
-import { BoundAbortController, type Logger } from '../../platform/index.ts';
-import type { Hold } from '../../session/index.ts';
+import { BoundAbortController, type Logger, withCallerStack } from '../../platform/index.ts';
+import { afterEffect, type Hold } from '../../session/index.ts';
 import type { SignalOptions } from '../arguments.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext } from './acquire.ts';
-import { awaitRelease, LockHandle, releaseOver } from './handle.ts';
+import { awaitRelease, LockHandle, releaseOver, throwFrom } from './handle.ts';
 import { followedIn, type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
 import { SemaphoreHandle } from './semaphore.ts';
@@ -29,6 +29,7 @@ export class CompositeHandle implements AsyncDisposable {
   readonly #logger: Logger;
   #abort: BoundAbortController | undefined;
   #release: Promise<void> | undefined;
+  #isLossThrown = false;
 
   /** Internal: use `acquireAll` or `tryAcquireAll` to get a handle. */
   constructor(parts: readonly PartHandle[], logger: Logger) {
@@ -44,6 +45,11 @@ export class CompositeHandle implements AsyncDisposable {
   /** @internal */
   get loss(): LockLostError | undefined {
     return this.#ofAll(() => this.parts.find(({ loss }) => loss !== undefined)?.loss);
+  }
+
+  /** @internal */
+  noteLossThrown(): void {
+    this.#isLossThrown = true;
   }
 
   /** The names of all locks, separated by commas, for messages. */
@@ -80,9 +86,13 @@ export class CompositeHandle implements AsyncDisposable {
 
   /** Throws a `LockLostError` if one of the locks is not held. */
   assertHeld(): void {
-    this.#ofAll(() => {
-      for (const part of this.parts) part.assertHeld();
-    });
+    try {
+      this.#ofAll(() => {
+        for (const part of this.parts) part.assertHeld();
+      });
+    } catch (error) {
+      throwFrom(this, error);
+    }
   }
 
   /**
@@ -94,7 +104,7 @@ export class CompositeHandle implements AsyncDisposable {
 
   /** Like {@link LockHandle.extend}, for all locks. If it rejects with the outcome `unknown`, some may be extended. */
   async extend(ms: number, options: SignalOptions = {}): Promise<void> {
-    await this.parts[0]?.extendAll(this.holds, ms, options);
+    await this.parts[0]?.extendAll(this.holds, ms, options).catch((error: unknown) => throwFrom(this, error));
   }
 
   /** Like {@link LockHandle.verify}: whether all holds are current. */
@@ -108,24 +118,40 @@ export class CompositeHandle implements AsyncDisposable {
    * {@link LockLostError} takes precedence.
    */
   release(options?: SignalOptions): Promise<void> {
-    this.#release ??= mayGoUnawaited(this.#releaseAll());
-    return awaitRelease(this.#release, this, options);
+    return awaitRelease(this.#beginRelease(), this, options);
   }
 
   /**
-   * For `await using`: releases like `release`, but logs errors and never rejects, so that it cannot hide an error of
-   * the block.
+   * For `await using`: releases all locks. A release that is not confirmed in time is logged, and goes on in the background.
+   *
+   * @throws Rejects with {@link LockLostError} if a lock was lost, unless a call on this handle or on that part has thrown
+   * that already. If the block throws too, its caller gets a `SuppressedError` with both errors.
    */
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.releaseQuietly();
+    const loss = this.parts.find((part) => part.loss !== undefined && !part.isLossThrown)?.loss;
+    if (!this.#isLossThrown && loss !== undefined) throwFrom(this, withCallerStack(afterEffect(loss)));
+  }
+
+  /**
+   * Like `release`, but logs errors and never rejects.
+   * @internal
+   */
+  async releaseQuietly(): Promise<void> {
     try {
-      await this.release();
+      await this.#beginRelease();
     } catch (error) {
       this.#logger.warn({ err: error, locks: this.name }, 'some locks were not released in an orderly way');
     }
   }
 
+  #beginRelease(): Promise<void> {
+    this.#release ??= mayGoUnawaited(this.#releaseAll());
+    return this.#release;
+  }
+
   async #releaseAll(): Promise<void> {
-    const outcomes = await Promise.allSettled(this.parts.map((part) => part.release()));
+    const outcomes = await Promise.allSettled(this.parts.map((part) => part.beginRelease()));
     this.#release = releaseOver;
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
     const first: unknown = errors.find((error) => error instanceof LockLostError) ?? errors[0];

@@ -1,15 +1,8 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type ForcedBy, type LockKindName, LockLostError } from '../../errors.ts';
 import type { OutageSource } from '../../gateway/index.ts';
-import {
-  BoundAbortController,
-  inspected,
-  type Logger,
-  rethrow,
-  whenAborted,
-  withCallerStack,
-} from '../../platform/index.ts';
-import { escapeControls, type Hold, type HoldListener, type ReleaseOutcome } from '../../session/index.ts';
+import { BoundAbortController, inspected, type Logger, whenAborted, withCallerStack } from '../../platform/index.ts';
+import { afterEffect, escapeControls, type Hold, type HoldListener, type ReleaseOutcome } from '../../session/index.ts';
 import { cancelledError, type SignalOptions, signalIn } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import type { QueryOptions } from '../queries/index.ts';
@@ -126,6 +119,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   #release: Promise<void> | undefined;
   /** A loss that only the answer to the release has shown. */
   #lossAtRelease: LockLostError | undefined;
+  #isLossThrown = false;
 
   /** Internal: use `acquire` or `tryAcquire` to get a handle. */
   constructor(hold: Hold, context: HandleContext) {
@@ -145,6 +139,27 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    */
   get loss(): LockLostError | undefined {
     return this.#hold.isHeld ? undefined : (this.#hold.loss ?? this.#lossAtRelease);
+  }
+
+  /**
+   * Whether a call has thrown its loss, or is a release that would.
+   * @internal
+   */
+  get isLossThrown(): boolean {
+    return this.#isLossThrown;
+  }
+
+  /** @internal */
+  noteLossThrown(): void {
+    this.#isLossThrown = true;
+  }
+
+  /**
+   * Whether its release has been called.
+   * @internal
+   */
+  get isReleased(): boolean {
+    return this.#release !== undefined;
   }
 
   /** @internal */
@@ -235,7 +250,9 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    */
   assertHeld(): void {
     if (this.#hold.isHeld) return;
-    throw this.#hold.loss ?? new LockLostError(escapeControls(this.#notHeldText()), { reason: 'session' });
+    const { loss } = this.#hold;
+    if (loss !== undefined) throwFrom(this, loss);
+    throw new LockLostError(escapeControls(this.#notHeldText()), { reason: 'session' });
   }
 
   /**
@@ -263,7 +280,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * @throws Rejects with {@link UpgradePendingError} if the cluster cannot rise to feature level 6.
    */
   extend(ms: number, options: SignalOptions = {}): Promise<void> {
-    return this.extendAll(this.holds, ms, options);
+    return this.extendAll(this.holds, ms, options).catch((error: unknown) => throwFrom(this, error));
   }
 
   /** @internal */
@@ -302,12 +319,20 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * an unhandled rejection.
    */
   release(options?: SignalOptions): Promise<void> {
+    return awaitRelease(this.beginRelease(), this, options);
+  }
+
+  /**
+   * Like `release`, for a caller that may keep a loss from the program.
+   * @internal
+   */
+  beginRelease(): Promise<void> {
     this.#release ??= this.#releaseHold().then((outcome) => {
       const release = this.#release;
       this.#release = releaseOver;
       this.#report(outcome, release);
     });
-    return awaitRelease(this.#release, this, options);
+    return this.#release;
   }
 
   #releaseHold(): Promise<ReleaseOutcome> {
@@ -317,12 +342,23 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * For `await using`: releases like `release`, but logs errors and never rejects, so that it cannot hide an error of
-   * the block.
+   * For `await using`: releases the lock. A release that is not confirmed in time is logged, and goes on in the background.
+   *
+   * @throws Rejects with {@link LockLostError} if the lock was lost, unless a call on this handle has thrown that already.
+   * If the block throws too, its caller gets a `SuppressedError` with both errors.
    */
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.releaseQuietly();
+    if (!this.isLossThrown && this.loss !== undefined) throwFrom(this, withCallerStack(afterEffect(this.loss)));
+  }
+
+  /**
+   * Like `release`, but logs errors and never rejects.
+   * @internal
+   */
+  async releaseQuietly(): Promise<void> {
     try {
-      await this.release();
+      await this.beginRelease();
     } catch (error) {
       this.#context.logger.warn({ err: error, lock: this.name }, 'a lock was not released in an orderly way');
     }
@@ -441,10 +477,14 @@ export const releaseOver: Promise<void> = Promise.resolve();
  */
 export function awaitRelease(
   release: Promise<void>,
-  handle: { readonly loss: LockLostError | undefined },
+  handle: Losable,
   options: SignalOptions | undefined,
 ): Promise<void> {
-  if (options === undefined || release === releaseOver) return release;
+  if (release === releaseOver) return release;
+  if (options === undefined) {
+    handle.noteLossThrown();
+    return release;
+  }
   const wait = new Promise<void>((resolve, reject) => {
     let forget: (() => void) | undefined;
     release.finally(() => forget?.()).then(resolve, reject);
@@ -454,5 +494,18 @@ export function awaitRelease(
     if (signal?.aborted === true) abort();
     else forget = signal && whenAborted(signal, abort);
   });
-  return mayGoUnawaited(wait.catch(rethrow));
+  return mayGoUnawaited(wait.catch((error: unknown) => throwFrom(handle, withCallerStack(error))));
+}
+
+/** A handle of one or several locks. */
+interface Losable {
+  readonly loss: LockLostError | undefined;
+  /** A call has thrown its loss, or is a release that would. */
+  noteLossThrown(): void;
+}
+
+/** Throws the error of a call on a handle. If that is its loss, the disposal need not throw it again. */
+export function throwFrom(handle: Losable, error: unknown): never {
+  if (error instanceof LockLostError && handle.loss !== undefined) handle.noteLossThrown();
+  throw error;
 }

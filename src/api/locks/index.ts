@@ -35,6 +35,7 @@ export {
   type HandleListener,
   type HoldTicket,
   LockHandle,
+  throwFrom,
 } from './handle.ts';
 export { checkHold, type HoldReference, passedOnError, type StoredHold } from './hold-reference.ts';
 export { answerTo } from './immediate-request.ts';
@@ -42,6 +43,7 @@ export { DistributedLease, type LeaseTerm } from './lease.ts';
 export type { ExpiringLeaseOptions, LeaseCallOptions, LeaseOptions } from './lease-options.ts';
 export { LevelRequests } from './level-requests.ts';
 export { DistributedLock } from './lock.ts';
+export { lockErrorIn } from './lock-error-in.ts';
 export type { LockRequest } from './lock-requests.ts';
 export {
   type AdapterTickOptions,
@@ -76,3 +78,4 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './semaphore.ts';
+export { beginWork, checkWork, checkWorkResult } from './work.ts';

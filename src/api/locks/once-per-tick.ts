@@ -11,7 +11,7 @@ import {
 import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
 import { type Clock, type Logger, reasonOf, rethrow, sleep, whenAborted } from '../../platform/index.ts';
 import { afterEffect, answerMs, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal } from '../arguments.ts';
+import { checkKeys, checkNotTimestamp, checkSignal } from '../arguments.ts';
 import { decodeFlag, decodeRegister, type LockInspection, type ReadQueue } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
@@ -19,6 +19,7 @@ import { awaitCleanUp } from './clean-up.ts';
 import type { LockHandle } from './handle.ts';
 import type { DistributedLock } from './lock.ts';
 import type { DistributedRegister, RegisterDeps } from './register.ts';
+import { checkWork, checkWorkResult } from './work.ts';
 
 /** Options of `oncePerTick`. */
 export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {
@@ -114,6 +115,8 @@ const slotsMax = 100;
 /** Earlier slots are most likely in seconds. */
 const slotMin = Date.UTC(2000, 0);
 
+const workOfJob = 'the work of oncePerTick';
+
 /** See `Provider.oncePerTick`. */
 export async function oncePerTick<T>(
   parts: TickParts,
@@ -124,6 +127,7 @@ export async function oncePerTick<T>(
   const due = checkSlot(slot);
   const { at, timeout = Number.POSITIVE_INFINITY, signal, overlap } = checkTickOptions(options);
   if (typeof work !== 'function') throw wrongType('oncePerTick(name, slot, work): work must be a function');
+  checkWork(work, workOfJob);
   const calledAt = parts.clock.now();
   const wait = new TickWait(parts, parts.lock.name, timeout, signal);
   const turn = await awaitTurn({ ...parts, due, at, signal, skips: overlap === 'skip', wait }).finally(() =>
@@ -142,7 +146,9 @@ export async function oncePerTick<T>(
       }
     }
     while (!handle.isHeld) await restInDoubt(handle, parts.clock);
-    const value = await work(handle);
+    const value = checkWorkResult(await work(handle), workOfJob);
+    // The signal may have cut the work short. The cluster would take the record of a hold that is kept while its provider closes.
+    if (handle.loss !== undefined) throw handle.loss;
     if (at === 'end') await markDone().catch(rethrowAfterEffect);
     return { ran: true, value };
   };
@@ -158,6 +164,7 @@ export function checkTickOptions(options: TickOptions | undefined): TickOptions 
   checkKeys(options ?? {}, ['at', 'timeout', 'signal', 'overlap'], 'oncePerTick');
   // The time that remains until a deadline can be negative or a fraction.
   if (typeof options?.timeout !== 'number' || Number.isNaN(options.timeout)) checkTimeout(options?.timeout);
+  else checkNotTimestamp(options.timeout, 'timeout');
   checkSignal(options?.signal);
   if (![undefined, 'wait', 'skip'].includes(options?.overlap)) throw wrongType("overlap must be 'wait' or 'skip'");
   if (options?.at === 'start' || options?.at === 'end') return options;
@@ -243,7 +250,7 @@ async function readUnderLock(tick: Tick, { name, fencingToken: token }: LockHand
 
 /** Releases a lock under which no work has run. After the deadline or the signal, it waits only a moment for that. */
 async function giveBack({ wait, clock }: Tick, handle: LockHandle): Promise<void> {
-  const released = awaitCleanUp(handle[Symbol.asyncDispose](), clock);
+  const released = awaitCleanUp(handle.releaseQuietly(), clock);
   await wait.limit(() => released).catch(() => awaitCleanUp(released, clock, answerMs));
 }
 

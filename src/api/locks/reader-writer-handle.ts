@@ -1,10 +1,10 @@
 import { NotHeldError, TimeoutError, wrongType } from '../../errors.ts';
-import { rethrow, warnOnce } from '../../platform/index.ts';
+import { warnOnce, withCallerStack } from '../../platform/index.ts';
 import type { ConversionOutcome, ConversionParams, Hold } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 import { awaitGrant, type LockContext } from './acquire.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
-import { LockHandle } from './handle.ts';
+import { LockHandle, throwFrom } from './handle.ts';
 
 /**
  * The modes of a reader-writer lock. `read`: together with other readers. `upgradeable`: together with readers, but
@@ -126,7 +126,7 @@ export class ReaderWriterHandle extends LockHandle {
       { shown: () => `the ${params.to === 'W' ? 'upgrade' : 'downgrade'} of ${this.#shown}`, signal, now, pool },
       (done: (outcome: ConversionOutcome) => void) => this.#hold.convert(params, done),
       () => true,
-    ).catch(rethrow);
+    ).catch((error: unknown) => throwFrom(this, withCallerStack(error)));
     return granted === true;
   }
 

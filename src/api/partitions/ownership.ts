@@ -1,7 +1,7 @@
-import { LockLostError } from '../../errors.ts';
+import type { LockLostError } from '../../errors.ts';
 import { BoundAbortController, type Clock, isAbortOf, report, sleep, type Timer } from '../../platform/index.ts';
 import { escapeControls, type Hold } from '../../session/index.ts';
-import type { LockContext } from '../locks/index.ts';
+import { checkWorkResult, type LockContext } from '../locks/index.ts';
 
 /** One ownership of a partition. It can be the `guard` of other calls. */
 export interface Partition {
@@ -36,7 +36,7 @@ const doubtCheckMs = 100;
 /** Receives the end of an ownership, and whether `own` has failed. */
 type Ended = (hasFailed: boolean) => void;
 
-/** One grant of the lock of a partition: runs `own`, tells it when to end, and limits how long that may take. */
+/** One grant of the lock of a partition: runs `own`, and tells it when to end. */
 export class Ownership {
   readonly #hold: Hold;
   readonly #context: OwnershipContext;
@@ -44,10 +44,8 @@ export class Ownership {
   readonly #stop = new BoundAbortController();
   readonly #loss = new BoundAbortController();
   #state: 'waiting' | 'working' | 'over' = 'waiting';
-  #limit: Timer | undefined;
-  /** Whether a grace period of `close` has begun, which limits the time for `own` by itself. */
-  #isClosing = false;
-  readonly #forgetClosing: () => void;
+  /** Runs from `stop` on, and again from a loss on. */
+  #patience: Timer | undefined;
   #onContended: (() => void) | undefined;
   /** Lets the next ownership of this process begin, although `own` has not ended. */
   #abandon: (() => void) | undefined;
@@ -56,7 +54,6 @@ export class Ownership {
     this.#hold = hold;
     this.#context = context;
     this.#ended = ended;
-    this.#forgetClosing = context.pool.whenRetiring(() => this.#beginGracePeriod());
   }
 
   /** Whether `own` runs, and the partition is not known to be lost. */
@@ -117,29 +114,20 @@ export class Ownership {
     else if (!wasWatching) this.#hold.watch();
   }
 
-  /** Tells `own` to end. It has one session TTL for that, or the grace period of `close` while the lock is held. */
+  /** Tells `own` to end. The partition passes on when it has. */
   stop(reason: unknown): void {
     if (this.#state === 'over') return;
     if (this.#state === 'waiting') return this.#end();
-    const { clock, pool } = this.#context;
-    const isLimited = !this.#isClosing || this.#hold.isGone;
-    if (isLimited) this.#limit ??= clock.after(pool.ttlMs, () => this.#overdue());
     if (this.#stop.signal.aborted) return;
-    if (this.#hold.loss !== undefined) this.#loss.abort(this.#hold.loss);
-    this.#stop.abort(this.#hold.loss ?? reason);
-  }
-
-  #beginGracePeriod(): void {
-    this.#isClosing = true;
-    if (this.#hold.isGone) return;
-    this.#limit?.cancel();
-    this.#limit = undefined;
+    this.#afterTtl(() => this.#reportDelay());
+    if (this.#hold.loss !== undefined) this.#lose(this.#hold.loss);
+    this.#stop.abort(reason);
   }
 
   /** An error of an overdue `own` is still logged. */
   async #call(own: Own, partition: Partition): Promise<void> {
     try {
-      await own(partition, this.#stop.signal);
+      checkWorkResult(await own(partition, this.#stop.signal), 'own');
     } catch (error) {
       if (this.#state !== 'over') throw error;
       this.#failed(error);
@@ -154,35 +142,43 @@ export class Ownership {
   }
 
   #lose(error: LockLostError): void {
+    if (this.#state === 'working') this.#afterTtl(() => this.#giveUpOnWork());
     this.#loss.abort(error);
-    this.stop(error);
+    if (this.#state === 'waiting') this.#end();
+    if (this.#state === 'working') this.#stop.abort(error);
   }
 
-  /** The loss is reported before the lock is released. */
-  #overdue(): void {
+  #afterTtl(run: () => void): void {
+    const { clock, pool } = this.#context;
+    this.#patience?.cancel();
+    this.#patience = clock.after(pool.ttlMs, run);
+  }
+
+  #reportDelay(): void {
     const { pool, logger } = this.#context;
-    const { name } = this.#hold;
-    const text = `own has not ended ${pool.ttlMs} ms after stop aborted`;
-    const givenUp = `${text}, so the partition is given up`;
-    if (this.#hold.isGone) report(logger, { logLevel: 'warn', text: givenUp, about: { lock: name } });
-    else {
-      const cause = `${givenUp}. End own when stop aborts${pool.canRaiseTtl ? ', or raise sessionTtl' : ''}`;
-      const message = escapeControls(`partition ${JSON.stringify(name)} is lost: ${cause}`);
-      const error = new LockLostError(message, { reason: 'overdue' });
-      this.#loss.abort(error);
-      pool.metrics.lostInRelease(this.#hold, error);
-      pool.logLoss(name, { reason: 'overdue', finding: 'partition', text: cause });
-    }
+    const worker = escapeControls(pool.label);
+    const text = `worker ${JSON.stringify(worker)} is holding up a partition: ${this.#lateText}. End own when stop aborts`;
+    report(logger, { logLevel: 'warn', text, about: { lock: this.#hold.name, worker } });
+  }
+
+  /** After a loss, waiting for `own` excludes only this process, so it must not keep the worker from joining again. */
+  #giveUpOnWork(): void {
+    if (this.#hold.isKept) return this.#afterTtl(() => this.#giveUpOnWork());
+    const text = `${this.#lateText}, so the partition is given up`;
+    report(this.#context.logger, { logLevel: 'warn', text, about: { lock: this.#hold.name } });
     this.#end();
     this.#abandon?.();
+  }
+
+  get #lateText(): string {
+    return `own has not ended ${this.#context.pool.ttlMs} ms after stop aborted`;
   }
 
   #end(hasFailed = false): void {
     if (this.#state === 'over') return;
     const hasWorked = this.#state === 'working';
     this.#state = 'over';
-    this.#limit?.cancel();
-    this.#forgetClosing();
+    this.#patience?.cancel();
     // Whatever `own` has left running must not go on without the lock.
     if (hasWorked) this.#stop.abort(undefined);
     this.#ended(hasFailed);

@@ -5,7 +5,7 @@ import { bindContext, outsideCallers, rethrow, whenAborted } from '../../platfor
 import { errorForAnswer } from '../../session/index.ts';
 import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
 import { CampaignLoop, mayPass } from '../election/index.ts';
-import type { LockContext } from '../locks/index.ts';
+import { checkWork, type LockContext } from '../locks/index.ts';
 import type { ListOptions, LockList } from '../queries/index.ts';
 import type { Own, Partition } from './ownership.ts';
 import { Retries, retryDelayMs } from './retries.ts';
@@ -16,8 +16,8 @@ import { Worker, type WorkerContext } from './worker.ts';
 export interface PartitionsRunOptions {
   /**
    * Called for each partition that this worker gets, and should work until `stop` aborts. The partition is released when
-   * the returned promise settles, so the function must await everything that it starts. If that takes longer than one
-   * session TTL after `stop`, the ownership is lost. If the promise settles before `stop`, the function is called again
+   * the returned promise settles, so the function must await everything that it starts. Until then, no other worker
+   * gets the partition, unless it is lost or `close` runs out of time. If the promise settles before `stop`, the function is called again
    * under a new token: after a second at the earliest, and after errors, which are logged, with a back-off of up to 30
    * seconds. If it keeps failing, other workers try the partition. `stop` can abort during any `await`, so check
    * `stop.aborted` before you wait for it.
@@ -92,6 +92,7 @@ export class Partitions {
   run(options: PartitionsRunOptions): Promise<void> {
     checkKeys(options, ['own', 'signal'], 'run');
     if (typeof options.own !== 'function') throw wrongType('own must be a function');
+    checkWork(options.own, 'own');
     const [own, signal] = [bindContext(options.own), checkSignal(options.signal)];
     if (signal?.aborted === true) return Promise.resolve();
     const { owner } = this.#context.scope;

@@ -77,9 +77,7 @@ export class FleetProvider extends Provider {
 
   /** Like {@link LockProvider.close}. Also closes the node of this process, if it has one. */
   override close(options: GraceOptions = {}): Promise<void> {
-    const closed = super.close(options);
-    this.#host.retire(0);
-    return closed;
+    return super.close(options);
   }
 
   /** @internal */

@@ -98,10 +98,12 @@ import { warnOfCloseOptions } from './close-options.ts';
 import { ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import { type HoldfastProvider, type ProviderEvents, providerEvents } from './holdfast-provider.ts';
 import type { GraceOptions, LockProvider } from './lock-provider.ts';
-import { Shutdown } from './shutdown.ts';
+import { Shutdown, type ShutdownDeps } from './shutdown.ts';
 
 /** What every provider is made of. */
-export interface ProviderDeps extends Pick<SessionPoolOptions, 'isShared' | 'limits'> {
+export interface ProviderDeps
+  extends Pick<SessionPoolOptions, 'isShared' | 'limits'>,
+    Pick<ShutdownDeps, 'awaitsWork'> {
   readonly host: Host;
   /** The listener of that host. */
   readonly inbox: HostInbox;
@@ -119,6 +121,8 @@ export interface ProviderKind
   readonly isHome: boolean;
   /** The metrics beyond those of the sessions. */
   readonly measured: Omit<MetricsSource, 'name' | 'sessions'>;
+  /** Only an embedded node stops in these steps. Any other host retires as soon as `close` begins. */
+  readonly stopping?: Pick<ShutdownDeps, 'drain' | 'retire'>;
   /** Shuts the host down after the sessions have ended or their time limit has passed. Never rejects. */
   readonly shutDown: (leftMs: number) => Promise<void>;
 }
@@ -146,10 +150,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
   constructor(deps: ProviderDeps, kind: ProviderKind) {
     super();
-    const { host, inbox, label: name, sessionLabel: label = name, isShared, limits, settings } = deps;
+    const { host, inbox, label: name, sessionLabel: label = name, isShared, limits, settings, awaitsWork } = deps;
     const { gateway, clock, random } = host;
     const { logger, sessionTtl: ttlMs, closeTimeout: closeTimeoutMs } = settings;
-    const { isHome, catchingUp } = kind;
+    const retire = (): void => host.retire(0);
+    const { isHome, catchingUp, stopping = { drain: retire, retire } } = kind;
     const health = { outage: () => host.outage, stoppedBy: () => host.stoppedBy };
     const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, isShared, logger, limits, ...health });
     pool.metrics.provider = this;
@@ -168,7 +173,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const delayClose: LockContext['delayClose'] = (release) => this.#shutdown.outlast(release);
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels, delayClose };
     this.#measured = source;
-    this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
+    this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, ...stopping, shutDown, awaitsWork });
     const metrics: InboxReader['metrics'] = (format, type) => {
       if (type === source.type) return this.metrics(format);
       // The health port of a shared node belongs to the node, whichever process hosts it, and has its labels.
@@ -501,11 +506,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    */
   async dismissLargeCrowd(longestMs: number): Promise<void> {
     await this.#host.dismissLargeCrowd?.(longestMs);
-  }
-
-  /** @internal */
-  protected allowsGrace(options: GraceOptions): boolean {
-    return this.#shutdown.allowsGrace(options);
   }
 
   /**

@@ -1,19 +1,23 @@
-import { type Clock, isAbortSignal, waitAtMost, whenAborted } from '../../platform/index.ts';
+import { type Clock, isAbortSignal, raceClock, waitAtMost, whenAborted } from '../../platform/index.ts';
 import type { SessionPool } from '../../session/index.ts';
-import { checkWhole } from '../arguments.ts';
+import { checkDuration } from '../arguments.ts';
 import type { GraceOptions } from './lock-provider.ts';
 
 export interface ShutdownDeps {
   readonly pool: SessionPool;
   readonly clock: Clock;
   readonly closeTimeoutMs: number;
+  /** The provider begins to wait for its holders or their work, and serves until that has ended. */
+  readonly drain: () => void;
+  /** The sessions end now, and the node or connection closes within `leftMs`. */
+  readonly retire: (leftMs: number) => void;
   /** Closes the node or connection after the sessions have ended or their time limit has passed. Never rejects. */
   readonly shutDown: (leftMs: number) => Promise<void>;
-  /** Calls `close` of the provider at the end of a grace period, so that a node takes its own first steps. */
-  readonly closeNow: () => Promise<void>;
+  /** Only in a test cluster, whose time may stand still: the wait for the work has begun, and ends when this settles. */
+  readonly awaitsWork?: ((ended: Promise<unknown>) => void) | undefined;
 }
 
-/** Share of `closeTimeout` in which the cluster may confirm the releases. */
+/** Share of the time left after the work, in which the cluster may confirm the releases. */
 const releaseTimeShare = 0.6;
 
 /**
@@ -22,21 +26,22 @@ const releaseTimeShare = 0.6;
  */
 const idleCloseMs = 250;
 
-/** The steps of `close`: a grace period if one is wanted, the end of the sessions, and the end of the node or connection. */
+/** The steps of `close`: a grace period if one is wanted, the end of the work, of the sessions, and of the node or connection. */
 export class Shutdown {
   readonly #deps: ShutdownDeps;
   readonly #stepwiseReleases = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
   #retiring: Promise<void> | undefined;
+  #isClosed = false;
   #endGrace: () => void = () => undefined;
 
   constructor(deps: ShutdownDeps) {
     this.#deps = deps;
   }
 
-  /** True from the end of the grace period on. */
+  /** True from the end of the grace period and of the work on. */
   get isClosed(): boolean {
-    return this.#closing !== undefined;
+    return this.#isClosed;
   }
 
   /**
@@ -52,35 +57,32 @@ export class Shutdown {
     }
   }
 
-  /** Whether `close` with these options waits for the holders. Throws a TypeError or RangeError for a wrong option. */
-  allowsGrace(options: GraceOptions): options is GraceOptions & { readonly gracePeriod: number } {
-    const isWanted = checkWhole(options.gracePeriod ?? 0, 'gracePeriod') > 0 && options.signal?.aborted !== true;
-    return isWanted && this.#closing === undefined;
-  }
-
-  close(options: GraceOptions = {}): Promise<void> {
-    if (this.allowsGrace(options)) {
+  /** Throws a TypeError or RangeError for a wrong option. */
+  close({ gracePeriod, signal }: GraceOptions = {}): Promise<void> {
+    const graceMs = checkDuration(gracePeriod ?? 0, 'gracePeriod');
+    // Each promise is stored before its work begins. The first steps call listeners, and one that calls `close` must get the same.
+    if (graceMs > 0 && signal?.aborted !== true && this.#closing === undefined) {
       if (this.#retiring === undefined) {
-        const { promise, follow } = earlyPromise();
+        const { promise, resolve } = Promise.withResolvers<void>();
         this.#retiring = promise;
-        follow(this.#retire(options.gracePeriod).then(this.#deps.closeNow));
+        resolve(this.#awaitHolders(graceMs).then(() => this.close()));
       }
-      const { signal } = options;
       if (isAbortSignal(signal)) void this.#retiring.then(whenAborted(signal, () => this.#endGrace()));
       return this.#retiring;
     }
     if (this.#closing === undefined) {
-      const { promise, follow } = earlyPromise();
+      const { promise, resolve } = Promise.withResolvers<void>();
       this.#closing = promise;
-      follow(this.#close());
+      resolve(this.#close());
     }
     this.#endGrace();
     return this.#closing;
   }
 
   /** Waits until all locks are released, or until `graceMs` or another call of `close` ends the wait. */
-  #retire(graceMs: number): Promise<void> {
-    const { pool, clock } = this.#deps;
+  #awaitHolders(graceMs: number): Promise<void> {
+    const { pool, clock, drain } = this.#deps;
+    drain();
     return waitAtMost(clock, graceMs, (resolve) => {
       this.#endGrace = resolve;
       pool.retire(resolve);
@@ -88,32 +90,32 @@ export class Shutdown {
   }
 
   async #close(): Promise<void> {
-    const { pool, clock, closeTimeoutMs, shutDown } = this.#deps;
+    const { pool, clock, closeTimeoutMs, retire, shutDown } = this.#deps;
     const until = clock.now() + closeTimeoutMs;
-    // The rest of `closeTimeout` is reserved for transferring leadership and for closing files.
-    let releaseMs = closeTimeoutMs * releaseTimeShare;
+    const msUntil = (time: number): number => Math.max(0, time - clock.now());
+    const { hasWork } = pool;
+    if (hasWork) await this.#awaitWork();
+    this.#isClosed = true;
+    retire(msUntil(until));
+    // The rest of the time is reserved for transferring leadership and for closing files.
+    const releasesUntil = clock.now() + msUntil(until) * releaseTimeShare;
     if (this.#stepwiseReleases.size > 0) {
-      const releasesUntil = clock.now() + releaseMs;
       const settled = Promise.allSettled(this.#stepwiseReleases);
-      pool.retire(() => undefined);
-      await waitAtMost(clock, releaseMs / 2, (resolve) => void settled.then(() => resolve()));
-      releaseMs = Math.max(0, releasesUntil - clock.now());
+      if (!hasWork) pool.interrupt(() => undefined);
+      await raceClock(clock, msUntil(releasesUntil) / 2, settled);
     }
-    const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, Math.max(0, until - clock.now())) : releaseMs;
+    const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, msUntil(until)) : msUntil(releasesUntil);
     await waitAtMost(clock, sessionCloseMs, (resolve) => pool.close(resolve));
     pool.endReleases();
-    await shutDown(Math.max(0, until - clock.now()));
+    await shutDown(msUntil(until));
   }
-}
 
-/**
- * A promise that can be stored before its work begins. The first steps of `close` call listeners, and one that calls `close`
- * again must get the same promise.
- */
-function earlyPromise(): { readonly promise: Promise<void>; readonly follow: (work: Promise<void>) => void } {
-  let follow: (work: Promise<void>) => void = () => undefined;
-  const promise = new Promise<void>((resolve) => {
-    follow = resolve;
-  });
-  return { promise, follow };
+  /** Aborts the signals, and waits for the work. That gets all of `closeTimeout`, because nothing else keeps others from its locks. */
+  #awaitWork(): Promise<void> {
+    const { pool, clock, closeTimeoutMs, drain, awaitsWork } = this.#deps;
+    drain();
+    const ended = waitAtMost(clock, closeTimeoutMs, (resolve) => pool.interrupt(resolve));
+    awaitsWork?.(ended);
+    return ended;
+  }
 }

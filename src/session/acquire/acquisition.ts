@@ -6,11 +6,12 @@ import { GrantRequest } from '../holds/grant-request.ts';
 import type { Grants, GrantTerms, OpenRequest } from '../holds/grants.ts';
 import type { Hold } from '../holds/hold.ts';
 import { HoldView } from '../holds/hold-view.ts';
+import { lostBeforeReentry } from '../owner-holds.ts';
 import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf, reentryOf } from '../requests/acquire-request.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
-import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
+import { unknownHold } from '../requests/termination-cause.ts';
 import type { OwnerRequests } from './owner-requests.ts';
 import type { WaitSurveys } from './wait-survey.ts';
 
@@ -61,11 +62,8 @@ let calls = 0;
 /**
  * One acquire of one or several locks, a steal or a take-over.
  *
- * A reentrant acquire that is called while its owner holds the lock enters that hold, or fails. Otherwise:
- *
- *   1. The holder reads a value, and calls a function that enters the lock again to write it.
- *   2. The hold is lost, and another process changes the value.
- *   3. The request is granted as a new hold. Its token is the highest, so the stale write passes every fence.
+ * A reentrant acquire that is called while its owner holds the lock enters that hold, or fails. `OwnerHolds.refusalOfReentry`
+ * says why it must not get a new one.
  */
 export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSession> implements OpenRequest {
   readonly request: AcquireRequest;
@@ -102,7 +100,6 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     this.enters = deps.enteredBy(request);
     this.session = this.enters?.session;
     if (this.enters !== undefined) this.enters.entering = (this.enters.entering ?? new Set()).add(this);
-    else this.#warnIfLost();
   }
 
   get names(): readonly string[] {
@@ -129,6 +126,13 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   get beginsWork(): boolean {
     return !this.continuesWork;
+  }
+
+  /** See `OwnerHolds.refusalOfReentry`. A call whose guard is a hold of that lock is left to the cluster, which fences a lost one. */
+  get refusalOfReentry(): LockLostError | undefined {
+    const reentry = reentryOf(this.request);
+    if (reentry === undefined || this.#params.guard?.name === reentry.name) return undefined;
+    return this.#deps.owners.refusalOfReentry(reentry.name, reentry.owner);
   }
 
   /** The hold that it was to enter has ended. Once the request is sent, its answer tells whether it had entered in time. */
@@ -267,6 +271,8 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
       const now = outcome.kind === 'granted' ? outcome.hold.since : clock.now();
       measure(metrics, kind, outcome, now - this.#startedAt);
     }
+    const reentry = outcome.kind === 'failed' && outcome.error instanceof LockLostError && reentryOf(this.request);
+    if (reentry) this.#deps.owners.noteRefusal(reentry.name, reentry.owner);
     this.#done(outcome);
   }
 
@@ -284,13 +290,6 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.enters !== undefined && this.#params.guard?.token === this.enters.token;
   }
 
-  /** With the lost hold as its guard, the call is fenced. */
-  #warnIfLost(): void {
-    const reentry = reentryOf(this.request);
-    if (reentry === undefined || this.#params.guard?.name === reentry.name) return;
-    this.#deps.owners.warnIfLost(reentry.name, reentry.owner);
-  }
-
   #missedError(hold: Grant): LockError {
     const outcome = this.isUnsent ? 'not-applied' : 'unknown';
     if (this.isUnsent && this.#isGuardedByItsHold) return this.errorFor(answers.fenced(0));
@@ -300,12 +299,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
         { outcome },
       );
     }
-    const { reason, text, by } = hold.causeByNow ?? unknownHold;
-    return new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), {
-      reason,
-      by,
-      outcome,
-    });
+    return lostBeforeReentry(hold, hold.causeByNow ?? unknownHold, outcome);
   }
 
   #enter(grants: Grants, hold: HoldName, terms: GrantTerms): Reentry {

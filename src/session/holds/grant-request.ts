@@ -175,6 +175,11 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     });
   }
 
+  /** Like `fail`, with the outcome that the request has at this moment. */
+  withdraw(errorOf: (outcome: LockOutcome) => LockError): void {
+    this.fail(errorOf(this.#outcome));
+  }
+
   queued(): void {
     if (!this.wasQueued && this.#stage.kind === 'sent') this.#planWithdrawal(this.#stage, this.#leadMs);
     this.wasQueued = true;
@@ -244,8 +249,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   over(over: SessionTermination): void {
     const stage = this.#stage;
     if (stage.kind === 'cancelling') return this.#settle(this.#givenUp(stage.why, 'unknown'));
-    const mayBeApplied = stage.kind === 'sent' || stage.kind === 'granted';
-    this.#settle({ kind: 'failed', error: over.refuse(mayBeApplied ? 'unknown' : this.#ungranted) });
+    this.#settle({ kind: 'failed', error: over.refuse(this.#outcome) });
   }
 
   /** The session has ended. Returns whether the request can begin again in another one. */
@@ -259,6 +263,11 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** The request that is under way in the cluster, if any. */
   protected get sent(): { readonly session: Session; readonly sequence: Sequence } | undefined {
     return this.#stage.kind === 'sent' ? this.#stage : undefined;
+  }
+
+  /** What a caller must assume who gets no answer. */
+  get #outcome(): LockOutcome {
+    return this.#stage.kind === 'sent' || this.#stage.kind === 'granted' ? 'unknown' : this.#ungranted;
   }
 
   get #leadMs(): number {

@@ -11,7 +11,7 @@ import type {
   TerminationCause,
 } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
-import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
+import { escapeControls, unfinishedWork, unknownHold } from '../requests/termination-cause.ts';
 import { uptimeEveryMsAtGrant } from '../session-liveness.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
 import { type ExtendCallback, Extension, extensionRefusal } from './extension.ts';
@@ -64,7 +64,9 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   #isInJeopardy = false;
   /** Whether the holder has called `release`, also if the hold turned out to be lost. */
   #isLetGo = false;
-  /** Set from a loss until the release, if its owner could have entered the hold again. */
+  /** The calls of `beginWork` without an `endWork`. */
+  #works = 0;
+  /** Set from a loss until the release and the end of its work, if its owner could have entered the hold again. */
   #forgetLoss: (() => void) | undefined;
 
   /** Uses a reentry of the grant. Call it only while the session is certainly alive. */
@@ -109,6 +111,14 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     return this.#state !== held;
   }
 
+  get isWorking(): boolean {
+    return this.#works > 0;
+  }
+
+  get isKept(): boolean {
+    return this.#deps.kept.has(this);
+  }
+
   get isFullyReleased(): boolean {
     return this.isGone && this.loss === undefined && !this.grant.hasHolders;
   }
@@ -151,6 +161,28 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.#deps.owners.count(owner, 1);
   }
 
+  beginWork(): void {
+    this.#works += 1;
+  }
+
+  endWork(): void {
+    this.#works -= 1;
+    if (this.isWorking || this.loss === undefined) return;
+    this.#forgetLoss?.();
+    this.#deps.changes.batch(() => {
+      // A deadline that has passed unnoticed makes this a real loss, with its lock delay.
+      if (this.isKept) this.grant.session.check();
+      if (this.isKept) this.grant.checkDeadline();
+      if (this.isKept) this.#giveBack();
+    });
+  }
+
+  interrupt(cause: TerminationCause): void {
+    this.lose(cause, 'session');
+    if (this.isWorking) this.#deps.kept.add(this);
+    else this.#giveBack();
+  }
+
   listen(listener: HoldListener): void {
     this.#listener = listener;
     const { session } = this.grant;
@@ -179,8 +211,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.#isLetGo = true;
     changes.batch(() => {
       this.#check(uptimeEveryMsAtGrant);
-      this.#forgetLoss?.();
-      this.#forgetLoss = undefined;
+      if (!this.isWorking) this.#forgetLoss?.();
       const { grant, loss, sharing } = this;
       if (this.isGone) return changes.defer(() => done(loss === undefined ? released : { kind: 'lost', error: loss }));
       const { isSure, checkedAt } = grant.session;
@@ -222,6 +253,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   lose(cause: TerminationCause, by: EndedBy): void {
+    if (this.isKept) return this.#loseKept(cause);
     const isSticky = by === 'session' && this.options?.sticky === true;
     const advice = isSticky ? '; it is sticky, so it stays held: attachLock(ticket) takes it over' : '';
     const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
@@ -231,7 +263,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { owner } = this.grant;
     // A process that has closed or failed is granted nothing any more.
     const mayAskAgain = cause.reason !== 'closed' && cause.reason !== 'failed';
-    if (owner !== undefined && mayAskAgain) this.#forgetLoss = owners.noteLoss(this.name, owner);
+    if (owner !== undefined && mayAskAgain) this.#forgetLoss = owners.noteLoss(this, owner, cause);
     const listener = this.#listener;
     metrics.lost(this.mode, this.since, cause.reason);
     changes.defer(() => {
@@ -292,6 +324,19 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     if (!this.isGone) this.#tell((listener) => listener.contended?.());
   }
 
+  /** Ends a hold whose holder was told of a loss because the provider closes. A sticky hold is meant to outlive that. */
+  #giveBack(): void {
+    if (this.options?.sticky === true) this.grant.remove(this);
+    else this.grant.release(this);
+    this.#deps.kept.delete(this);
+  }
+
+  /** Its holder knows of a loss already, so only the log hears that the lock has passed on behind the work. */
+  #loseKept(cause: TerminationCause): void {
+    this.#deps.losses.add(this.name, cause.reason === 'closed' ? unfinishedWork : cause);
+    this.#deps.kept.delete(this);
+  }
+
   #check(uptimeAgeMsMax?: number): void {
     if (this.isGone) return;
     this.grant.session.check(uptimeAgeMsMax);
@@ -301,7 +346,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   /** An earlier listener may have released the hold. A loss is told after the events that came before it. */
   #tell(call: (listener: HoldListener) => void): void {
     const listener = this.#listener;
-    if (listener === undefined) return;
+    if (listener === undefined || this.isKept) return;
     this.#deps.changes.defer(() => {
       if (!this.#isLetGo) call(listener);
     });

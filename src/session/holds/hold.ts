@@ -38,6 +38,8 @@ export interface Hold {
   readonly loss: LockLostError | undefined;
   /** Whether it was released or lost. */
   readonly isGone: boolean;
+  /** Whether it is lost because its provider closes, and the cluster keeps the lock until its work has ended. */
+  readonly isKept: boolean;
   /** Whether it was released, and no other reentry of its lock is held either. */
   readonly isFullyReleased: boolean;
   /** Whether it was released, and another caller of this process had the lock next under the same token. */
@@ -59,6 +61,13 @@ export interface Hold {
    * it is neither reentered nor part of a deadlock. Call it at most once.
    */
   workFor(owner: string | undefined): void;
+  /**
+   * Holdfast begins to run work under the hold. Until `endWork`, closing the provider tells the holder of a loss, but keeps
+   * the lock. And after a loss, its owner cannot enter the lock again.
+   */
+  beginWork(): void;
+  /** Call it once for each `beginWork`, also after a loss. */
+  endWork(): void;
   /** Sets the listener. There is at most one: the handle. */
   listen(listener: HoldListener): void;
   /** Starts to report `contended`. If a request waits already, that is reported soon. */

@@ -1,4 +1,5 @@
 import { LockError } from '../../errors.ts';
+import { errorsIn } from '../../platform/index.ts';
 
 /**
  * Corrects the error of a late step of a call that may have had an effect already, for example because its work has begun.
@@ -6,6 +7,6 @@ import { LockError } from '../../errors.ts';
  * reason of the handle's signal.
  */
 export function afterEffect<E>(error: E): E {
-  if (error instanceof LockError) Reflect.set(error, 'outcome', 'unknown');
+  for (const each of errorsIn(error)) if (each instanceof LockError) Reflect.set(each, 'outcome', 'unknown');
   return error;
 }

@@ -3,6 +3,7 @@ import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { Countdowns } from '../countdown.ts';
+import type { KeptHolds } from '../holds/kept-holds.ts';
 import type { OwnerHolds } from '../owner-holds.ts';
 import type { PendingReleases } from '../pending-releases.ts';
 import type { SendQueue } from '../sending/send-queue.ts';
@@ -21,6 +22,7 @@ export interface SessionDeps {
   readonly countdowns: Countdowns;
   readonly changes: StateChanges;
   readonly owners: OwnerHolds;
+  readonly kept: KeptHolds;
   readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;
   readonly sends: SendQueue<RequestSession>;

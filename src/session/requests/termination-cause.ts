@@ -22,6 +22,13 @@ export const overdueAfter = (holdMsMax: number): TerminationCause => ({
   text: `its maximum hold has passed. Raise maxHold (${holdMsMax} ms), or find out why the work took so long`,
 });
 
+/** Why a hold ended whose work has outlasted `close`. */
+export const unfinishedWork: TerminationCause = {
+  reason: 'overdue',
+  finding: 'close',
+  text: 'its work had not ended within closeTimeout. End the work when its signal aborts, or close with a grace period',
+};
+
 /** Why a session ended whose client has moved to another cluster. */
 export const replacedCluster: TerminationCause = {
   reason: 'session',

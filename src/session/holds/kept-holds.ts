@@ -1,0 +1,38 @@
+import type { StateChanges } from '../state-changes.ts';
+
+/** The holds that a closing provider keeps, because their work is still running. */
+export class KeptHolds {
+  readonly #changes: StateChanges;
+  readonly #holds = new Set<object>();
+  #whenEmpty: (() => void) | undefined;
+
+  constructor(changes: StateChanges) {
+    this.#changes = changes;
+  }
+
+  has(hold: object): boolean {
+    return this.#holds.has(hold);
+  }
+
+  add(hold: object): void {
+    this.#holds.add(hold);
+  }
+
+  delete(hold: object): void {
+    this.#holds.delete(hold);
+    this.#notifyIfEmpty();
+  }
+
+  /** Calls `done` once, as soon as no hold is kept. */
+  whenEmpty(done: () => void): void {
+    this.#whenEmpty = done;
+    this.#notifyIfEmpty();
+  }
+
+  #notifyIfEmpty(): void {
+    const done = this.#whenEmpty;
+    if (done === undefined || this.#holds.size > 0) return;
+    this.#whenEmpty = undefined;
+    this.#changes.defer(done);
+  }
+}
