@@ -4,7 +4,7 @@ import type { Cron } from 'croner';
 import type { LockHandle, TickOptions, TickResult } from '../api/locks/index.ts';
 import { LockError, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import { messageOf } from '../platform/index.ts';
+import { errorsIn, messageOf } from '../platform/index.ts';
 import { fieldOf } from './name-template.ts';
 import { checkJob, ManualCalls, manualCallText } from './scheduled-job.ts';
 import { warn } from './warning.ts';
@@ -48,7 +48,8 @@ export function oncePerTick<T>(
       if (isManual && !result.ran) warn(manualCallText, { job: name });
       return result;
     } catch (error) {
-      if (optionOf(job, 'catch') === true && mustShow(error)) warn(`a job failed: ${messageOf(error)}`, { job: name });
+      const shown = optionOf(job, 'catch') === true ? errorsIn(error).find(mustShow) : undefined;
+      if (shown !== undefined) warn(`a job failed: ${messageOf(shown)}`, { job: name });
       throw error;
     }
   };

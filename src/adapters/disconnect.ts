@@ -102,7 +102,14 @@ function onceAborted(signal: AbortSignal, aborted: () => void): () => void {
 
 function watch(part: EventEmitter): AbortSignal {
   const controller = new AbortController();
-  part.once('close', () => controller.abort());
+  listenForClose(part, () => controller.abort());
   closeSignals.set(part, controller.signal);
   return controller.signal;
+}
+
+/** Raises the limit for listeners too: `pipeline` alone comes close to it, and Node.js would warn of a leak. */
+export function listenForClose(part: EventEmitter, listener: () => void): void {
+  const limit = part.getMaxListeners();
+  if (limit > 0) part.setMaxListeners(limit + 1);
+  part.on('close', listener);
 }

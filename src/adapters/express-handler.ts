@@ -1,15 +1,15 @@
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { afterEffect } from '../api/locks/index.ts';
-import { codeOf } from '../platform/index.ts';
+import { checkWorkResult } from '../api/locks/index.ts';
+import { codeOf, errorsIn } from '../platform/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 import { isStreamComplete, latch } from './lazy-result.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
 import { replaceAnswerIf } from './replaced-answer.ts';
 import type { RequestLock } from './request-lock.ts';
-import { chosenStatus } from './route-lock.ts';
+import { afterHandler, chosenStatus } from './route-lock.ts';
 import { cutOffText } from './unfinished-work.ts';
 import { WatchedResponse } from './watched-response.ts';
 
@@ -51,17 +51,18 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
     const { loss } = lock;
     const isSuccess = !value || value === 'route' || value === 'router';
     // Later handlers would report a success.
-    if (loss !== undefined && (value === loss || (isSuccess && !response.headersSent))) next(neutralError(loss));
+    if (loss !== undefined && isSuccess && !response.headersSent) next(neutralError(loss));
+    else if (loss !== undefined && errorsIn(value).includes(loss)) next(neutralError(loss, 500, value));
     else next(neutralized(value, chosenStatus(value, response.statusCode)));
   };
 
   try {
-    await handler(passOn);
+    checkWorkResult(await handler(passOn), 'a handler');
   } catch (error) {
     await release();
     // The client has its answer, and the loss is logged. Express would close the connection.
     if (writeError !== undefined && error === writeError) return;
-    return passOn(afterEffect(error) || new Error('the handler has thrown a value that is not an error'));
+    return passOn(afterHandler(error) || new Error('the handler has thrown a value that is not an error'));
   }
   await answered(watched, route);
   await release();

@@ -1,6 +1,8 @@
 import { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
+import { checkWorkResult } from '../api/locks/index.ts';
+import { codeOf } from '../platform/index.ts';
 import { type HttpCaller, hasLeft, whenDisconnected } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
@@ -27,6 +29,8 @@ export class WatchedAnswer {
   readonly #bytesBefore: number | undefined;
   readonly #closed = latch();
   #isHijacked = false;
+  /** Whether Fastify has answered in place of the handler, after its `handlerTimeout`. */
+  #isTimedOut = false;
   #ended: Promise<void> | undefined;
 
   /** `vet` gets each payload of `reply.send`, and returns what is sent. */
@@ -42,12 +46,13 @@ export class WatchedAnswer {
       this.#isHijacked = true;
     });
     reply.send = intercepted(reply.send, ([payload]) => {
+      if (codeOf(payload) === 'FST_ERR_HANDLER_TIMEOUT') this.#isTimedOut = true;
       const sent = vet(this.#follow(payload));
       this.#raw.noteAnswer();
       return [sent];
     });
     // biome-ignore lint/suspicious/noThenProperty: after a disconnect, Fastify's own resolves at once or never, by version.
-    reply.then = (fulfilled, rejected) => void this.#end().then(fulfilled, rejected);
+    reply.then = (fulfilled, rejected) => void this.#awaitCallback().then(fulfilled, rejected);
   }
 
   /** Whether it is too late to answer with an error. */
@@ -59,7 +64,7 @@ export class WatchedAnswer {
   async run(handler: () => unknown): Promise<unknown> {
     try {
       const result = handler();
-      const value = await result;
+      const value = checkWorkResult(await result, 'a handler');
       const lazy = this.#isSent ? undefined : followResult(value);
       if (lazy !== undefined) {
         this.#lazy.push(lazy);
@@ -67,7 +72,8 @@ export class WatchedAnswer {
         return undefined;
       }
       // For an async handler that has neither returned nor sent anything, Fastify sends an empty answer after this.
-      if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#end();
+      if (result === undefined) await this.#awaitCallback();
+      else if (this.#isSent || (value === undefined && this.hasBegun)) await this.#end();
       return value;
     } finally {
       if (this.#lazy.length > 0) await this.#end();
@@ -85,6 +91,12 @@ export class WatchedAnswer {
     if (lazy === undefined) return payload;
     this.#lazy.push(lazy);
     return lazy.value;
+  }
+
+  /** For a handler that has left its answer to a callback. */
+  async #awaitCallback(): Promise<void> {
+    await this.#end();
+    if (this.#isTimedOut) this.#lock.doubt('its handler has not answered within the handlerTimeout of Fastify');
   }
 
   #end(): Promise<void> {

@@ -1,10 +1,10 @@
 import { types } from 'node:util';
-import { afterEffect } from '../api/locks/index.ts';
 import type { LockLostError } from '../errors.ts';
+import { errorsIn } from '../platform/index.ts';
 import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
 import { fieldOf } from './name-template.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
-import { chosenStatus } from './route-lock.ts';
+import { afterHandler, chosenStatus } from './route-lock.ts';
 
 /**
  * Calls the handler of a route, and releases its lock when its work has ended. Resolves with what Fastify must still send.
@@ -13,16 +13,16 @@ import { chosenStatus } from './route-lock.ts';
 export async function runHandler(handler: () => unknown, request: LockedRequest): Promise<unknown> {
   const { reply, lock } = request;
   let isReported = false;
-  const asAnswer = (loss: LockLostError): Error => {
+  const asAnswer = (loss: LockLostError, thrown: unknown = loss): Error => {
     isReported = true;
     // Fastify would keep a status such as 201 that the handler has set.
     void reply.code(500);
-    return neutralError(loss);
+    return neutralError(loss, 500, thrown);
   };
   const asError = (error: unknown): unknown => {
     const { loss } = lock;
     if (loss === undefined || isReported) return neutralized(error, chosenStatus(error, reply.statusCode));
-    if (error === loss) return asAnswer(loss);
+    if (errorsIn(error).includes(loss)) return asAnswer(loss, error);
     isReported = fieldOf(error, 'cause') === loss;
     return neutralized(error, chosenStatus(error, reply.statusCode));
   };
@@ -36,7 +36,7 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
   const loss = await lock.end();
   isOver = true;
-  const failure = outcome.status === 'rejected' ? { error: asError(afterEffect(outcome.reason)) } : undefined;
+  const failure = outcome.status === 'rejected' ? { error: asError(afterHandler(outcome.reason)) } : undefined;
   if (loss !== undefined && !isReported) {
     if (failure === undefined && !answer.hasBegun) throw asAnswer(loss);
     isReported = true;

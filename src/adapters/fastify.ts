@@ -1,7 +1,7 @@
 /** A plugin for Fastify that runs routes under locks: `holdfast/fastify`. */
 
 import type { FastifyInstance, FastifyPluginCallback, FastifyReply, FastifyRequest, RouteOptions } from 'fastify';
-import type { LockHandle, ReentrantOptions } from '../api/locks/index.ts';
+import { checkWork, type LockHandle, type ReentrantOptions } from '../api/locks/index.ts';
 import type { FleetProvider, HoldfastClient, HoldfastProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
@@ -141,6 +141,7 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   const { name, ...wait } = checkRouteLock<string | ComputedRouteLock['name']>(config);
   const nameOf = typeof name === 'function' ? name : filling(new NameTemplate(name));
   const { handler } = route;
+  checkWork(handler, `the handler of ${route.url}`);
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {

@@ -1,11 +1,11 @@
-import { afterEffect } from '../api/locks/index.ts';
+import { checkWorkResult } from '../api/locks/index.ts';
 import { wrongType } from '../errors.ts';
 import { isAbortOf } from '../platform/index.ts';
 import { holdForBody } from './fetch-body.ts';
 import { isResponse } from './lazy-result.ts';
 import { neutralized } from './neutral-error.ts';
 import type { RequestLock } from './request-lock.ts';
-import { chosenStatus } from './route-lock.ts';
+import { afterHandler, chosenStatus } from './route-lock.ts';
 import { neutralAnswer } from './wrapped-handler.ts';
 
 /** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. */
@@ -13,14 +13,14 @@ export async function runHandler(handler: () => unknown, lock: RequestLock, requ
   let response: Response;
   let head: ResponseInit;
   try {
-    response = checkResponse(await handler());
+    response = checkResponse(checkWorkResult(await handler(), 'a handler'));
     // Bun derives the content type from the body, but only until that has been read as a stream.
     head = { status: response.status, statusText: response.statusText, headers: response.headers };
     if (response.bodyUsed || response.body?.locked === true)
       throw wrongType('the body of this Response has a reader already: return a new Response for each request');
   } catch (error) {
     const loss = await lock.release();
-    if (loss === undefined) throw neutralized(afterEffect(error), chosenStatus(error));
+    if (loss === undefined) throw neutralized(afterHandler(error), chosenStatus(error));
     // Frameworks turn some thrown values into a success, as Next.js does for `redirect`.
     if (error !== loss && !isAbortOf(lock.handle.signal, error)) lock.logThrown(error);
     return neutralResponse(500);

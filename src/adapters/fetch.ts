@@ -1,8 +1,8 @@
 /** Runs handlers of the Fetch standard under locks, as in Hono, Next.js, Bun and Deno: `holdfast/fetch`. */
 
-import type { LockHandle } from '../api/locks/index.ts';
+import { type LockHandle, lockErrorIn } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
-import { LockError, wrongType } from '../errors.ts';
+import { wrongType } from '../errors.ts';
 import { isAbortSignal, messageOf } from '../platform/index.ts';
 import { neutralResponse, runHandler } from './fetch-handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
@@ -52,8 +52,9 @@ export function withLock<Args extends readonly unknown[]>(
       const opened = typeof provider === 'function' ? await provider() : provider;
       checkProvider(opened);
       held = await acquire(opened, args, request.signal);
-    } catch (error) {
-      if (!(error instanceof LockError)) throw error;
+    } catch (thrown) {
+      const error = lockErrorIn(thrown);
+      if (error === undefined) throw thrown;
       const status = refusalStatus(error);
       // The answer does not say why, and such a cause does not pass by itself.
       if (status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });

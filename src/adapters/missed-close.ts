@@ -2,7 +2,7 @@
 
 import { EventEmitter } from 'node:events';
 import { codeOf } from '../platform/index.ts';
-import { type HttpCaller, hasLeft, whenDisconnected } from './disconnect.ts';
+import { type HttpCaller, hasLeft, listenForClose, whenDisconnected } from './disconnect.ts';
 
 /** A request can pass through several locked handlers. */
 const closedHere = new WeakSet<object>();
@@ -36,7 +36,7 @@ export function closeWithConnection(caller: HttpCaller): void {
       callLateListeners(response);
     });
   });
-  response.once('close', forget);
+  listenForClose(response, forget);
 }
 
 /**
@@ -71,7 +71,7 @@ export function repeatClose(caller: HttpCaller): void {
     if (!request.readableEnded) callLateListeners(request);
     if (request.httpVersionMajor === 1 && socket instanceof EventEmitter) callLateListeners(socket);
   });
-  response.once('close', forget);
+  listenForClose(response, forget);
 }
 
 const callsLateListeners = new WeakSet<EventEmitter>();
@@ -80,7 +80,7 @@ function callLateListeners(part: EventEmitter): void {
   if (callsLateListeners.has(part)) return;
   callsLateListeners.add(part);
   let closes = 0;
-  part.on('close', () => (closes += 1));
+  listenForClose(part, () => (closes += 1));
   part.on('newListener', (event: unknown, listener: () => void) => {
     if (event !== 'close') return;
     const closesBefore = closes;

@@ -1,5 +1,6 @@
 import { STATUS_CODES } from 'node:http';
-import { InvalidNameError, LockError, ShuttingDownError } from '../errors.ts';
+import { lockErrorIn } from '../api/locks/index.ts';
+import { InvalidNameError, type LockError, ShuttingDownError } from '../errors.ts';
 
 /** The status for a request that did not get its lock. 503: the work under that lock has not begun. */
 export function statusOf(error: LockError): number {
@@ -11,16 +12,18 @@ const neutralErrors = new WeakSet<Error>();
 
 /**
  * Frameworks send the message of an error to the HTTP caller, and ours name holders, tokens and addresses. This makes an
- * error whose message is only the text of its status. It has the original as `cause`, and inherits its class and fields, so
- * that error handlers recognize it.
+ * error whose message is only the text of its status. It inherits the class and fields of the original, so that error handlers
+ * recognize it. Its `cause` is what was thrown: the original, or a `SuppressedError` with it.
  */
-export function neutralError(error: LockError, statusCode = 500): Error {
-  if (neutralErrors.has(error)) return error;
-  const neutral = Object.assign(new Error(STATUS_CODES[statusCode], { cause: error }), { statusCode });
+export function neutralError(error: LockError, statusCode = 500, thrown: unknown = error): Error {
+  if (thrown === error && neutralErrors.has(error)) return error;
+  const neutral = Object.assign(new Error(STATUS_CODES[statusCode], { cause: thrown }), { statusCode });
   neutralErrors.add(Object.setPrototypeOf(neutral, error));
   return neutral;
 }
 
-/** Makes errors of Holdfast neutral, and returns anything else as it is. */
-export const neutralized = (value: unknown, statusCode?: number): unknown =>
-  value instanceof LockError ? neutralError(value, statusCode) : value;
+/** Makes errors of Holdfast neutral, also within a `SuppressedError`, and returns anything else as it is. */
+export function neutralized(thrown: unknown, statusCode?: number): unknown {
+  const error = lockErrorIn(thrown);
+  return error === undefined ? thrown : neutralError(error, statusCode, thrown);
+}

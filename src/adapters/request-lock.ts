@@ -1,4 +1,4 @@
-import { afterEffect, type LockHandle } from '../api/locks/index.ts';
+import { afterEffect, beginWork, type LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
 import { type Logger, report } from '../platform/index.ts';
 import { endsInTime, giveUp, isGivenUp, notStoppedText } from './unfinished-work.ts';
@@ -12,10 +12,11 @@ export async function lockForRequest(granted: Promise<LockHandle>, logger?: Logg
   throw loss;
 }
 
-/** The lock of an HTTP handler, from its grant to its release. */
+/** The lock of an HTTP handler, from its grant to its release. A provider that closes keeps it until `end`. */
 export class RequestLock {
   readonly handle: LockHandle;
   readonly #logger: Logger;
+  readonly #endWork: () => void;
   /** Why the work may outlast the lock. */
   #doubt: string | undefined;
   #end: Promise<LockLostError | undefined> | undefined;
@@ -24,6 +25,7 @@ export class RequestLock {
   constructor(handle: LockHandle, logger: Logger = handle.logger) {
     this.handle = handle;
     this.#logger = logger;
+    this.#endWork = beginWork(handle);
   }
 
   /** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
@@ -84,6 +86,7 @@ export class RequestLock {
 
   async #release(): Promise<LockLostError | undefined> {
     if (this.#doubt !== undefined) giveUp(this.handle, this.#doubt);
+    this.#endWork();
     try {
       await this.handle.release();
     } catch (error) {

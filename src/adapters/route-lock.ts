@@ -1,7 +1,7 @@
 // What the adapters for HTTP share: the lock of a route, from its options to the status of a refusal.
 
-import { checkAcquireOptions, type ReentrantOptions } from '../api/locks/index.ts';
-import { LockError } from '../errors.ts';
+import { afterEffect, checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../api/locks/index.ts';
+import type { LockError } from '../errors.ts';
 import { checkCancelOnDisconnect, isDisconnect } from './disconnect.ts';
 import { fieldOf, type NameTemplate } from './name-template.ts';
 import { neutralError, statusOf } from './neutral-error.ts';
@@ -30,8 +30,16 @@ export const nameFor = (template: NameTemplate, params: unknown): string =>
 export const refusalStatus = (error: LockError): number => (isDisconnect(error) ? 503 : statusOf(error));
 
 /** What the error handler of a framework gets if a wait has failed. */
-export const refusal = (error: unknown): unknown =>
-  error instanceof LockError ? neutralError(error, refusalStatus(error)) : error;
+export function refusal(thrown: unknown): unknown {
+  const error = lockErrorIn(thrown);
+  return error === undefined ? thrown : neutralError(error, refusalStatus(error), thrown);
+}
+
+/** What a handler has thrown. An error of Holdfast in it gets the outcome `unknown`, because the handler has begun. */
+export function afterHandler(thrown: unknown): unknown {
+  afterEffect(lockErrorIn(thrown));
+  return thrown;
+}
 
 /** The status that the application has set for an error: on the error, or else on the response. */
 export const chosenStatus = (error: unknown, ofResponse?: number): number | undefined =>

@@ -1,5 +1,5 @@
 import { checkName } from '../api/arguments.ts';
-import { checkTickOptions, type TickOptions } from '../api/locks/index.ts';
+import { checkTickOptions, checkWork, type TickOptions } from '../api/locks/index.ts';
 import { wrongType } from '../errors.ts';
 
 /**
@@ -9,6 +9,7 @@ import { wrongType } from '../errors.ts';
 export function checkJob(name: string, work: unknown, options: TickOptions): void {
   checkName(name);
   if (typeof work !== 'function') throw wrongType('oncePerTick(provider, name, work): work must be a function');
+  checkWork(work, 'the work of oncePerTick');
   checkTickOptions(options);
 }
 

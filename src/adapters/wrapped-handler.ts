@@ -1,6 +1,7 @@
 // What the two forms of `withLock` share, for Express and for the Fetch standard.
 
 import { STATUS_CODES } from 'node:http';
+import { checkWork } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
 import { type Caller, whileConnected } from './disconnect.ts';
@@ -24,6 +25,7 @@ export function acquirer<Args extends readonly unknown[]>(
     throw wrongType("the second argument of withLock must be a lock name, or an object such as { name: () => 'x' }");
   if (typeof handler !== 'function')
     throw wrongType(`the third argument of withLock must be the handler, not ${typeof handler}`);
+  checkWork(handler, 'a handler');
   const { name, options, cancelOnDisconnect } = checkRouteLock(lock);
   if (options.owner !== undefined || options.reentrant === true)
     throw wrongType('withLock takes neither owner nor reentrant, because requests of one owner would share the lock');

@@ -172,7 +172,7 @@ describe('a hijacked reply', () => {
     expect(await isHeld()).toBe(true);
     await vi.advanceTimersByTimeAsync(1_000);
     await expect.poll(isHeld).toBe(false);
-    expect(log).toEqual([expect.stringContaining('reply.raw.end() was not called')]);
+    expect(log).toEqual([expect.stringContaining('the response was not ended')]);
   });
 
   it.each<[string, 'before' | 'after', (reply: FastifyReply) => unknown]>([

@@ -1,7 +1,9 @@
 import { Inject, Optional, SetMetadata } from '@nestjs/common';
 import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
+import { checkName } from '../../api/arguments.ts';
 import {
   checkAcquireOptions,
+  checkTickOptions,
   type LockHandle,
   type ReentrantOptions,
   type TickOptions,
@@ -11,12 +13,12 @@ import { ShuttingDownError, wrongType } from '../../errors.ts';
 import { warnOfUnknownOptions } from '../../platform/index.ts';
 import { checkCancelOnDisconnect } from '../disconnect.ts';
 import { NameTemplate } from '../name-template.ts';
-import { checkJob, ManualCalls, manualCallText } from '../scheduled-job.ts';
+import { ManualCalls, manualCallText } from '../scheduled-job.ts';
 import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';
 import { trackCallers } from './http-callers.ts';
 import { callUnderLock } from './locked-call.ts';
-import { consume } from './nest-results.ts';
+import { checkMethod, consume } from './nest-results.ts';
 import { parameterNames } from './parameter-names.ts';
 import { HoldfastRuntime, type LeaderMetadata, leaderKey, RuntimeWithoutModule } from './runtime.ts';
 import { type AnyMethod, methodDecorator } from './wrap-method.ts';
@@ -73,6 +75,7 @@ export function WithLock(
   const { acquire, cancelOnDisconnect } = checkLockOptions(options);
   trackCallers();
   return methodDecorator('WithLock', (method, target, key) => {
+    checkMethod(method, key);
     const runtimeOf = injectRuntime(target, key);
     const nameFor = typeof name === 'function' ? callWith(name) : nameFrom(new NameTemplate(name), method, key);
     return async function (...args) {
@@ -104,7 +107,9 @@ export function WithLock(
  */
 export function OncePerTick(name: string, options: TickOptions): MethodDecorator {
   return methodDecorator('OncePerTick', (method, target, key) => {
-    checkJob(name, method, options);
+    checkName(name);
+    checkMethod(method, key);
+    checkTickOptions(options);
     const runtimeOf = injectRuntime(target, key);
     const callsOf = new WeakMap<object, ManualCalls>();
     return async function replaced(...args) {
@@ -115,14 +120,15 @@ export function OncePerTick(name: string, options: TickOptions): MethodDecorator
       callsOf.set(this, calls);
       const isManual = calls.isManual(slot) && !isTicking;
       let hasBegun = false;
-      const work = (handle: LockHandle): Promise<unknown> => {
+      // In an object, because `oncePerTick` refuses a generator, even one that has been run to its end.
+      const work = (handle: LockHandle): Promise<{ readonly returned: unknown }> => {
         hasBegun = true;
-        return runUnder(handle, async () => consume(await method.apply(this, args)));
+        return runUnder(handle, async () => ({ returned: await consume(await method.apply(this, args)) }));
       };
       const tick = (signal: AbortSignal) => runtime.provider.oncePerTick(name, slot, work, { ...options, signal });
       try {
         const result = await runtime.job(runtime.tickWaits.run(options.signal, tick));
-        if (result.ran) return result.value;
+        if (result.ran) return result.value.returned;
         if (isManual) runtime.logger.warn(`${key}(): ${manualCallText}`);
       } catch (error) {
         // Another process has the tick, or will have it.

@@ -1,6 +1,6 @@
 import { BaseExceptionFilter } from '@nestjs/core';
-import type { LockHandle, ReentrantOptions } from '../../api/locks/index.ts';
-import { LockError, LockLostError } from '../../errors.ts';
+import { type LockHandle, lockErrorIn, type ReentrantOptions } from '../../api/locks/index.ts';
+import { LockLostError } from '../../errors.ts';
 import { whenAborted } from '../../platform/index.ts';
 import { whileConnected } from '../disconnect.ts';
 import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
@@ -44,7 +44,10 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       const lazy = followNestResult(value, again);
       if (lazy === undefined) return value;
       // Its work must not begin without the lock. `use` rejects with the loss.
-      if (!handle.isHeld && handle.signal.aborted) return lazy.stop();
+      if (!handle.isHeld && handle.signal.aborted) {
+        lazy.stop();
+        return await outlast(lazy, handle, runtime);
+      }
       handedOut = lazy;
       // Whoever sends the result must hear of a client that has left already.
       if (requester !== undefined) repeatClose(requester);
@@ -74,7 +77,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
 }
 
 /** Resolves when the result has ended: with true if the result itself tells its reader of a loss. */
-async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: HoldfastRuntime): Promise<boolean> {
+async function holdFor(lazy: LazyResult, handle: LockHandle, runtime: HoldfastRuntime): Promise<boolean> {
   let isTold = false;
   const forget = whenAborted(handle.signal, () => {
     const { reason } = handle.signal;
@@ -83,25 +86,31 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: Holdfas
     lazy.stop(reason instanceof LockLostError ? neutralError(reason) : undefined);
   });
   const text = `nobody reads the result of a method with @WithLock, so its lock ${JSON.stringify(handle.name)} ends`;
-  const forgetReader = stopUnlessRead(lazy, () => logger.warn(text));
+  const forgetReader = stopUnlessRead(lazy, () => runtime.logger.warn(text));
   await Promise.race([lazy.ended, lazy.cancelling]);
   forgetReader();
-  if (!(await endsInTime(lazy.ended))) logger.warn(`${notStoppedText} ${JSON.stringify(handle.name)}`);
   forget();
-  if (!lazy.isComplete()) giveUp(handle, cutOffText);
+  await outlast(lazy, handle, runtime);
   return isTold;
+}
+
+/** Waits for a result that has ended or was asked to. If its work may go on, the hold ends as a loss. */
+async function outlast(lazy: LazyResult, handle: LockHandle, { logger }: HoldfastRuntime): Promise<void> {
+  if (!(await endsInTime(lazy.ended))) logger.warn(`${notStoppedText} ${JSON.stringify(handle.name)}`);
+  if (!lazy.isComplete()) giveUp(handle, cutOffText);
 }
 
 /** Newer versions of Nest send only the text of the status for an error with `expose: false`. Older ones send the message. */
 const hidesMessages = 'getHttpErrorMessage' in BaseExceptionFilter.prototype;
 
 /** Lets Nest answer a request that did not get its lock with 503 or 400. For other errors it says no more than 500. */
-function withStatus(error: unknown, isNested: boolean): unknown {
-  if (!(error instanceof LockError)) return error;
+function withStatus(thrown: unknown, isNested: boolean): unknown {
+  const error = lockErrorIn(thrown);
+  if (error === undefined) return thrown;
   const status = refusalStatus(error);
   // The name of an inner lock comes from the application, not from the request.
-  if (status === 500 || (isNested && status === 400)) return error;
-  return hidesMessages
+  if (status === 500 || (isNested && status === 400)) return thrown;
+  return hidesMessages && thrown === error
     ? Object.assign(error, { status, statusCode: status, expose: false })
-    : neutralError(error, status);
+    : neutralError(error, status, thrown);
 }

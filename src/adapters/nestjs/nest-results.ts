@@ -1,9 +1,13 @@
 import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { types } from 'node:util';
 import { StreamableFile } from '@nestjs/common';
 import { isObservable, lastValueFrom, Observable, type Subscriber, type Subscription } from 'rxjs';
+import { checkWork, checkWorkResult } from '../../api/locks/index.ts';
 import { bindContext } from '../../platform/index.ts';
 import { followResult, isNodeStream, isResponse, type LazyResult, latch } from '../lazy-result.ts';
+import { neutralized } from '../neutral-error.ts';
+import { chosenStatus } from '../route-lock.ts';
 
 export interface NestResult extends LazyResult {
   /**
@@ -11,6 +15,11 @@ export interface NestResult extends LazyResult {
    * error if there is one. False if no reader is left.
    */
   conclude?(error: unknown): boolean;
+}
+
+/** Throws a TypeError for a synchronous generator method. Only an async generator is a lazy result. */
+export function checkMethod(method: unknown, name: string): void {
+  if (!types.isAsyncFunction(method)) checkWork(method, `the method ${name}`);
 }
 
 /**
@@ -38,6 +47,7 @@ export async function consume(result: unknown): Promise<unknown> {
   // As `pipe` returns it.
   else if (source instanceof Writable) await finished(source);
   else if (isAsyncIterable(source)) for await (const _chunk of source);
+  else checkWorkResult(source, 'a scheduled method');
   return result;
 }
 
@@ -60,7 +70,8 @@ function followObservable(
         next: (each) => subscriber.next(each),
         error: (error) => {
           isComplete = true;
-          subscriber.error(error);
+          // For server-sent events, Nest sends the message to the HTTP caller.
+          subscriber.error(neutralized(error, chosenStatus(error)));
         },
         complete: () => {
           isComplete = true;

@@ -6,6 +6,7 @@ import {
 } from '@nestjs/common';
 import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { Leadership } from '../../api/election/index.ts';
+import { checkWork } from '../../api/locks/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { wrongType } from '../../errors.ts';
 import { closingWaitMs, closingWorkMs, finishWork, keptIn, LockWaits } from '../lock-waits.ts';
@@ -138,6 +139,7 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
       if (Reflect.hasMetadata('SCHEDULER_TYPE', method)) {
         throw wrongType(`${name} has @OnLeader and a schedule: use @OncePerTick for a scheduled job`);
       }
+      checkWork(method, `the method ${name}`);
       if (isBuilt) {
         void this.job(this.#lead(metadata, (leadership, stop) => Reflect.apply(method, instance, [leadership, stop])));
         continue;

@@ -231,9 +231,9 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   abandon(text: string): boolean {
     return this.#deps.changes.batch(() => {
       this.#check();
-      if (this.isGone) return false;
-      this.grant.abandon(this, { reason: 'overdue', finding: 'abandoned', text });
-      return true;
+      const { isGone } = this;
+      if (!isGone || this.isKept) this.grant.abandon(this, { reason: 'overdue', finding: 'abandoned', text });
+      return !isGone;
     });
   }
 

@@ -80,7 +80,7 @@ export interface Hold {
   release(done: (outcome: ReleaseOutcome) => void): void;
   /**
    * Ends the hold as a loss, because its work may still run: the listener is told, and the lock delay applies. Other reentries
-   * keep the lock. `text` says why. False if the hold had ended before.
+   * keep the lock. `text` says why. False if the hold was gone before. One that `isKept` still gets the delay.
    */
   abandon(text: string): boolean;
   /** Changes the mode; `done` is called once. Call it only while the lock is held. See `Conversions`. */
