@@ -4,6 +4,7 @@ import type { FastifyReply } from 'fastify';
 import { checkWorkResult } from '../api/locks/index.ts';
 import { codeOf } from '../platform/index.ts';
 import { type HttpCaller, hasLeft, whenDisconnected } from './disconnect.ts';
+import { watchHijackedSocket } from './hijacked-socket.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
@@ -25,8 +26,6 @@ export class WatchedAnswer {
   /** It counts as answered at `reply.send` or `reply.raw.end`. */
   readonly #raw: WatchedResponse;
   readonly #lazy: LazyResult[] = [];
-  /** Of the socket, which may have served earlier requests. */
-  readonly #bytesBefore: number | undefined;
   readonly #closed = latch();
   #isHijacked = false;
   /** Whether Fastify has answered in place of the handler, after its `handlerTimeout`. */
@@ -38,13 +37,10 @@ export class WatchedAnswer {
     this.#reply = reply;
     this.#caller = caller;
     this.#lock = lock;
-    this.#bytesBefore = caller.socket?.bytesWritten;
     this.#raw = new WatchedResponse(caller, lock);
     const forget = whenDisconnected(caller, this.#closed.open);
-    void this.#closed.opened.then(forget).then(() => this.#watchSocket());
-    reply.hijack = intercepted(reply.hijack, () => {
-      this.#isHijacked = true;
-    });
+    void this.#closed.opened.then(forget);
+    reply.hijack = intercepted(reply.hijack, () => this.#noteHijack());
     reply.send = intercepted(reply.send, ([payload]) => {
       if (codeOf(payload) === 'FST_ERR_HANDLER_TIMEOUT') this.#isTimedOut = true;
       const sent = vet(this.#follow(payload));
@@ -118,13 +114,14 @@ export class WatchedAnswer {
     }
   }
 
-  /** A hijacked reply can also answer on its socket, before or after the client has left. */
-  #watchSocket(): void {
+  #noteHijack(): undefined {
     const { socket, request } = this.#caller;
-    if (request.httpVersionMajor !== 1 || !(socket instanceof Socket) || !hasLeft(this.#caller)) return;
-    const noteOutput = (): undefined => (this.#isHijacked ? this.#raw.noteOutput() : undefined);
-    if (socket.bytesWritten !== this.#bytesBefore) noteOutput();
-    socket.write = intercepted(socket.write, noteOutput);
-    socket.end = intercepted(socket.end, noteOutput);
+    if (!this.#isHijacked && request.httpVersionMajor === 1 && socket instanceof Socket) {
+      const noteDisconnect = watchHijackedSocket(socket, () => this.#raw.noteOutput());
+      const ifLeft = (): void => (hasLeft(this.#caller) ? noteDisconnect() : undefined);
+      if (socket.destroyed) ifLeft();
+      else void this.#closed.opened.then(ifLeft);
+    }
+    this.#isHijacked = true;
   }
 }

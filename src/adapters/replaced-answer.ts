@@ -23,9 +23,9 @@ export function replaceAnswerIf(
     if (error === undefined) return false;
     resetHead(response, status, { ...headersBefore, ...headers });
     Reflect.apply(end, response, [text]);
-    // Otherwise `pipeline` takes the end of this answer for a success, and waits for `drain` for ever.
+    // Otherwise a `pipeline`, whether it runs or begins later, takes the end of this answer for its own and waits for ever.
     Object.defineProperty(response, 'writableErrored', { value: error, configurable: true });
-    response.on('error', () => undefined);
+    response.on('error', () => undefined).emit('error', error);
     onReplaced(error);
     return true;
   };

@@ -18,6 +18,7 @@ type ErrorHandler = (error: unknown, request: IncomingMessage, response: Express
 interface Application {
   (request: IncomingMessage, response: ServerResponse): void;
   get(path: string, ...handlers: readonly Handler[]): void;
+  all(path: string, ...handlers: readonly Handler[]): void;
   use(handler: ErrorHandler): void;
   set(setting: string, value: string): void;
 }
@@ -32,5 +33,5 @@ export async function expressApplication() {
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const close = (): void => void server.close().closeAllConnections();
-  return { app, port, url: `http://127.0.0.1:${port}`, close };
+  return { app, server, port, url: `http://127.0.0.1:${port}`, close };
 }

@@ -374,6 +374,19 @@ describe('the lock of a handler of Express', () => {
     },
   );
 
+  it('ends with an abort of its signal if a disconnect has cut off a source that other work feeds', async () => {
+    let signal: AbortSignal | undefined;
+    const { name, leave } = await serving((handle, response) => {
+      ({ signal } = handle);
+      return pipeline(new PassThrough(), response);
+    });
+
+    await leave();
+
+    await expect.poll(() => isHeld(name)).toBe(false);
+    expect(signal?.aborted).toBe(true);
+  });
+
   it('passes no owner that the handler has set on to later handlers', async () => {
     const { app, url, close } = await expressApplication();
     onTestFinished(close);
@@ -419,6 +432,35 @@ describe('a lock that is lost before the answer', () => {
     expect(text).toContain('Internal Server Error');
     expect(text).not.toMatch(/done|operator-ann|token/);
     await expect.poll(() => warnings).toEqual([expect.stringMatching(/lost while its handler ran.*operator-ann/)]);
+  });
+
+  const awaitingDrain = async (chunks: AsyncIterable<string>, response: ExpressResponse): Promise<void> => {
+    for await (const chunk of chunks) if (!response.write(chunk)) await once(response, 'drain');
+  };
+
+  it.each<[string, (chunks: AsyncGenerator<string>, response: ExpressResponse) => Promise<unknown>]>([
+    ['a pipeline', (chunks, response) => pipeline(chunks, response)],
+    [
+      'a later pipeline',
+      (chunks, response) => once(response.writeHead(200), 'close').then(() => pipeline(chunks, response)),
+    ],
+    ['a loop that awaits drain', awaitingDrain],
+  ])('stops an endless generator in %s, and leaves the connection open', async (_what, send) => {
+    processWarnings();
+    const stopped = latch();
+    async function* endless(): AsyncGenerator<string> {
+      try {
+        for (;;) yield await setImmediate('a');
+      } finally {
+        stopped.open();
+      }
+    }
+    const { url, errors } = await serving((handle, response) => lose(handle).then(() => send(endless(), response)));
+
+    expect((await fetch(url)).status).toBe(500);
+    await stopped.opened;
+    await setImmediate();
+    expect(errors).toEqual([]);
   });
 
   it('gives 500 behind a middleware that delays the end, as one for sessions does', async () => {

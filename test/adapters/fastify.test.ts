@@ -1,6 +1,6 @@
 import { EventEmitter, once } from 'node:events';
 import { request as httpRequest } from 'node:http';
-import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import Fastify, { type FastifyInstance, type FastifyPluginCallback, type FastifyReply } from 'fastify';
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { type HoldfastPluginOptions, holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { FleetProvider, Holdfast, type JoiningOptions } from '../../src/index.ts';
@@ -100,6 +100,30 @@ describe('a route with a lock', () => {
     expect([(await app.inject('/free')).body, (await app.inject('/late')).body]).toEqual(['free', 'early']);
     expect((await app.inject({ method: 'HEAD', url: '/late' })).statusCode).toBe(200);
     expect((await app.inject('/unknown')).statusCode).toBe(404);
+    await app.close();
+  });
+
+  it('never runs unlocked if the plugin is inside another plugin, which does not have the route', async () => {
+    const app = Fastify();
+    const handler = vi.fn(async () => 'ran');
+    const config = { lock: 'beside' };
+    const scope =
+      (declare: (child: FastifyInstance) => unknown): FastifyPluginCallback =>
+      (child, _options, done) => {
+        declare(child);
+        done();
+      };
+    const inside = scope((child) => child.get('/inside', { config }, async (request) => request.lock?.name));
+    const withPlugin = scope((child) =>
+      child.register(holdfastPlugin, { provider: cluster.node('a') }).register(inside),
+    );
+    await app.register(scope((child) => child.get('/before', { config }, handler)));
+    await app.register(scope((child) => child.register(withPlugin)));
+    await app.register(scope((child) => child.get('/after', { config }, handler)));
+    app.get('/root', { config }, handler);
+
+    for (const url of ['/before', '/after', '/root']) expect((await app.inject(url)).body).toContain('cannot take its');
+    expect([handler.mock.calls, (await app.inject('/inside')).body]).toEqual([[], 'beside']);
     await app.close();
   });
 

@@ -97,6 +97,22 @@ describe('the lock of a handler of the Fetch standard', () => {
     expect(await isHeld(name)).toBe(false);
   });
 
+  it.each<[string, () => Response, boolean]>([
+    ['a stream, whose start may still work', () => new Response(new ReadableStream()), true],
+    ['a stream of bytes', () => new Response(new ReadableStream({ type: 'bytes' })), true],
+    ['JSON', () => Response.json('done'), false],
+  ])('ends as a loss only if work can be left behind a cancelled body: %s', async (_what, answer, isAborted) => {
+    const warnings = processWarnings();
+    let signal: AbortSignal | undefined;
+    const { name, call } = serving((handle) => {
+      ({ signal } = handle);
+      return answer();
+    });
+    await (await call()).body?.cancel();
+
+    expect([await isHeld(name), signal?.aborted, warnings]).toEqual([false, isAborted, []]);
+  });
+
   it('ends after 5 s without a reader, and a late reader gets an error', async () => {
     fakeTimeouts();
     const { name, call } = serving(() => new Response('done'));

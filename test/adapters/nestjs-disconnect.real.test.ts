@@ -1,10 +1,12 @@
-import { request as httpRequest, type Server } from 'node:http';
+import { once } from 'node:events';
+import { request as httpRequest, type Server, type ServerResponse } from 'node:http';
 import { connect } from 'node:http2';
-import { Controller, Inject, Post } from '@nestjs/common';
+import { PassThrough } from 'node:stream';
+import { Controller, Inject, Post, Res } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { latch } from '../../src/adapters/lazy-result.ts';
 import { HOLDFAST, HoldfastModule, WithLock, type WithLockOptions } from '../../src/adapters/nestjs/index.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
@@ -45,6 +47,16 @@ async function service(platform: keyof typeof platforms, options: WithLockOption
     async nested(): Promise<void> {
       await this.now();
     }
+    async feed(): Promise<PassThrough> {
+      return new PassThrough();
+    }
+    async piped(response: ServerResponse): Promise<void> {
+      seen.arrived += 1;
+      await once(response, 'close');
+      const feed = await this.feed();
+      response.on('close', () => feed.destroy());
+      seen.runs += 1;
+    }
     background(): void {
       void this.now();
       void this.late();
@@ -52,7 +64,9 @@ async function service(platform: keyof typeof platforms, options: WithLockOption
   }
   decorate(Orders.prototype, 'ship', WithLock('x', options));
   decorate(Routes.prototype, 'nested', WithLock('outer'));
-  for (const path of ['now', 'late', 'nested', 'background']) decorate(Routes.prototype, path, Post(path));
+  decorate(Routes.prototype, 'feed', WithLock('feed'));
+  Res()(Routes.prototype, 'piped', 0);
+  for (const path of ['now', 'late', 'nested', 'piped', 'background']) decorate(Routes.prototype, path, Post(path));
   Inject(Orders)(Routes, undefined, 0);
   Controller()(Routes);
   const imports = [HoldfastModule.forRoot({ ...quick, dataDir: directory.path })];
@@ -137,6 +151,20 @@ describe.each(['Express', 'Fastify', 'Fastify with HTTP/2'] as const)('on %s', (
 
     await expect.poll(() => seen.runs).toBe(1);
   });
+});
+
+it('whoever sends a lazy result hears of a caller that has left before it was made', async () => {
+  const { provider, seen, post } = await service('Express', {});
+  const leaving = post('/piped');
+  await expect.poll(() => seen.arrived).toBe(1);
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+
+  leaving.destroy();
+
+  while (seen.runs === 0) await provider.inspect('feed');
+  await provider.createLock('feed').use(() => undefined);
+  expect(vi.getTimerCount()).toBe(0);
 });
 
 it('a method with cancelOnDisconnect also runs outside of a request', async () => {

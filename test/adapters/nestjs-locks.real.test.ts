@@ -160,12 +160,24 @@ describe('an Observable', () => {
     expect(await isHeld()).toBe(false);
   });
 
-  it('releases the lock when its subscriber leaves', async () => {
-    const { orders, isHeld } = await serving(() => NEVER);
+  it('aborts the signal and gives the lock up when its subscriber leaves, which is no error', async () => {
+    let signal: AbortSignal | undefined;
+    const { orders, isHeld, log } = await serving(() => {
+      signal = currentLock()?.signal;
+      return NEVER;
+    });
 
     (await observableOf(orders.call())).subscribe().unsubscribe();
 
     await expect.poll(isHeld).toBe(false);
+    expect([signal?.aborted, log]).toEqual([true, []]);
+  });
+
+  it('fails with a neutral error if its source meets one of Holdfast, because Nest sends that as an event', async () => {
+    const { orders } = await serving(() => defer(() => Promise.reject(new TimeoutError('held by "b"'))));
+
+    const failure = lastValueFrom(await observableOf(orders.call()));
+    await expect(failure).rejects.toMatchObject({ code: 'TIMEOUT', message: 'Internal Server Error' });
   });
 });
 
