@@ -85,7 +85,10 @@ export interface HoldfastOptions {
    * afterwards.
    */
   readonly signal?: AbortSignal | undefined;
-  /** How long `close` may take to release locks, send clients away and hand over leadership, 0 to 600,000. Default 5,000. */
+  /**
+   * How long `close` may take to wait for aborted work, release locks, send clients away and hand over leadership, 0 to
+   * 600,000. Default 5,000.
+   */
   readonly closeTimeout?: number | undefined;
   /**
    * A leader steps down if a single disk write takes longer than this and the others can replace it, 10 to 600,000. Default:
@@ -257,7 +260,7 @@ export interface ConnectOptions {
   readonly readyTimeout?: number | undefined;
   /** Aborting it while `connect` waits rejects that call with a `CancelledError`. It has no effect afterwards. */
   readonly signal?: AbortSignal | undefined;
-  /** How long `close` may take to release locks and to end the session, 0 to 600,000 ms. Default 5,000. */
+  /** How long `close` may take to wait for aborted work, release locks and end the session, 0 to 600,000 ms. Default 5,000. */
   readonly closeTimeout?: number | undefined;
   /**
    * Accept only nodes of this cluster. Default: any cluster for the first connection, and that same cluster afterwards.

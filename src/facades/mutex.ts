@@ -14,7 +14,6 @@ import {
 import type { LockProvider } from '../api/provider/index.ts';
 import { NotHeldError, wrongType } from '../errors.ts';
 import { reasonOf, report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
-import { escapeControls } from '../session/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -142,7 +141,7 @@ export class Mutex {
     const isEarly = (held?.isReleased ?? true) && this.#acquiring.values().some((signal) => signal?.aborted !== true);
     if (isEarly) {
       const text = `mutex ${JSON.stringify(this.name)} cannot be released before it is granted: await its acquire, or cancel it`;
-      return Promise.reject(new NotHeldError(escapeControls(text)));
+      return Promise.reject(new NotHeldError(text));
     }
     if (held === undefined) return Promise.resolve();
     // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.

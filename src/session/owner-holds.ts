@@ -1,9 +1,6 @@
-import { ChurnMap, type HoldName } from '../commands/index.ts';
-import { LockLostError, type LockOutcome } from '../errors.ts';
+import { ChurnMap } from '../commands/index.ts';
+import type { LockLostError } from '../errors.ts';
 import { BoundedMap } from '../platform/index.ts';
-import { shownHold } from './requests/answer-errors.ts';
-import type { TerminationCause } from './requests/reply-handler.ts';
-import { escapeControls } from './requests/termination-cause.ts';
 
 /** The key of a lock and its owner, which a take-over does not know. Names have no control characters. */
 export const keyOf = (name: string, owner: string | undefined): string =>
@@ -12,8 +9,14 @@ export const keyOf = (name: string, owner: string | undefined): string =>
 /** A program need not release a lost handle, so only this many of the newest losses are remembered. */
 const lossesMax = 10_000;
 
-interface Loss extends HoldName {
-  readonly cause: TerminationCause;
+/** An exclusive hold that its owner has lost. */
+interface Loss {
+  readonly name: string;
+  readonly owner: string;
+  /** See `Hold.beginWork`. */
+  readonly isWorking: boolean;
+  /** Makes the error for a reentry. */
+  readonly refusal: () => LockLostError;
 }
 
 /**
@@ -41,13 +44,9 @@ export class OwnerHolds {
   }
 
   /** The owner has lost a hold. Call the returned function when its work has ended or, if it has none, when it is released. */
-  noteLoss(
-    { name, token, isWorking }: HoldName & { readonly isWorking: boolean },
-    owner: string,
-    cause: TerminationCause,
-  ): () => void {
-    const [key, loss] = [keyOf(name, owner), { name, token, cause }];
-    const byKey = isWorking ? this.#lostUnderWork : this.#lostHandles;
+  noteLoss(loss: Loss): () => void {
+    const key = keyOf(loss.name, loss.owner);
+    const byKey = loss.isWorking ? this.#lostUnderWork : this.#lostHandles;
     const losses = byKey.get(key) ?? new Set();
     byKey.set(key, losses.add(loss));
     return () => {
@@ -66,7 +65,7 @@ export class OwnerHolds {
   refusalOfReentry(name: string, owner: string): LockLostError | undefined {
     const key = keyOf(name, owner);
     const [loss] = this.#lostUnderWork.get(key) ?? this.#lostHandles.get(key) ?? [];
-    return loss && lostBeforeReentry(loss, loss.cause, 'not-applied');
+    return loss?.refusal();
   }
 
   /** A reentry has failed with the loss, so the owner knows of it, and may begin anew without releasing its handles. */
@@ -74,11 +73,3 @@ export class OwnerHolds {
     this.#lostHandles.delete(keyOf(name, owner));
   }
 }
-
-/** The error of a reentry whose hold is lost. */
-export const lostBeforeReentry = (
-  hold: HoldName,
-  { reason, text, by }: TerminationCause,
-  outcome: LockOutcome,
-): LockLostError =>
-  new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), { reason, by, outcome });

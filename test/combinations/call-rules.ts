@@ -137,6 +137,8 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
   const mayStay = isStickyUse(call) && world.wasDisturbed && failure.message.includes('was not confirmed within');
   const isMissed = hasMissedItsHold(world, call, failure);
   if (isMissed) journal.count('reentry that misses its hold');
+  const isStale = code === 'LOCK_LOST' && outcome === 'not-applied' && call.followsLoss;
+  if (isStale) journal.count('reentry after a loss');
   const sharesRefusal = (earlier: Call): boolean =>
     mayShareRequestOf(call, earlier) && world.sessions.hasRefusedLockOf(earlier, failure.message);
   const isLimited =
@@ -144,6 +146,7 @@ export function checkFailure(world: ScenarioWorld, call: Call, failure: Failure,
     (world.sessions.explainsRefusal(call, failure.message) || world.calls.some(sharesRefusal));
   if (
     !isMissed &&
+    !isStale &&
     !isLimited &&
     !hasStartedLate(world, call, failure) &&
     !hasReason(world, call, code, isTimeUp || isUnconfirmed || mayStay) &&

@@ -63,6 +63,10 @@ export class Call {
   enters: { readonly token: number } | undefined;
   /** The hold of a `use` whose work had ended at that very moment. */
   mayEnter: { readonly token: number } | undefined;
+  /** Whether its owner had a lost hold that it had not released when this reentrant acquire was called. */
+  followsLoss = false;
+  /** Whether the function of a `use` was still running under such a hold. */
+  followsLostWork = false;
   readonly #journal: Journal;
   readonly #abort = new AbortController();
   #due: { readonly atMs: number; readonly rule: string } | undefined;

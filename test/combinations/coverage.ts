@@ -37,6 +37,7 @@ export const coverage: Coverage = {
   rare: [
     'extension',
     'extension fails: LOCK_LOST',
+    'reentry after a loss',
     ...each('lease:', 'tryAcquire done', 'tryAcquire refused', 'extend done', 'extend refused', 'release done'),
     ...each('grant:', 'campaign', 'lead', 'tick', 'flight', 'mutex', 'web lock', 'steal', 'attach'),
     ...each('grant with', 'isScoped', 'endsWithHold'),

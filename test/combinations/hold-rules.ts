@@ -22,6 +22,8 @@ export function checkGrant(world: ScenarioWorld, hold: Hold, call: Call): void {
   }
   if (call.enters !== undefined && call.enters.token !== hold.token)
     journal.violate('stray-entry', `${hold.name} is a new hold, but was to enter that with token ${call.enters.token}`);
+  if (call.followsLostWork)
+    journal.violate('stray-entry', `${hold.name} is granted to an owner whose work has lost that lock`);
   grants.push(grant);
   world.leases.resolved(
     world.leases.begin({ kind: 'lock', name: hold.lock, id: undefined, from: world.now }),

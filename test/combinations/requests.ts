@@ -41,6 +41,9 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
     start: (started) => {
       if (terms.reentrant) started.enters = enteredBy(world, started);
       if (terms.reentrant) started.mayEnter = justEndedBy(world, started);
+      const lost = terms.reentrant ? lostBy(world, started) : [];
+      started.followsLoss = lost.length > 0;
+      started.followsLostWork = lost.some(({ call, isEnding }) => call.kind === 'use' && !isEnding);
       const start = (): Promise<Outcome> => ways[way]({ world, call: started, target, work, onLost });
       return terms.isScoped && terms.owner !== undefined ? process.provider.withOwner(terms.owner, start) : start();
     },
@@ -58,6 +61,14 @@ function enteredBy({ holds }: ScenarioWorld, { process, names, terms }: Call): H
   const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
   const lost = own.filter(({ signal }) => signal.reason?.code === 'LOCK_LOST').map(({ token }) => token);
   return own.findLast((hold) => hold.isInUse && hold.call.terms.owner === terms.owner && !lost.includes(hold.token));
+}
+
+/** The owner of a hold goes with its ticket. */
+function lostBy({ holds }: ScenarioWorld, { process, names, terms }: Call): readonly Hold[] {
+  const own = holds.filter((hold) => hold.process === process && hold.lock === names[0] && !hold.isSettled);
+  return own.filter(
+    ({ call, signal }) => signal.aborted && (call.terms.owner === terms.owner || call.kind === 'attach'),
+  );
 }
 
 /** `use` releases its hold some microtasks after its work has ended. */

@@ -99,7 +99,7 @@ export const folders: readonly Folder[] = [
   folder('api/queries', { values: api, packages: ['zod'] }),
   folder('api/locks', { values: `${api} fencing metrics session api/event-source.ts api/queries` }),
   folder('api/election', { values: `${api} session api/queries api/locks` }),
-  folder('api/partitions', { values: `${api} session api/election`, types: 'api/queries api/locks' }),
+  folder('api/partitions', { values: `${api} session api/locks api/election`, types: 'api/queries' }),
   folder('api/single-flight', { values: `${api} session api/queries api/locks` }),
   folder('api/provider', {
     values: `${api} backup metrics session host/contract api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,

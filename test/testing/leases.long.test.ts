@@ -1,5 +1,4 @@
-import { assert, expect, it, onTestFinished, vi } from 'vitest';
-import { forgetWarnings } from '../../src/platform/ignored-input.ts';
+import { assert, expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { codeOf, start } from './start.ts';
@@ -251,20 +250,25 @@ it('each node shows when a lease or a maxHold ends, and nothing for other holds'
   }
 });
 
-it('a time that looks like a timestamp gets one warning, and one that means never gets none', async () => {
+it('a duration that is a timestamp is a RangeError, and one that means never is none', async () => {
   const { taker, lease } = await leased();
-  forgetWarnings();
-  const emit = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => emit.mockRestore());
+  const [at, work] = [Date.now() + 5_000, () => undefined];
+  const handle = await taker.acquireLock('bounded', { maxHold: 5_000 });
+  const calls = [
+    () => lease.extend({ ttl: at }),
+    () => lease.extend({ expireAfter: at }),
+    () => lease.extend({ ttl, timeout: at }),
+    () => handle.extend(at),
+    () => taker.acquireLock('y', { maxHold: at }),
+    () => taker.acquireLock('y', { timeout: at }),
+    () => taker.singleFlight('y', work, { timeout: at }),
+    () => taker.oncePerTick('y', at, work, { at: 'end', timeout: at }),
+    () => taker.close({ gracePeriod: at }),
+  ];
 
-  await lease.extend({ ttl: Number.MAX_SAFE_INTEGER });
-  for (const ms of [1_000, 2_000]) await lease.extend({ expireAfter: Date.now() + ms });
-  await taker.acquireLock('y', { maxHold: Date.now() });
-
-  expect(emit.mock.calls.map(([text]) => String(text).split(' looks like a timestamp')[0])).toEqual([
-    'expireAfter',
-    'maxHold',
-  ]);
+  const refusal = { name: 'RangeError', message: expect.stringContaining('looks like a timestamp') };
+  for (const call of calls) await expect(Promise.try<unknown, []>(call), String(call)).rejects.toMatchObject(refusal);
+  expect(await lease.extend({ ttl: Number.MAX_SAFE_INTEGER })).not.toBeNull();
 });
 
 it('the first calls of new clients need no time', async () => {

@@ -1,48 +1,72 @@
 import { expect, it } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
-import { silentLogger } from '../../src/platform/index.ts';
 import { processWarnings } from '../adapters/warnings.ts';
 import { codeOf, start } from './start.ts';
 
 const options = { owner: 'order-7', reentrant: true };
 
-async function withLog() {
-  const warnings: object[] = [];
-  const warn = (about: object, text: string): void => {
-    if (text.includes('guard')) warnings.push(about);
-  };
-  const cluster = await start({ nodes: 1, logger: { ...silentLogger, warn } });
-  const node = cluster.node('a');
+async function setUp() {
+  const node = (await start({ nodes: 1 })).node('a');
+  const lock = node.createLock('ledger');
   const force = () => node.forceRelease('ledger', { actor: 'ann', reason: 'it hangs' });
-  return { node, warnings, force, lock: node.createLock('ledger') };
+  return { node, lock, force, reenter: () => codeOf(lock.use(options, () => undefined)) };
 }
 
-it('a reentrant call after a loss gets a new hold, with one warning that names guard', async () => {
-  const { lock, force, warnings } = await withLog();
-  const outer = await lock.acquire(options);
-  await force();
+it('after a loss under use, reentries fail until its function has settled', async () => {
+  const { lock, force, reenter } = await setUp();
+  const codes: unknown[] = [];
 
-  const token = await lock.use(options, ({ fencingToken }) => fencingToken);
-  await lock.acquire(options);
+  await codeOf(
+    lock.use(options, async (handle) => {
+      await force();
+      codes.push(await reenter(), await reenter());
+      await codeOf(handle.release());
+      codes.push(await reenter());
+    }),
+  );
 
-  expect(token).toBeGreaterThan(outer.fencingToken);
-  expect(warnings).toMatchObject([{ lock: 'ledger', owner: 'order-7' }]);
+  expect([...codes, await reenter()]).toEqual(['LOCK_LOST', 'LOCK_LOST', 'LOCK_LOST', 'none']);
 });
 
-it('a reentrant call after a loss is warned of while any lost handle is not released', async () => {
-  const { lock, force, warnings } = await withLog();
+it('after a loss under use, a reentry does not enter a newer hold of its owner', async () => {
+  const { lock, force, reenter } = await setUp();
+  let code: unknown;
+
+  await codeOf(
+    lock.use(options, async () => {
+      await force();
+      await lock.acquire({ owner: options.owner });
+      code = await reenter();
+    }),
+  );
+
+  expect(code).toBe('LOCK_LOST');
+});
+
+it('after the loss of a plain handle, the owner gets one refusal with the cause, and then a new hold', async () => {
+  const { lock, force, reenter } = await setUp();
+  await lock.acquire(options);
+  await force();
+
+  const refusals = await Promise.allSettled([lock.acquire(options), lock.tryAcquire(options)]);
+
+  const reason = { code: 'LOCK_LOST', reason: 'forced', outcome: 'not-applied', by: { actor: 'ann' } };
+  expect(refusals).toMatchObject([{ reason }, { reason }]);
+  expect(await reenter()).toBe('none');
+});
+
+it('a reentry is refused while any lost handle is not released', async () => {
+  const { lock, force, reenter } = await setUp();
   await lock.acquire(options);
   const inner = await lock.acquire(options);
   await force();
   await codeOf(inner.release());
 
-  await lock.acquire(options);
-
-  expect(warnings).toHaveLength(1);
+  expect(await reenter()).toBe('LOCK_LOST');
 });
 
-it('there is no warning with the lost hold as guard, for another owner or lock, or after the release', async () => {
-  const { node, lock, force, warnings } = await withLog();
+it('a loss refuses no other owner or lock, and nothing after the release. As a guard, it fences', async () => {
+  const { node, lock, force, reenter } = await setUp();
   const outer = await lock.acquire(options);
   await force();
 
@@ -50,20 +74,17 @@ it('there is no warning with the lost hold as guard, for another owner or lock, 
   await lock.use({ ...options, owner: 'order-8' }, () => undefined);
   await node.acquireLock('stock', options);
   await codeOf(outer.release());
-  await lock.acquire(options);
 
-  expect(warnings).toEqual([]);
+  expect(await reenter()).toBe('none');
 });
 
 it('the release of a lost mutex counts as its release', async () => {
-  const { node, force, warnings } = await withLog();
+  const { node, force } = await setUp();
   processWarnings();
   const mutex = new Mutex(node, 'ledger');
   await mutex.acquire(options);
   await force();
   await mutex.release();
 
-  await mutex.acquire(options);
-
-  expect(warnings).toEqual([]);
+  expect(await codeOf(mutex.acquire(options))).toBe('none');
 });

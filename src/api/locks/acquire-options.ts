@@ -90,7 +90,7 @@ export interface ReentrantOptions extends AcquireOptions {
   /**
    * Whether an owner that holds the lock in this process acquires it again immediately, under the same token. The lock
    * is free when all handles are released. Needs an owner. Default: false; then such a request is refused with a
-   * `DeadlockError`.
+   * `DeadlockError`. After a loss, it fails with a `LockLostError` while the owner may still rely on the lost hold.
    */
   readonly reentrant?: boolean | undefined;
   /**

@@ -88,8 +88,9 @@ export class DistributedLock {
    *   await save(invoice, fencingToken);
    * });
    * ```
-   * @throws Synchronously: a TypeError or RangeError for invalid arguments.
-   * @throws Rejects like {@link DistributedLock.acquire}, or with the error that `fn` throws.
+   * @throws Synchronously: a TypeError or RangeError for invalid arguments, such as a generator function.
+   * @throws Rejects like {@link DistributedLock.acquire}, with the error that `fn` throws, or with a TypeError if it returns a
+   * generator.
    * @throws Rejects with {@link LockLostError} if `fn` succeeds but the lock was lost meanwhile.
    * @throws Rejects with {@link TimeoutError} if the release of a sticky hold is not confirmed, because it may stay.
    */

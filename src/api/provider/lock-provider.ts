@@ -272,10 +272,10 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    */
   events(options?: EventOptions): ClusterEvents;
   /**
-   * Ends all handles immediately, releases all holds that are not sticky, and frees all resources. Resolves shortly
-   * after `closeTimeout` at the latest, with or without a quorum, and never rejects. Repeated calls return the same
-   * promise. Only the pending release of a lease, or one behind an upgrade or downgrade, delays the end of the handles: by
-   * up to 30 % of `closeTimeout`.
+   * Ends all handles immediately, releases all holds that are not sticky, and frees all resources. A lock under which
+   * Holdfast runs a function, as in `use`, is released when that function has settled. If that takes longer than
+   * `closeTimeout`, the lock passes on as a lost one, after its `lockDelay`. Resolves shortly after `closeTimeout` at
+   * the latest, with or without a quorum, and never rejects. Repeated calls return the same promise.
    *
    * With a `gracePeriod`, work that holds locks can finish first. A further call without `gracePeriod` ends that
    * period, and so does `signal`.

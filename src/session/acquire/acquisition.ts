@@ -6,7 +6,7 @@ import { GrantRequest } from '../holds/grant-request.ts';
 import type { Grants, GrantTerms, OpenRequest } from '../holds/grants.ts';
 import type { Hold } from '../holds/hold.ts';
 import { HoldView } from '../holds/hold-view.ts';
-import { lostBeforeReentry } from '../owner-holds.ts';
+import { lostBeforeReentry } from '../holds/lost-reentry.ts';
 import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf, reentryOf } from '../requests/acquire-request.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';

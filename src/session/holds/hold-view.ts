@@ -18,6 +18,7 @@ import { type ExtendCallback, Extension, extensionRefusal } from './extension.ts
 import type { EndedBy, Grant, GrantView } from './grant.ts';
 import type { GrantTerms } from './grants.ts';
 import type { Hold, HoldListener } from './hold.ts';
+import { refusalAfterLoss } from './lost-reentry.ts';
 import { type ProclaimCallback, type ProclaimParams, Proclamations, type WithdrawValue } from './proclamations.ts';
 
 /** Passes a grant on among callers of this process. Implemented by `SharedHold`. */
@@ -263,7 +264,10 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { owner } = this.grant;
     // A process that has closed or failed is granted nothing any more.
     const mayAskAgain = cause.reason !== 'closed' && cause.reason !== 'failed';
-    if (owner !== undefined && mayAskAgain) this.#forgetLoss = owners.noteLoss(this, owner, cause);
+    if (owner !== undefined && mayAskAgain) {
+      const { name, isWorking } = this;
+      this.#forgetLoss = owners.noteLoss({ name, owner, isWorking, refusal: refusalAfterLoss(this, cause) });
+    }
     const listener = this.#listener;
     metrics.lost(this.mode, this.since, cause.reason);
     changes.defer(() => {

@@ -205,7 +205,7 @@ const overlapMs = (spans: readonly Span[], within: Span): number =>
 const intervals = ({ ttlMs }: Evidence, count: number): number => count * heartbeatIntervalOf(ttlMs);
 
 /** The default TTL is already the longest that a fleet allows. */
-export const canRaiseTtl = ({ ttlMs, fleetTtlMs }: Pick<Evidence, 'ttlMs' | 'fleetTtlMs'>): boolean =>
+const canRaiseTtl = ({ ttlMs, fleetTtlMs }: Pick<Evidence, 'ttlMs' | 'fleetTtlMs'>): boolean =>
   fleetTtlMs === undefined || ttlMs < fleetTtlMs;
 
 const orRaiseTtl = (evidence: Evidence, purpose = ''): string =>

@@ -3,7 +3,7 @@ import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { Countdowns } from '../countdown.ts';
-import type { KeptHolds } from '../holds/kept-holds.ts';
+import type { KeptHolds } from '../kept-holds.ts';
 import type { OwnerHolds } from '../owner-holds.ts';
 import type { PendingReleases } from '../pending-releases.ts';
 import type { SendQueue } from '../sending/send-queue.ts';

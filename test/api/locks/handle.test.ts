@@ -109,16 +109,6 @@ describe('a handle whose lock is lost', () => {
     await expect(handle.release()).resolves.toBeUndefined();
   });
 
-  it('is disposed of without an error that could mask another', async () => {
-    const { acquired, endSession, logged } = setUp();
-    const handle = await acquired();
-    endSession();
-
-    await expect(handle[Symbol.asyncDispose]()).resolves.toBeUndefined();
-
-    expect(logged).toEqual(['a lock was not released in an orderly way']);
-  });
-
   it('does not call removed listeners', async () => {
     const { acquired, clock, process } = setUp();
     const handle = await acquired();

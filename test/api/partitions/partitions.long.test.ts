@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Logger } from '../../../src/index.ts';
+import { closeTimeoutMs } from '../../../src/testing/test-hosts.ts';
 import { codeOf, start } from '../../testing/start.ts';
 import { outcomeOf } from '../pair.ts';
 import { Crew, type Stint, stopped } from './crew.ts';
@@ -52,22 +53,29 @@ describe('a planned move', () => {
     expect(crew.violations).toEqual([]);
   });
 
-  it('reports the ownership as lost before it goes on, if own takes longer than a session TTL', async () => {
-    const { cluster, crew, logged } = await setUp(1);
-    void crew.join('hung', cluster.node('a'), never);
-    await cluster.until(() => crew.isBalanced('hung'));
-    void crew.join('next', cluster.node('b'));
-    const left = crew.leave('hung');
-    await cluster.advance(1_990);
-    expect(crew.stints).toHaveLength(1);
-    await cluster.settle(left, 100);
-    await cluster.until(() => crew.isBalanced('next'), 100);
+  it.each(['a newcomer', 'the end of the run'])(
+    'waits for own after %s, and logs the worker after a TTL',
+    async (cause) => {
+      const { cluster, crew, logged } = await setUp(2);
+      const { end, work } = lingering();
+      void crew.join('slow', cluster.client('slow'), work);
+      await cluster.until(() => crew.isBalanced('slow'));
+      void crew.join('next', cluster.node('b'));
+      if (cause === 'the end of the run') void crew.leave('slow');
+      await cluster.advance(1_990);
+      expect(logged).toEqual([]);
 
-    expect(crew.stints[0]?.partition.signal.reason).toMatchObject({ code: 'LOCK_LOST', reason: 'overdue' });
-    expect(cluster.node('a').metrics()).toMatch(/^holdfast_holds_lost_total\{.*reason="overdue".*\} 1$/m);
-    expect(logged).toContainEqual(expect.stringMatching(/own has not ended 2000 ms after stop/));
-    expect(crew.violations).toEqual([]);
-  });
+      await cluster.advance(60_000);
+      expect(crew.stints.map(({ partition }) => partition.isHeld)).toEqual([true, true]);
+      expect(logged).toContainEqual(
+        expect.stringMatching(/worker "slow" is holding up a partition: own has not ended 2000 ms/),
+      );
+      end();
+      await cluster.until(() => crew.servedBy('next') > 0, 100);
+
+      expect(crew.violations).toEqual([]);
+    },
+  );
 
   it('does not begin while the worker that should take over is paused', async () => {
     const { cluster, crew } = await setUp(4);
@@ -249,10 +257,10 @@ describe('a run', () => {
     void client.close({ gracePeriod: 10_000 });
     await cluster.advance(9_900);
     expect(crew.stints.map(({ partition }) => partition.isHeld)).toEqual([true, true]);
-    await cluster.until(() => crew.isBalanced('next'), 200);
+    await cluster.until(() => crew.isBalanced('next'), closeTimeoutMs + 200);
   });
 
-  it('hands over in a grace period, which replaces the limit of one session TTL', async () => {
+  it('hands over in a grace period when own has ended', async () => {
     const { cluster, crew } = await setUp(2);
     const { end, work } = lingering();
     const client = cluster.client('closing');

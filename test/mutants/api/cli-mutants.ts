@@ -77,8 +77,8 @@ export const cliMutants: readonly Mutant[] = [
     id: 'use-all-unreleased',
     guard: 'several locks for one callback are released when it ends',
     in: 'CompositeHandle',
-    find: 'await Promise.allSettled(this.parts.map((part) => part.release()));',
-    plant: 'await Promise.allSettled(this.parts.slice(1).map((part) => part.release()));',
+    find: 'await Promise.allSettled(this.parts.map((part) => part.beginRelease()));',
+    plant: 'await Promise.allSettled(this.parts.slice(1).map((part) => part.beginRelease()));',
     killer: { tests: ['test/api/locks/composite.test.ts'] },
   },
   {

@@ -118,8 +118,8 @@ const campaigning: readonly Mutant[] = [
     id: 'begins-what-is-lost',
     guard: 'the work does not start if the leadership is already lost',
     in: 'LeaderWork',
-    find: 'isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
-    plant: 'this.#lead(this.#leadership, this.#stop.signal);',
+    find: 'return isOver ?',
+    plant: 'return false ?',
     killer: { tests: ['test/api/election/leader-work.test.ts'] },
   },
   {

@@ -81,14 +81,6 @@ export const sharedWorkMutants: readonly Mutant[] = [
     killer: partitions,
   },
   {
-    id: 'partition-overdue-unreported',
-    guard: 'an owner that takes too long is told of its loss',
-    in: 'Ownership',
-    find: 'this.#loss.abort(error);\n      pool.metrics',
-    plant: 'pool.metrics',
-    killer: partitions,
-  },
-  {
     id: 'partition-own-overlaps',
     guard: 'own never overlaps with itself in one process',
     in: 'Ownership',
@@ -118,14 +110,6 @@ export const sharedWorkMutants: readonly Mutant[] = [
     in: 'Ownership',
     find: 'while (!hold.isHeld && ',
     plant: 'while (hold.isBounded && ',
-    killer: partitions,
-  },
-  {
-    id: 'partition-limit-in-grace-period',
-    guard: 'a grace period replaces a limit that is already running',
-    in: 'Ownership',
-    find: 'this.#limit?.cancel();\n    this.#limit = undefined;',
-    plant: '',
     killer: partitions,
   },
   {

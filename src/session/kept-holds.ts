@@ -1,4 +1,4 @@
-import type { StateChanges } from '../state-changes.ts';
+import type { StateChanges } from './state-changes.ts';
 
 /** The holds that a closing provider keeps, because their work is still running. */
 export class KeptHolds {

@@ -1,0 +1,157 @@
+import { describe, expect, it } from 'vitest';
+import type { HoldfastProvider } from '../../../src/index.ts';
+import { silentLogger } from '../../../src/platform/index.ts';
+import type { TestCluster } from '../../../src/testing/public.ts';
+import { closeTimeoutMs } from '../../../src/testing/test-hosts.ts';
+import { codeOf, start } from '../start.ts';
+import { type Held, kinds } from './kinds.ts';
+
+/** Starts work that ends only when the test says so. */
+async function beginWork(cluster: TestCluster, run: (work: (held: Held) => Promise<void>) => Promise<unknown>) {
+  const [begun, ending] = [Promise.withResolvers<Held>(), Promise.withResolvers<void>()];
+  const outcome = codeOf(
+    run((held) => {
+      begun.resolve(held);
+      return ending.promise;
+    }),
+  );
+  return { signal: (await cluster.settle(begun.promise)).signal, end: ending.resolve, outcome };
+}
+
+const useX =
+  (provider: HoldfastProvider, options = {}) =>
+  (work: (held: Held) => Promise<void>) =>
+    provider.createLock('x').use(options, work);
+
+describe('close()', () => {
+  it.each(Object.entries(kinds))('aborts %s at once, and passes its lock on when it has settled', async (_, run) => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    const work = await beginWork(cluster, (each) => run(holder, each, { lockDelay: 5_000 }));
+    let rivalBeganAt: number | undefined;
+    void codeOf(run(cluster.client(), () => (rivalBeganAt ??= cluster.now), { lockDelay: 0 }));
+
+    const closed = holder.close();
+    expect(work.signal.reason).toMatchObject({ code: 'LOCK_LOST', reason: 'closed' });
+    await cluster.advance(closeTimeoutMs - 1);
+    const endedAt = cluster.now;
+    work.end();
+    await closed;
+    await cluster.until(() => rivalBeganAt !== undefined);
+
+    expect(rivalBeganAt).toBe(endedAt);
+  });
+
+  it('loses a lock whose work outlasts closeTimeout, with its lockDelay and a line in the log', async () => {
+    const lines: string[] = [];
+    const cluster = await start({ nodes: 1, logger: { ...silentLogger, warn: (_, text) => lines.push(text) } });
+    const holder = cluster.client();
+    await beginWork(cluster, useX(holder, { lockDelay: 3_000 }));
+    const since = cluster.now;
+
+    await cluster.settle(holder.close());
+    expect(cluster.now - since).toBe(closeTimeoutMs);
+    await cluster.settle(cluster.node('a').acquireLock('x'));
+
+    expect(cluster.now - since).toBeGreaterThanOrEqual(closeTimeoutMs + 3_000);
+    expect(lines).toContainEqual(expect.stringContaining('lost lock "x": its work had not ended within closeTimeout'));
+  });
+
+  it('releases each lock on its own, and plain handles at once', async () => {
+    const cluster = await start({ nodes: 1 });
+    const [holder, other] = [cluster.client(), cluster.node('a')];
+    const plain = await holder.acquireLock('plain', { lockDelay: 5_000 });
+    await holder.acquireLock('sticky', { sticky: true });
+    const quick = await beginWork(cluster, (work) => holder.createLock('quick').use(work));
+    await beginWork(cluster, useX(holder));
+    const held = async () => {
+      await cluster.advance(1);
+      return (await other.list()).locks.map(({ name }) => name);
+    };
+
+    void holder.close();
+
+    expect(plain.signal.reason).toMatchObject({ reason: 'closed' });
+    expect(await held()).toEqual(['quick', 'sticky', 'x']);
+    quick.end();
+    expect(await held()).toEqual(['sticky', 'x']);
+  });
+
+  it('refuses new and waiting acquires while the work ends, but lets that read and write', async () => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    await cluster.node('a').acquireLock('busy');
+    const own = { owner: 'task', reentrant: true };
+    await beginWork(cluster, useX(holder, own));
+    const guard = await holder.acquireLock('x', own);
+    const waiting = codeOf(holder.acquireLock('busy', own));
+    await cluster.advance(1);
+
+    void holder.close();
+    const calls = [
+      holder.acquireLock('x', own),
+      holder.tryAcquireLock('free'),
+      holder.createLease('lease', 'id').tryAcquire({ ttl: 5_000 }),
+    ];
+
+    expect(await Promise.all([waiting, ...calls.map(codeOf)])).toEqual(Array(4).fill('SHUTTING_DOWN'));
+    await holder.createRegister('progress').set('rolled back', { guard });
+    expect(await holder.inspect('busy')).toMatchObject({ waiting: 0 });
+  });
+
+  it('keeps a node serving its clients while the work ends', async () => {
+    const cluster = await start({ nodes: 1 });
+    const client = cluster.client();
+    await client.inspect('x');
+    await beginWork(cluster, useX(cluster.node('a')));
+
+    void cluster.node('a').close();
+    await cluster.advance(closeTimeoutMs - 1);
+
+    expect(await client.tryAcquireLock('other')).not.toBeNull();
+  });
+
+  it('waits for the work after a grace period too', async () => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    const work = await beginWork(cluster, useX(holder));
+
+    void holder.close({ gracePeriod: 20_000 });
+    await cluster.advance(20_000 + closeTimeoutMs - 1);
+
+    expect(work.signal.aborted).toBe(true);
+    expect(await cluster.node('a').tryAcquireLock('x')).toBeNull();
+  });
+
+  it('stops waiting for work whose lock is released by force', async () => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    await beginWork(cluster, useX(holder));
+    const since = cluster.now;
+
+    const closed = holder.close();
+    await cluster.node('a').forceRelease('x', { actor: 'ann', reason: 'it hangs' });
+    await cluster.settle(closed);
+
+    expect(cluster.now).toBe(since);
+  });
+
+  it.each(['use', 'oncePerTick', 'singleFlight'])(
+    'fails %s if its function returns after the signal, and keeps no result',
+    async (kind) => {
+      const cluster = await start({ nodes: 1 });
+      const [holder, run] = [cluster.client(), kinds[kind] ?? expect.unreachable()];
+      const work = await beginWork(cluster, (each) => run(holder, each));
+      // It keeps the session open.
+      await beginWork(cluster, (each) => holder.createLock('other').use(each));
+      let runs = 0;
+
+      void holder.close();
+      work.end();
+
+      expect(await work.outcome).toBe('LOCK_LOST');
+      await cluster.settle(run(cluster.client(), () => (runs += 1)));
+      expect(runs).toBe(1);
+    },
+  );
+});
