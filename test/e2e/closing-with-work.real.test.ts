@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
-import { freePorts } from '../support/ports.ts';
+import { freeAddress } from '../support/ports.ts';
 import { quick } from '../support/quick.ts';
 
 it.each(['node', 'client'])(
   'a %s that closes serves its work until that has ended, and only then passes the lock on',
   async (kind) => {
-    await using directory = await temporaryDirectory();
-    const [listen = ''] = (await freePorts(1)).map((port) => `127.0.0.1:${port}`);
+    using directory = temporaryDirectory();
+    const listen = await freeAddress();
     const closeTimeout = 120_000;
     await using node = await Holdfast.open({ ...quick, dataDir: directory.path, listen, closeTimeout });
     await using client = await Holdfast.connect({ endpoints: [listen], sessionTtl: quick.sessionTtl, closeTimeout });

@@ -7,7 +7,12 @@ import { VirtualClock } from '../virtual-clock.ts';
 
 it('an ownership that close has lost ends only when its lock has passed on, also if that takes over a session TTL', async () => {
   const clock = new VirtualClock();
-  const context = { clock, logger: testLogger, pool: { ttlMs: 1_000 }, working: new Map() } as OwnershipContext;
+  const context = {
+    clock,
+    logger: testLogger,
+    pool: { ttlMs: 1_000 },
+    working: new Map(),
+  } as unknown as OwnershipContext;
   let listener: HoldListener | undefined;
   const listen = (given: HoldListener): void => {
     listener = given;
