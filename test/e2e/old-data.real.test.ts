@@ -9,6 +9,7 @@ import {
   plainDirectories,
   type Recorded,
   recorded,
+  releases,
 } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { isFree } from '../support/ports.ts';
@@ -81,7 +82,7 @@ describe('nodes on the data of a release', () => {
   });
 });
 
-it.each(['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const)(
+it.each(releases.filter((release) => release !== '0.1.0'))(
   'restores a backup of release %s with its registers and sticky holds, and continues with higher tokens',
   async (release) => {
     const { answers } = recorded({ release, name: 'one-node-stopped' });

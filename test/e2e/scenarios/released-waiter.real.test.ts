@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
+import { releases } from '../../formats/golden.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { until } from '../../support/waiting.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
 
-it.for(['0.1.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const)(
+it.for(['0.1.0' as const, ...releases.slice(releases.indexOf('0.4.0'))])(
   'a client of %s is passed over, and returns to its place',
   async (release, context) => {
     const released = await builtRelease(commitOf[release]);

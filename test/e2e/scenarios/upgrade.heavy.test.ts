@@ -155,7 +155,7 @@ it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an
   await expect(untilHolding(cluster.restart('c', { release }))).rejects.toThrow(`feature level ${knownLevels.max}`);
 });
 
-it.for(['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const)(
+it.for(releases.slice(releases.indexOf('0.5.0')))(
   'a cluster of %s is upgraded, rolled back and upgraded under load, and keeps its leases and extended holds',
   async (version, context) => {
     const running = await startRelease(context, version);

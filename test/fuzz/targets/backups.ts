@@ -1,7 +1,7 @@
 import { LinesHash } from '../../../src/backup/lines.ts';
 import { readBackup } from '../../../src/backup/read-backup.ts';
 import { restoreParts } from '../../../src/backup/restore-parts.ts';
-import { backupOf } from '../../formats/golden.ts';
+import { backupOf, releases } from '../../formats/golden.ts';
 import { type Target, unless } from '../parser.ts';
 import { assertSurvivesLog } from './commands.ts';
 
@@ -20,15 +20,7 @@ function withLastLine(lines: readonly string[]): readonly string[] {
   return [...lines, JSON.stringify({ kind: 'end', lines: lines.length, sha256: hash.hex })];
 }
 
-const recorded = (): readonly (readonly string[])[] => [
-  backupOf('0.2.0'),
-  backupOf('0.3.0'),
-  backupOf('0.4.0'),
-  backupOf('0.5.0'),
-  backupOf('0.6.0'),
-  backupOf('0.7.0'),
-  backupOf('0.8.0'),
-];
+const recorded = (): readonly (readonly string[])[] => releases.filter((release) => release !== '0.1.0').map(backupOf);
 
 export const backups: Target = {
   isAsync: true,

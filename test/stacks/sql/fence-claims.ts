@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { assertAdmitted, fenceTransaction, guardedUpdate } from '../../../src/fencing/index.ts';
+import { expectStoredFences } from '../../formats/fences.ts';
 import type { Server, ServerKind } from '../../support/servers.ts';
 import { until } from '../../support/waiting.ts';
 import { type Connection, connectTo, createTables } from './connections.ts';
@@ -93,6 +94,13 @@ function claimsOfTokens(connect: Connect): void {
       expect(new Map(rows.map(({ name, token }) => [name, Number(token)]))).toEqual(highest);
     });
     await fc.assert(property, { numRuns: 15 });
+  });
+
+  it('refuse tokens below those that release 0.9.0 stored', async () => {
+    await using tx = await connect();
+    await tx.query('DELETE FROM holdfast_fences');
+
+    await expectStoredFences(tx.dialect, tx.query, (resource, token) => commit(tx, resource, token));
   });
 
   it('forget a token whose transaction was rolled back', async () => {
