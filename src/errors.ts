@@ -163,7 +163,7 @@ export class ConnectionError extends LockError {
  * - `session`: the cluster ended the session.
  * - `closed`: this process closed its node or client.
  * - `failed`: the node stopped because of an error.
- * - `overdue`: the `maxHold` of the hold is over.
+ * - `overdue`: the `maxHold` of the hold is over, or an adapter has given up work whose end it cannot see.
  * - `forced`: an administrator released the lock or closed the session; `by` has actor and reason.
  * - `handed-over`: another process attached the hold with its ticket.
  */

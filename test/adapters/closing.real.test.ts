@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { NestFactory } from '@nestjs/core';
 import Fastify from 'fastify';
@@ -97,7 +98,7 @@ it('a body that is cut off while the provider closes still gets its lock delay',
   await Promise.all([provider.close(), body?.cancel()]);
 
   await cluster.settle(other.acquireLock('x'));
-  expect(cluster.now - since).toBeGreaterThanOrEqual(5_000);
+  expect(cluster.now - since).toBeGreaterThan(4_999);
 });
 
 it('a handler does not begin if the provider closes between the grant and its start', async () => {
@@ -148,7 +149,7 @@ it('when NestJS shuts down, a lazy result that outlasts the 10 s keeps its lock'
   lend();
   const module = moduleOf({ imports: [HoldfastModule.forRoot({ dataDir: '' })], providers: [Reports] });
   const app = await NestFactory.createApplicationContext(module, { logger: false });
-  const rows = Array.fromAsync(await app.get(Reports).rows()).catch((error: unknown) => error);
+  const rows = text(await app.get(Reports).rows()).catch((error: unknown) => error);
   const [handle] = await Promise.all([begun.promise, work.paused]);
 
   await expectKept(handle, () => afterItsPatience(() => app.close(), handle), work.resume);

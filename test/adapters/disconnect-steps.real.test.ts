@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { PassThrough, Readable, Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply } from 'fastify';
@@ -175,7 +176,7 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
       ['listens to', halfUpload, ({ request }) => request.on('data', nothing)],
       ['pipes', halfUpload, ({ request }) => request.pipe(sink())],
       ['has a pipeline for', halfUpload, ({ request }) => pipeline(request, sink()).catch(nothing)],
-      ['iterates over', behindAnother(halfUpload), ({ request }) => Array.fromAsync(request).catch(nothing)],
+      ['iterates over', behindAnother(halfUpload), ({ request }) => buffer(request).catch(nothing)],
       ['is slow to read', wholeUpload, ({ request }) => request.on('readable', nothing)],
     ])('is given up after 10 s if it %s an upload', async (_what, text, handler) => {
       const { handle } = await deserted(adapter, moment, inCallback(handler), text);

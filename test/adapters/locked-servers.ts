@@ -88,7 +88,7 @@ const onNest =
   (adapter: () => ExpressAdapter | FastifyAdapter): Serve =>
   async (provider, name, handler) => {
     const answer: Call['answer'] = (body) => (typeof body === 'string' ? body : new StreamableFile(body));
-    const rawOf = <T extends object>(given: T): T => Reflect.get(given, 'raw') ?? given;
+    const rawOf = <T extends object>(given: T): T => (given as { readonly raw?: T }).raw ?? given;
     class Routes {
       call(request: IncomingMessage, response: ServerResponse): unknown {
         return handler({

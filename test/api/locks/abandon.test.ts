@@ -12,7 +12,7 @@ it('an abandoned hold aborts its signal at once, passes on after its lock delay,
   expect([handle.abandon('its caller has left'), handle.abandon('again')]).toEqual([true, false]);
   expect(handle.signal.reason).toMatchObject({ reason: 'overdue', message: expect.stringContaining('its caller') });
   await cluster.settle(cluster.client('two').acquireLock('x'));
-  expect(cluster.now - since).toBeGreaterThanOrEqual(lockDelay);
+  expect(cluster.now - since).toBeGreaterThan(lockDelay - 1);
   expect([logger.warn.mock.calls, logger.error.mock.calls]).toEqual([[], []]);
 });
 
@@ -28,7 +28,7 @@ it('an abandoned reentry leaves the lock to the outer holder, whose release does
   expect([inner.signal.aborted, await outer.verify()]).toEqual([true, true]);
   await outer.release();
   await cluster.settle(cluster.client('two').acquireLock('x'));
-  expect(cluster.now - since).toBeGreaterThanOrEqual(lockDelay);
+  expect(cluster.now - since).toBeGreaterThan(lockDelay - 1);
 });
 
 it('an abandoned turn is not handed on within the process: the next caller gets a new token', async () => {
@@ -41,5 +41,5 @@ it('an abandoned turn is not handed on within the process: the next caller gets 
   first.abandon('its caller has left');
 
   expect((await cluster.settle(waiting)).fencingToken).toBeGreaterThan(first.fencingToken);
-  expect(cluster.now - since).toBeGreaterThanOrEqual(lockDelay);
+  expect(cluster.now - since).toBeGreaterThan(lockDelay - 1);
 });
