@@ -31,6 +31,21 @@ it('an abandoned reentry leaves the lock to the outer holder, whose release does
   expect(cluster.now - since).toBeGreaterThan(lockDelay - 1);
 });
 
+it('closing does not skip the lock delay of an abandoned reentry', async () => {
+  const cluster = await start({ nodes: 1 });
+  const client = cluster.client('one');
+  const options = { owner: 'ann', reentrant: true, lockDelay };
+  const [outer, inner] = [await client.acquireLock('x', options), await client.acquireLock('x', options)];
+  const since = cluster.now;
+
+  inner.abandon('its reader has left');
+  await outer.release();
+  await client.close();
+
+  await cluster.settle(cluster.client('two').acquireLock('x'));
+  expect(cluster.now - since).toBeGreaterThan(lockDelay - 1);
+});
+
 it('an abandoned turn is not handed on within the process: the next caller gets a new token', async () => {
   const cluster = await start({ nodes: 1 });
   const client = cluster.client('one');
