@@ -25,7 +25,7 @@ export const httpCaller = <Response extends HttpCaller['response']>(
   socket: request.socket ?? response.socket ?? undefined,
 });
 
-/** Whether the connection has ended before the answer. With HTTP/2, `writableEnded` is also true after a disconnect. */
+/** Whether the connection has ended before the answer. With HTTP/2, `writableEnded` can also be true after a disconnect. */
 export const hasLeft = ({ response, socket }: HttpCaller): boolean =>
   (socket ?? response).destroyed === true && !response.finished;
 

@@ -76,7 +76,7 @@ export class WatchedAnswer {
     }
   }
 
-  /** Like `reply.sent`, which with HTTP/2 is also true after a disconnect. */
+  /** Like `reply.sent`, but without `writableEnded`: see `hasLeft`. */
   get #isSent(): boolean {
     return this.#isHijacked || this.#reply.raw.finished;
   }

@@ -89,6 +89,7 @@ describe.each(adapters)('with %s', (adapter) => {
         .use(() => handle.signal.aborted);
 
       await stateAfter(15_000, handle);
+      expect(handle.signal.aborted).toBe(true);
       expect(await next).toBe(true);
       expect(warnings).toEqual([]);
     });
@@ -145,7 +146,8 @@ describe.each(adapters)('with %s', (adapter) => {
     await send();
 
     await expect.poll(() => broken.mock.calls.length).toBeGreaterThan(0);
-    await expect.poll(() => isHeld(name)).toBe(false);
+    await setImmediate();
+    expect(await isHeld(name)).toBe(false);
   });
 });
 

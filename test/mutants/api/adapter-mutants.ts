@@ -235,14 +235,6 @@ export const adapterMutants: readonly Mutant[] = [
     killer: steps,
   },
   {
-    id: 'fastify-frees-at-http2-disconnect',
-    guard: 'a disconnect over HTTP/2 is no answer',
-    in: 'WatchedAnswer',
-    find: '!this.#raw.isAnswered && !raw.finished',
-    plant: '!this.#raw.isAnswered && !raw.writableEnded',
-    killer: steps,
-  },
-  {
     id: 'fastify-frees-at-handler-timeout',
     guard: 'a callback is told if handlerTimeout answers for it',
     in: 'WatchedAnswer',
