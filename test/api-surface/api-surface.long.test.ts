@@ -4,7 +4,7 @@ import { commandSurface } from './command-line.ts';
 import { declaredSurface } from './declarations.ts';
 import { expectKept } from './released.ts';
 
-// `test/golden` has the surface of each release. `released.txt` is the newest of them, plus what was accepted since.
+// `test/golden` has the surface of the last release. `released.txt` is that, plus what was accepted since.
 //
 // The rule, in `breaks.ts`: a program that compiled and ran with the release does so with this version.
 // - Nothing disappears: entries, exported names, members, options, commands, flags, error codes.
@@ -14,11 +14,11 @@ import { expectKept } from './released.ts';
 // - An exit code keeps its number.
 // Only the package makes instances of its classes and of the interfaces that they implement, so these may grow.
 //
-// To take back what no release has yet, edit `released.txt` by hand, so that it shows in review. The surfaces in
-// `test/golden` never change.
+// To take back what no release has yet, edit `released.txt` by hand, so that it shows in review. To take back what the last
+// release has, name it in `announced.ts`. The surface in `test/golden` never changes.
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-it('keeps the exports, parameter types and return types of the releases', { timeout: 120_000 }, async () => {
+it('keeps the exports, parameter types and return types of the last release', { timeout: 120_000 }, async () => {
   const { entries, types } = declaredSurface(root);
   const errorCodes = (types['LockErrorCode']?.values ?? []).map((code): string => JSON.parse(code));
   expect(errorCodes).toContain('TIMEOUT');

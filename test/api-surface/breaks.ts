@@ -1,12 +1,4 @@
-import {
-  type Direction,
-  isTakenByFramework,
-  type Member,
-  type Signature,
-  type Surface,
-  type TypeSurface,
-  type Values,
-} from './surface.ts';
+import type { Direction, Member, Signature, Surface, TypeSurface, Values } from './surface.ts';
 
 /** What of the released surface a program could rely on and cannot any more; empty if only additions were made. */
 export function breaks(released: Surface, present: Surface): readonly string[] {
@@ -18,9 +10,8 @@ export function breaks(released: Surface, present: Surface): readonly string[] {
   }
   for (const [name, type] of Object.entries(released.types)) {
     const kept = present.types[name];
-    const direction = isTakenByFramework(name) ? 'taken' : type.direction;
     if (kept === undefined) found.push(`the type ${name} is gone`);
-    else found.push(...typeBreaks({ ...type, direction }, kept).map((text) => `${name}${text}`));
+    else found.push(...typeBreaks(type, kept).map((text) => `${name}${text}`));
   }
   return found;
 }

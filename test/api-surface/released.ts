@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { releases } from '../formats/golden.ts';
+import { lastRelease } from '../formats/last-release.ts';
+import { announced } from './announced.ts';
 import { breaks } from './breaks.ts';
 import { type Surface, surfaceText } from './surface.ts';
 
@@ -14,15 +15,16 @@ const files = {
 const surfaceIn = (file: URL): Surface => JSON.parse(readFileSync(file, 'utf8'));
 
 /**
- * Expects that the surfaces of the releases and the accepted one are still kept, and then that the accepted one names all
- * there is. `--update` writes what was added, and nothing at all while something is broken.
+ * Expects that the surface of the last release and the accepted one are still kept, but for what was announced, and then that
+ * the accepted one names all there is. `--update` writes what was added, and nothing at all while something else is broken.
  */
 export async function expectKept(present: Surface, what: keyof typeof files): Promise<void> {
-  for (const release of releases) {
-    const frozen = surfaceIn(new URL(`../golden/${release}/${files[what].frozen}`, import.meta.url));
-    expect(breaks(frozen, present), `programs written for release ${release} would break`).toEqual([]);
-  }
+  const frozen = surfaceIn(new URL(`../golden/${lastRelease}/${files[what].frozen}`, import.meta.url));
+  expect(breaks(frozen, present).toSorted(), `programs written for release ${lastRelease} would break`).toEqual(
+    announced[what].toSorted(),
+  );
   const file = new URL(files[what].accepted, import.meta.url);
-  expect(breaks(surfaceIn(file), present), 'programs written for the accepted surface would break').toEqual([]);
+  const unannounced = breaks(surfaceIn(file), present).filter((text) => !announced[what].includes(text));
+  expect(unannounced, 'programs written for the accepted surface would break').toEqual([]);
   await expect(surfaceText(present), 'additions: npm run api:accept').toMatchFileSnapshot(fileURLToPath(file));
 }

@@ -13,10 +13,7 @@ export type Member = Values | { readonly calls: readonly Signature[] };
 /** Who makes values of a type: callers pass them in (`taken`), the library hands them out (`given`), or both. */
 export type Direction = 'taken' | 'given' | 'both';
 
-/**
- * Callers pass these to a call of another package, whose types are not read. The surface of 0.2.0 wrongly has them as
- * `given`.
- */
+/** Callers pass these to a call of another package, whose types are not read. */
 export const isTakenByFramework = (name: string): boolean => name.startsWith('HoldfastPluginOptions');
 
 export interface TypeSurface {

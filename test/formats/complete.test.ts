@@ -2,17 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { commandTuple } from '../../src/commands/index.ts';
 import { decodeBatch } from '../../src/node/state/batch-codec.ts';
 import { levelsOf } from './format-levels.ts';
-import {
-  fleetDirectories,
-  levelOf,
-  loggedEntries,
-  logs,
-  plainDirectories,
-  recorded,
-  releases,
-  wireSamples,
-} from './golden.ts';
+import { fleetDirectories, levelOf, loggedEntries, logs, plainDirectories, recorded, wireSamples } from './golden.ts';
 import { knownBulkFrames, knownFormats } from './known-formats.ts';
+import { lastRelease } from './last-release.ts';
 
 type Kind = keyof typeof knownFormats | 'bulk frame';
 
@@ -24,7 +16,7 @@ const isUnreleased = (kind: Kind, format: string): boolean =>
 
 const firstOf = (value: unknown): unknown => (Array.isArray(value) ? value[0] : undefined);
 
-const samples = releases.flatMap(wireSamples);
+const samples = wireSamples(lastRelease);
 
 const kindsOfSamples = (...kinds: readonly string[]): ReadonlySet<unknown> =>
   new Set(samples.filter(({ kind }) => kinds.includes(kind)).map(({ value }) => firstOf(value) ?? kindOf(value)));

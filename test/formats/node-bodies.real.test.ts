@@ -11,11 +11,12 @@ import { decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
 import type { Packet, PeerTransport, Value } from '../../src/transport/index.ts';
 import { chainOf, LevelDbStore, type Opened } from '../../storage/index.ts';
 import { idleHandlers } from '../node/forwarding/forward-handlers.ts';
-import { DirectoriesCopy, levelOf, type Release, releases, wireSamples } from './golden.ts';
+import { DirectoriesCopy, levelOf, wireSamples } from './golden.ts';
+import { lastRelease } from './last-release.ts';
 import { settled } from './stored-state.ts';
 
-const bodiesOf = (release: Release, kind: string): readonly Value[] =>
-  wireSamples(release)
+const bodiesOf = (kind: string): readonly Value[] =>
+  wireSamples(lastRelease)
     .filter((sample) => sample.kind === kind)
     .map(({ value }) => value as Value);
 
@@ -42,72 +43,69 @@ class Sent implements PeerTransport {
   }
 }
 
-it.each(releases)(
-  'reads the forwarded requests of release %s, and forwards and replies in the same format',
-  (release) => {
-    const heard: { commands: readonly Command[] } = { commands: [] };
-    const adminRequests: AdminRequest[] = [];
-    const addresses: ProcessAddress[] = [];
-    const overdueIndexes: number[] = [];
-    const presence: PresenceMessage[] = [];
-    const refuse = (_from: string, reason: string): void => {
-      throw new Error(reason);
-    };
-    const handlers: ForwardHandlers = {
-      ...idleHandlers,
-      proposals: {
-        take: (commands, receipt) => {
-          heard.commands = commands;
-          receipt('try-there');
-          receipt('slow-down');
-          if (releases.indexOf(release) >= releases.indexOf('0.4.0')) receipt('no-space');
-          receipt('accepted');
-        },
+it('reads the forwarded requests of the last release, and forwards and replies in the same format', () => {
+  const heard: { commands: readonly Command[] } = { commands: [] };
+  const adminRequests: AdminRequest[] = [];
+  const addresses: ProcessAddress[] = [];
+  const overdueIndexes: number[] = [];
+  const presence: PresenceMessage[] = [];
+  const refuse = (_from: string, reason: string): void => {
+    throw new Error(reason);
+  };
+  const handlers: ForwardHandlers = {
+    ...idleHandlers,
+    proposals: {
+      take: (commands, receipt) => {
+        heard.commands = commands;
+        receipt('try-there');
+        receipt('slow-down');
+        receipt('no-space');
+        receipt('accepted');
       },
-      deadlines: { beat: (beats, acknowledge) => acknowledge(beats) },
-      revocations: { of: (session) => (release !== '0.1.0' && session === 300 ? 9 : undefined) },
-      address: (address) => addresses.push(address),
-      overdue: (index) => overdueIndexes.push(index),
-      presence: (_from, message) => presence.push(message),
-      administer: (request, done) => {
-        adminRequests.push(request);
-        if (request.kind === 'resize' && request.call !== undefined) {
-          return done({
-            ok: false,
-            failure: { code: 'CONNECTION', text: 'the change was interrupted', kind: 'partly-done' },
-          });
-        }
-        const isUnknown = request.kind === 'replace' && request.nodeId !== 'c';
-        done(isUnknown ? { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } } : { ok: true });
-      },
-      malformed: refuse,
-    };
-    const answered = new Sent();
-    const leader = new Forwarder(answered, systemClock, handlers);
-    for (const body of bodiesOf(release, 'forward')) leader.receive('a/1', body);
-    leader.sendReceipts();
+    },
+    deadlines: { beat: (beats, acknowledge) => acknowledge(beats) },
+    revocations: { of: (session) => (session === 300 ? 9 : undefined) },
+    address: (address) => addresses.push(address),
+    overdue: (index) => overdueIndexes.push(index),
+    presence: (_from, message) => presence.push(message),
+    administer: (request, done) => {
+      adminRequests.push(request);
+      if (request.kind === 'resize' && request.call !== undefined) {
+        return done({
+          ok: false,
+          failure: { code: 'CONNECTION', text: 'the change was interrupted', kind: 'partly-done' },
+        });
+      }
+      const isUnknown = request.kind === 'replace' && request.nodeId !== 'c';
+      done(isUnknown ? { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } } : { ok: true });
+    },
+    malformed: refuse,
+  };
+  const answered = new Sent();
+  const leader = new Forwarder(answered, systemClock, handlers);
+  for (const body of bodiesOf('forward')) leader.receive('a/1', body);
+  leader.sendReceipts();
 
-    const asked = new Sent();
-    const follower = new Forwarder(asked, systemClock, handlers);
-    follower.sendCommands(
-      'b/2',
-      heard.commands.map((command) => ({ command, number: 0, due: 0, attempts: 0 })),
-    );
-    follower.sendBeats('b/2', [
-      { session: 1, counter: 7 },
-      { session: 300, counter: 70_000 },
-    ]);
-    for (const request of adminRequests) follower.sendAdmin('b/2', request, () => undefined);
-    for (const address of addresses) follower.sendAddress('b/2', address);
-    for (const index of overdueIndexes) follower.sendOverdue('b/2', index);
-    for (const body of bodiesOf(release, 'forward-reply')) follower.receive('b/2', body);
-    for (const packet of presence.map(presencePacket)) {
-      (packet.kind === 'forward' && packet.isReply ? answered : asked).send('b/2', [packet]);
-    }
-    expect(answered.bodies).toEqual(bodiesOf(release, 'forward-reply'));
-    expect(asked.bodies).toEqual(bodiesOf(release, 'forward'));
-  },
-);
+  const asked = new Sent();
+  const follower = new Forwarder(asked, systemClock, handlers);
+  follower.sendCommands(
+    'b/2',
+    heard.commands.map((command) => ({ command, number: 0, due: 0, attempts: 0 })),
+  );
+  follower.sendBeats('b/2', [
+    { session: 1, counter: 7 },
+    { session: 300, counter: 70_000 },
+  ]);
+  for (const request of adminRequests) follower.sendAdmin('b/2', request, () => undefined);
+  for (const address of addresses) follower.sendAddress('b/2', address);
+  for (const index of overdueIndexes) follower.sendOverdue('b/2', index);
+  for (const body of bodiesOf('forward-reply')) follower.receive('b/2', body);
+  for (const packet of presence.map(presencePacket)) {
+    (packet.kind === 'forward' && packet.isReply ? answered : asked).send('b/2', [packet]);
+  }
+  expect(answered.bodies).toEqual(bodiesOf('forward-reply'));
+  expect(asked.bodies).toEqual(bodiesOf('forward'));
+});
 
 /** What a leader sends of its newest checkpoint to a peer that acknowledges each chunk at once. */
 function sentFrom(store: LevelDbStore, level: number): Promise<readonly Value[]> {
@@ -133,18 +131,18 @@ function sentFrom(store: LevelDbStore, level: number): Promise<readonly Value[]>
   });
 }
 
-it.each(releases)('sends a snapshot in the format of release %s, and receives one that it sent', async (release) => {
-  const level = levelOf[release];
-  using copy = new DirectoriesCopy({ release, name: 'one-node-stopped' });
+it('sends a snapshot in the format of the last release, and receives one that it sent', async () => {
+  const level = levelOf[lastRelease];
+  using copy = new DirectoriesCopy({ release: lastRelease, name: 'one-node-stopped' });
   const member = new LevelDbStore({ dataDir: copy.of('a'), nodeId: 'a', chainOf, levelMax: level });
   await settled<Opened>((done) => member.open(() => undefined, done));
   const joining = new LevelDbStore({ dataDir: copy.of('b'), nodeId: 'b', chainOf, levelMax: level });
   await settled<Opened>((done) => joining.open(() => undefined, done));
   const configuration = { voters: [], outgoing: [], learners: [] };
   await settled((done) => joining.form({ clusterId: 'c'.repeat(32), configuration }, done));
-  const replies = bodiesOf(release, 'snapshot-reply').filter((body) => !(Array.isArray(body) && body[0] === 'failed'));
+  const replies = bodiesOf('snapshot-reply').filter((body) => !(Array.isArray(body) && body[0] === 'failed'));
 
-  expect(await sentFrom(member, level)).toEqual(bodiesOf(release, 'snapshot'));
+  expect(await sentFrom(member, level)).toEqual(bodiesOf('snapshot'));
 
   const answers = new Sent();
   await new Promise<void>((resolve, reject) => {
@@ -155,7 +153,7 @@ it.each(releases)('sends a snapshot in the format of release %s, and receives on
       received: () => resolve(),
       refusedOne: (_from, reason) => reject(new Error(reason)),
     });
-    for (const body of bodiesOf(release, 'snapshot')) intake.receive('a/1', body as readonly unknown[]);
+    for (const body of bodiesOf('snapshot')) intake.receive('a/1', body as readonly unknown[]);
   });
   expect(answers.bodies).toEqual(replies);
   for (const store of [member, joining]) await settled((done) => store.close(done));

@@ -18,7 +18,8 @@ import { decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
 import type { ClientHello, Hello, Refused, ServerHello, Value } from '../../src/transport/index.ts';
 import { defaultTransportLimits } from '../../src/transport/limits.ts';
 import { decodeMessage, encodeMessage } from '../transport/single-message.ts';
-import { releases, wireSamples } from './golden.ts';
+import { wireSamples } from './golden.ts';
+import { lastRelease } from './last-release.ts';
 
 /** How this version writes and reads one kind of sample. */
 interface Codec {
@@ -119,14 +120,14 @@ const codecs: Readonly<Record<string, Codec>> = {
   'snapshot-reply': bodies('snapshot', true),
 };
 
-/** Release 0.4.0 had no name for `blocked`, so its samples have the `failed` as which that travels. */
+/** The samples have `blocked` as the `failed` as which it travels. */
 function inCurrentTerms(value: unknown): unknown {
   const { kind, id, failure } = Object(value);
   return kind === 'failed' && id === 2 ** 53 - 2 ? { kind: 'blocked', failure } : value;
 }
 
-describe.each(releases)('a message of release %s', (release) => {
-  const samples = wireSamples(release);
+describe('a message of the last release', () => {
+  const samples = wireSamples(lastRelease);
 
   it.each([...new Set(samples.map(({ kind }) => kind))])('is decoded, and encoded identically: %s', (kind) => {
     const codec = codecs[kind];

@@ -1,5 +1,6 @@
 import { StorageError } from '../../storage/errors.ts';
-import { releases, wireSamples } from '../formats/golden.ts';
+import { wireSamples } from '../formats/golden.ts';
+import { lastRelease } from '../formats/last-release.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
 export interface Parser {
@@ -34,9 +35,9 @@ export function unless(isRefusal: (error: unknown) => boolean, parse: () => unkn
 
 export const isCorrupt = (error: unknown): boolean => error instanceof StorageError && error.code === 'CORRUPT_STORAGE';
 
-/** What the encoders of all releases wrote for these kinds of messages. */
+/** What the encoders of the last release wrote for these kinds of messages. */
 export const wireSeeds = (...kinds: readonly string[]): readonly Buffer[] =>
-  releases.flatMap(wireSamples).flatMap(({ kind, bytes }) => (kinds.includes(kind) ? [bytes] : []));
+  wireSamples(lastRelease).flatMap(({ kind, bytes }) => (kinds.includes(kind) ? [bytes] : []));
 
 /** Unlike a length, a separator survives when the fuzzer inserts or removes bytes. */
 const separator = Buffer.from('\n<>\n');

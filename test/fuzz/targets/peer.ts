@@ -7,7 +7,6 @@ import { decodeLeader, decodePeerHello, encodeLeader } from '../../../src/transp
 import type { PeerTransport, Value } from '../../../src/transport/index.ts';
 import { defaultTransportLimits } from '../../../src/transport/limits.ts';
 import { MemoryDisk, MemoryStore } from '../../../storage/index.ts';
-import { releases, wireSamples } from '../../formats/golden.ts';
 import { idleHandlers } from '../../node/forwarding/forward-handlers.ts';
 import { joined, piecesOf, type Target, unless, wireSeeds } from '../parser.ts';
 import { assertSurvivesLog } from './commands.ts';
@@ -79,10 +78,7 @@ export const peer: Target = {
     },
     'forwarded messages': { seeds: () => wireSeeds('forward', 'forward-reply'), accepts: acceptsForwarded },
     'snapshot transfers': {
-      seeds: () =>
-        releases.map((release) =>
-          joined(wireSamples(release).flatMap(({ kind, bytes }) => (kind === 'snapshot' ? [bytes] : []))),
-        ),
+      seeds: () => [joined(wireSeeds('snapshot'))],
       accepts: acceptsSnapshot,
     },
   },

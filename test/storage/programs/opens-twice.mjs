@@ -20,8 +20,8 @@ const asked = (call) =>
   );
 
 let store;
-async function openBy({ LevelStore }) {
-  const opened = new LevelStore({ dataDir, nodeId: 'n1' });
+async function openBy({ LevelDbStore }) {
+  const opened = new LevelDbStore({ dataDir, nodeId: 'n1' });
   const reply = await asked((done) => opened.open(() => undefined, done));
   if (reply === 'ok') store = opened;
   return reply;

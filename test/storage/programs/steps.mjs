@@ -7,9 +7,15 @@ import { createInterface } from 'node:readline';
  * With `WRITER=threads`, file threads write the log.
  */
 const [modulePath = '', dataDir = '', writeBufferBytes = '65536'] = process.argv.slice(2);
-const { LevelStore, ThreadFiles } = await import(modulePath);
+const { LevelDbStore, ThreadFiles } = await import(modulePath);
 const files = process.env.WRITER === 'threads' ? ThreadFiles.start(() => process.exit(1)) : undefined;
-const store = new LevelStore({ dataDir, nodeId: 'n1', levelMax: 3, files, writeBufferBytes: Number(writeBufferBytes) });
+const store = new LevelDbStore({
+  dataDir,
+  nodeId: 'n1',
+  levelMax: 3,
+  files,
+  writeBufferBytes: Number(writeBufferBytes),
+});
 
 const asked = (call) =>
   new Promise((resolve, reject) => {

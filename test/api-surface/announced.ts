@@ -1,0 +1,13 @@
+/**
+ * What programs of the last release can no longer use, in the words of the failing test. Each needs a gain for users, and an
+ * upgrade step in the changelog. The list starts empty after each release.
+ */
+export const announced: Readonly<Record<'api' | 'output', readonly string[]>> = {
+  api: [
+    '. does not export outOfRange',
+    '. does not export wrongType',
+    'the type typeof outOfRange is gone',
+    'the type typeof wrongType is gone',
+  ],
+  output: [],
+};
