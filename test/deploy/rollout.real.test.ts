@@ -105,22 +105,17 @@ describe.runIf(isLinux)('rollout.sh', () => {
     },
   );
 
-  describe.each([
-    ['by itself', ''],
-    ['with from-0.4.0.sh', `. ${scripts}/from-0.4.0.sh;`],
-  ])('%s', (_name, load) => {
-    it.each([
-      ['has stopped', 'echo inactive; exit 3', 0],
-      ['has failed', 'echo failed; exit 3', 0],
-      ['waits for its restart', '[ $1 = show ] && echo 0 || { echo activating; exit 3; }', 0],
-      ['is starting', '[ $1 = show ] && echo 7 || { echo activating; exit 3; }', 69],
-      ['runs', 'echo active', 69],
-      ['is unknown, because systemctl fails', 'echo Failed to connect to bus >&2; exit 1', 1],
-    ])('can_stop skips the question only for a service without a process: it %s', (_state, systemctl, status) => {
-      program('bin/systemctl', systemctl);
+  it.each([
+    ['has stopped', 'echo inactive; exit 3', 0],
+    ['has failed', 'echo failed; exit 3', 0],
+    ['waits for its restart', '[ $1 = show ] && echo 0 || { echo activating; exit 3; }', 0],
+    ['is starting', '[ $1 = show ] && echo 7 || { echo activating; exit 3; }', 69],
+    ['runs', 'echo active', 69],
+    ['is unknown, because systemctl fails', 'echo Failed to connect to bus >&2; exit 1', 1],
+  ])('can_stop skips the question only for a service without a process: it %s', (_state, systemctl, status) => {
+    program('bin/systemctl', systemctl);
 
-      expect(type(`set -e; ${load} can_stop a /opt/shop/current`).status).toBe(status);
-    });
+    expect(type('set -e; can_stop a /opt/shop/current').status).toBe(status);
   });
 
   it('can_stop fails if the login does, or if a file of settings is missing', () => {

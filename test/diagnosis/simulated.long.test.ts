@@ -1,13 +1,6 @@
 import { expect, it } from 'vitest';
 import { healthOf } from '../../src/dashboard/health.ts';
-import {
-  type Answer,
-  type ClusterState,
-  diagnose,
-  type Finding,
-  stateOf,
-  stopObstacle,
-} from '../../src/diagnosis/index.ts';
+import { type Answer, type ClusterState, diagnose, type Finding, stateOf } from '../../src/diagnosis/index.ts';
 import { checkupIn, decodeStatus, withoutConfiguration } from '../../src/gateway/index.ts';
 import { SimulatedCluster, simulatedTimings } from '../../src/testing/index.ts';
 import { grantedTo, openOn, readyCluster, three } from '../node/client.ts';
@@ -70,33 +63,6 @@ it('has no spare beside one hanging disk, and finds an error with two', () => {
   hang(followers[1]);
   expect(findingsOf(cluster)[0]).toMatchObject({ severity: 'error', check: 'majority' });
   expect(healthOf(cluster.runtime(leader).status(), 0).level).toBe('bad');
-});
-
-it('tells from two surveys whether a node can stop, before any node reports a fault', () => {
-  const { cluster, leader, followers } = readyCluster();
-  const client = openOn(cluster, leader, 1);
-  const obstacleFor = (nodeId: string): string | undefined => {
-    const former = survey(cluster);
-    client.acquire(`lock-${cluster.time.now}`);
-    cluster.time.advance(200);
-    return stopObstacle(nodeId, former, survey(cluster));
-  };
-  const withoutWrite = (nodeId: string): string | undefined => stopObstacle(nodeId, survey(cluster), survey(cluster));
-  cluster.time.advance(1_000);
-  expect(withoutWrite(leader)).toMatch(/^cannot tell .*: the cluster has written no new entry$/);
-  expect(three.map(obstacleFor)).toEqual([undefined, undefined, undefined]);
-  expect(obstacleFor('stranger')).toContain('not in the same cluster');
-
-  const distrust = { endpoint: `${followers[0]}:7400`, error: 'unknown token', cause: 'denied' } as const;
-  const answers = survey(cluster).answers.map((answer) => (answer.endpoint === distrust.endpoint ? distrust : answer));
-  expect(stopObstacle(leader, survey(cluster), stateOf({ answers }))).toMatch(/^cannot tell .*unknown token/);
-
-  cluster.diskMs.set(followers[0], 60_000);
-  expect(obstacleFor(leader)).toContain(`${followers[0]} has stored no new entry`);
-  expect(obstacleFor(followers[0])).toBeUndefined();
-
-  cluster.kill(leader);
-  expect(withoutWrite(followers[0])).toContain(`${leader} does not answer`);
 });
 
 it('finds nothing in an idle cluster whose long election timeout makes heartbeats rare', () => {

@@ -23,9 +23,9 @@ it.each([
 });
 
 it.each([
-  ['the disk of this node is almost full: free space on it; nothing new is locked until then', 'disk-low'],
+  ['the disk of node a is almost full: free space on it', 'disk-low'],
   ['the session holds too many locks', undefined],
-])('the error for the limit "%s" of release 0.1.0 has the kind %s', (text, kind) => {
+])('the error for the limit "%s" has the kind %s', (text, kind) => {
   expect(failureBehind(errorFor(frozen.decodeFailure('LIMIT_EXCEEDED', text)))?.kind).toBe(kind);
 });
 

@@ -14,7 +14,7 @@ export const healthUrl = (address: Address, check: HealthCheck): string =>
   `http://${formatAddress(reachableAt(address))}/${check}`;
 
 /** Where this machine reaches a server that listens at this address. */
-export const reachableAt = ({ host, port }: Address): Address => ({ host: reachable.get(host) ?? host, port });
+const reachableAt = ({ host, port }: Address): Address => ({ host: reachable.get(host) ?? host, port });
 
 /** Addresses to connect to if the node listens on all interfaces. */
 const reachable: ReadonlyMap<string, string> = new Map([
