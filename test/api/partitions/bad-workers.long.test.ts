@@ -4,7 +4,6 @@ import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
 import { start } from '../../testing/start.ts';
 import { Crew, failing, logger, type Stint, stopped } from './crew.ts';
-import { legacy } from './legacy-worker.ts';
 
 const ttlMs = 4_000;
 const healthy = ['h1', 'h2', 'h3'];
@@ -186,34 +185,6 @@ describe('a partition whose own keeps failing', () => {
     expect(attempts.length).toBeLessThanOrEqual(16);
     expect(sound.filter(({ stop }) => !stop.aborted)).toHaveLength(9);
   });
-});
-
-it('workers follow the plan of release 0.3.0 while it takes part, and keep a crash loop out afterwards', async () => {
-  const cluster = await start({ nodes: 1, sessionTtl: ttlMs, networkDelay: 1, logger });
-  const crew = new Crew('p', 14);
-  const live = ['o1', 'o2', 'o3'];
-  // That plan favours the oldest workers, so they join one after the other.
-  for (const name of live) {
-    void crew.join(name, legacy(cluster.client(name)));
-    await cluster.advance(200);
-  }
-  for (const name of healthy) {
-    await cluster.advance(200);
-    live.push(name);
-    void crew.join(name, cluster.client(name));
-    await cluster.advance(200);
-    expect(crew.sharesOf(...live)).toEqual([4, 4, 3, 3]);
-    void crew.leave(live.shift() ?? '');
-  }
-  await cluster.advance(200);
-  expect(crew.isBalanced(...healthy)).toBe(true);
-
-  for (let run = 0; run < 12; run += 1) {
-    void crew.join(`bad-${run}`, cluster.client(`bad-${run}`));
-    await cluster.advance(500);
-    cluster.pause(`bad-${run}`);
-  }
-  expect([crew.servedBy(...healthy), crew.violations]).toEqual([14, []]);
 });
 
 it('a worker goes on after its claims have changed twice while nothing was committed for over a TTL', async () => {

@@ -1,9 +1,4 @@
-import type { Logger, Partition, Partitions } from '../../../src/index.ts';
-
-/** What a crew needs of a node or client. */
-export interface Employer {
-  createPartitions(name: string, count: number): Pick<Partitions, 'run'>;
-}
+import type { HoldfastProvider, Logger, Partition } from '../../../src/index.ts';
 
 /** One call of `own`. */
 export interface Stint {
@@ -40,7 +35,11 @@ export class Crew {
     this.#count = count;
   }
 
-  join(worker: string, provider: Employer, work = (stint: Stint): unknown => stopped(stint.stop)): Promise<void> {
+  join(
+    worker: string,
+    provider: HoldfastProvider,
+    work = (stint: Stint): unknown => stopped(stint.stop),
+  ): Promise<void> {
     const end = new AbortController();
     const own = async (partition: Partition, stop: AbortSignal): Promise<void> => {
       const stint = { worker, partition, stop, isOver: false };

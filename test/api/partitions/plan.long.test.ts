@@ -2,11 +2,10 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Claims, calling, claimsIn, claimsText, leaving, noClaims } from '../../../src/api/partitions/claims.ts';
 import { type Planned, planOf } from '../../../src/api/partitions/plan.ts';
-import { isLegacyWorker, membershipOf, partitionsMax, validateMetadata } from '../../../src/commands/index.ts';
-import { legacyPlanOf } from './legacy-worker.ts';
+import { membershipOf, partitionsMax, validateMetadata } from '../../../src/commands/index.ts';
 
 const none: Claims = { owns: [], wants: [] };
-const joiner = (rank: number): Planned => ({ ...none, rank, isLegacy: false });
+const joiner = (rank: number): Planned => ({ ...none, rank });
 const indexes = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 const sharesOf = (workers: readonly Planned[], count: number): number[][] => {
   const plan = planOf(workers, count);
@@ -130,27 +129,15 @@ describe('the plan', () => {
       }),
     );
   });
-
-  it('is that of release 0.3.0 while one of its workers takes part', async () => {
-    await fc.assert(
-      fc.property(anyWorkers(13), fc.nat(), (workers, old) => {
-        const mixed = workers.map((worker, at) => ({ ...worker, isLegacy: at === old % workers.length }));
-        expect(planOf(mixed, 13)).toEqual(legacyPlanOf(workers, 13));
-      }),
-    );
-  });
 });
 
 describe('a membership', () => {
-  it.each([1, partitionsMax])(
-    'of %i partitions differs from that of release 0.3.0, and has as many places',
-    (count) => {
-      const { permits, limit } = membershipOf('p', count);
+  it.each([1, partitionsMax])('of %i partitions has the released permits and limit, with 1,000 places', (count) => {
+    const { permits, limit } = membershipOf('p', count);
 
-      expect([limit, Math.floor(limit / permits)]).toEqual([(1_000_000 + count) * 1_000, 1_000]);
-      expect([isLegacyWorker(permits, count), isLegacyWorker(1_000_000 + count, count)]).toEqual([false, true]);
-    },
-  );
+    expect([permits, limit]).toEqual([999_999 + count, (1_000_000 + count) * 1_000]);
+    expect(Math.floor(limit / permits)).toBe(1_000);
+  });
 });
 
 describe('claims', () => {

@@ -108,8 +108,8 @@ export const sharedWorkMutants: readonly Mutant[] = [
     id: 'partition-newcomer-admitted-at-once',
     guard: 'the dead runs of a crash loop get no shares',
     in: 'Worker',
-    find: 'if (!isOver && !isNeedless) return;',
-    plant: 'void [isOver, isNeedless];',
+    find: 'if (!isOver && !probation.isNeedless) return;',
+    plant: 'void isOver;',
     killer: badWorkers,
   },
   {

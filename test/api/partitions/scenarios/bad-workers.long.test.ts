@@ -4,7 +4,6 @@ import { partitionsMax } from '../../../../src/commands/index.ts';
 import { createTestCluster, type TestCluster } from '../../../../src/testing/public.ts';
 import { runs } from '../../../linearizability/runs.ts';
 import { Crew, failing, logger, type Stint, stopped } from '../crew.ts';
-import { legacy } from '../legacy-worker.ts';
 
 /** See test/README.md. */
 const isFull = process.env['HOLDFAST_TEST_SIZE'] === 'full';
@@ -63,16 +62,7 @@ it('a worker that crashes and restarts at any times never has more than one shar
   counts.expectAll('dies with a share', 'dies without one');
 }, 600_000);
 
-const kinds = [
-  'join',
-  'join of 0.3.0',
-  'join of a failing worker',
-  'leave',
-  'crash',
-  'pause',
-  'crash loop',
-  'poison',
-] as const;
+const kinds = ['join', 'join of a failing worker', 'leave', 'crash', 'pause', 'crash loop', 'poison'] as const;
 
 /** Workers to which anything can happen. */
 class Troubled {
@@ -81,7 +71,7 @@ class Troubled {
   readonly live: string[] = [];
   /** Those of them whose `own` fails. */
   readonly broken = new Set<string>();
-  /** The partitions that fail at all workers of this release. */
+  /** The partitions that fail at all workers. */
   readonly poisoned = new Set<number>();
   readonly #cluster: TestCluster;
   readonly #count: number;
@@ -93,13 +83,13 @@ class Troubled {
     this.crew = new Crew('p', count);
   }
 
-  join(prefix: 'new' | 'old' = 'new'): string {
+  join(): string {
     this.#started += 1;
-    const name = `${prefix}-${this.#started}`;
+    const name = `worker-${this.#started}`;
     const client = this.#cluster.client(name);
     const work = ({ partition, stop }: Stint) =>
       this.broken.has(name) || this.poisoned.has(partition.index) ? failing() : stopped(stop);
-    void (prefix === 'old' ? this.crew.join(name, legacy(client)) : this.crew.join(name, client, work));
+    void this.crew.join(name, client, work);
     this.live.push(name);
     return name;
   }
@@ -114,13 +104,12 @@ class Troubled {
     const cluster = this.#cluster;
     const victim = this.live[pick % this.live.length];
     if (kind === 'join' || victim === undefined) this.join();
-    else if (kind === 'join of 0.3.0') this.join('old');
     else if (kind === 'join of a failing worker') this.broken.add(this.join());
     else if (kind === 'poison') this.poisoned.add(pick % this.#count);
     else if (kind === 'leave' || kind === 'crash') this.end(victim, kind);
     else if (kind === 'pause') {
       cluster.pause(victim);
-      await cluster.advance(pick % (victim.startsWith('old') ? 1_000 : 2 * ttlMs));
+      await cluster.advance(pick % (2 * ttlMs));
       cluster.resume(victim);
     } else {
       for (let run = 0; run < 4; run += 1) {
@@ -146,12 +135,6 @@ it('after any faults, healthy workers serve all that can be served, and end bala
       counts.add(kind);
     }
     group.join();
-    const olds = live.filter((name) => name.startsWith('old'));
-    if (olds.length > 0 && broken.size + poisoned.size === 0) {
-      await cluster.until(() => crew.isBalanced(...live), 3 * ttlMs);
-      counts.add('balanced beside 0.3.0');
-    }
-    for (const name of olds) group.end(name, 'leave');
     await cluster.advance(2 * ttlMs);
 
     const healthy = live.filter((name) => !broken.has(name));
