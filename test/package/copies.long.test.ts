@@ -12,6 +12,7 @@ import { Mutex } from '../../src/facades/mutex.ts';
 import { fencingStatusOf } from '../../src/fencing/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { builtRelease, commitOf, entryOf } from '../e2e/released-build.ts';
+import { lastRelease } from '../formats/last-release.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
 // The sources are one copy of the package, and the build is another.
@@ -55,8 +56,8 @@ it('the errors of a minified bundle keep their names, and another copy recognize
   expect(fencingStatusOf(new copy.FencingHeaderError('text', 'repeated'))).toBe(400);
 });
 
-it('the errors of release 0.5.0 are recognized', async ({ skip }) => {
-  const release = await builtRelease(commitOf['0.5.0']);
+it('the errors of the last release are recognized', async ({ skip }) => {
+  const release = await builtRelease(commitOf[lastRelease]);
   if ('missing' in release) return skip(release.missing);
 
   expectRecognized(await entryOf(release.root));

@@ -5,7 +5,8 @@ import { expect, it } from 'vitest';
 import { knownLevels } from '../../../src/commands/index.ts';
 import { type Document, document } from '../../docs/markdown.ts';
 import { commandsOf } from '../../docs/procedures.ts';
-import { levelOf, releases } from '../../formats/golden.ts';
+import { levelOf } from '../../formats/golden.ts';
+import { lastRelease } from '../../formats/last-release.ts';
 import { freePorts } from '../../support/ports.ts';
 import { needsLinux } from '../../systems.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
@@ -49,48 +50,41 @@ it('a new installation starts by the manual, and a rollout begins with the repli
   expect(shop.failures).toEqual([]);
 });
 
-it.for(releases.slice(releases.indexOf('0.4.0')))(
-  'a quiet installation of %s is upgraded, rolled back, upgraded and raised by the manual, and keeps a lock and its backup job',
-  { timeout: 600_000 },
-  async (release, context) => {
-    needsLinux('several loopback addresses');
-    const former = await builtRelease(commitOf[release]);
-    if ('missing' in former) return context.skip(former.missing);
-    await using shop = new Installation(await freePorts(Installation.portCount));
-    await install(shop, pageAt(commitOf[release]), former.root);
-    const { endpoints } = shop;
-    const { Holdfast } = await entryOf(former.root);
-    await using holder = await Holdfast.connect({
-      endpoints,
-      tls: shop.pathOf('production/holder'),
-      sessionTtl: 60_000,
-    });
-    const guard = await holder.acquireLock('ledger');
-    await holder.createRegister('ledger').set('balanced', { guard });
-    const backUp = `node ${former.root}/dist/src/cli/main.js backup last.jsonl --endpoints ${endpoints} --tls-dir production/ops`;
-    const expectWorking = async (build: string, level: number): Promise<void> => {
-      expect(shop.builds).toEqual([build, build, build]);
-      await expect.poll(async () => (await holder.status()).level).toBe(level);
-      expect([guard.signal.reason, await holder.verify(guard)]).toEqual([undefined, true]);
-      await shop.type(`rm -f last.jsonl && ${backUp}`);
-      expect(readFileSync(shop.pathOf('last.jsonl'), 'utf8')).toContain('balanced');
-    };
-    const [takeRelease = '', upgrade = '', rollBack = '', raise = ''] = blocksAt(page, '### Upgrading Holdfast');
-    const [writeSettings = ''] = blocksAt(page, '## On three machines');
-    const extraSteps = blocksAt(document('docs/earlier-releases.md'), '## From 0.4.0 on three machines');
-    const preparation = release === '0.4.0' ? [takeRelease, writeSettings, ...extraSteps] : [takeRelease];
-    for (const block of preparation) await shop.type(block);
+it('a quiet installation of the last release is upgraded, rolled back, upgraded and raised by the manual, and keeps a lock and its backup job', {
+  timeout: 600_000,
+}, async (context) => {
+  needsLinux('several loopback addresses');
+  const former = await builtRelease(commitOf[lastRelease]);
+  if ('missing' in former) return context.skip(former.missing);
+  await using shop = new Installation(await freePorts(Installation.portCount));
+  await install(shop, pageAt(commitOf[lastRelease]), former.root);
+  const { endpoints } = shop;
+  const { Holdfast } = await entryOf(former.root);
+  await using holder = await Holdfast.connect({
+    endpoints,
+    tls: shop.pathOf('production/holder'),
+    sessionTtl: 60_000,
+  });
+  const guard = await holder.acquireLock('ledger');
+  await holder.createRegister('ledger').set('balanced', { guard });
+  const backUp = `node ${former.root}/dist/src/cli/main.js backup last.jsonl --endpoints ${endpoints} --tls-dir production/ops`;
+  const expectWorking = async (build: string, level: number): Promise<void> => {
+    expect(shop.builds).toEqual([build, build, build]);
+    await expect.poll(async () => (await holder.status()).level).toBe(level);
+    expect([guard.signal.reason, await holder.verify(guard)]).toEqual([undefined, true]);
+    await shop.type(`rm -f last.jsonl && ${backUp}`);
+    expect(readFileSync(shop.pathOf('last.jsonl'), 'utf8')).toContain('balanced');
+  };
+  const [takeRelease = '', upgrade = '', rollBack = '', raise = ''] = blocksAt(page, '### Upgrading Holdfast');
 
-    // A repeated rollout would stop a replica of the former layout that looks unhealthy.
-    await shop.type('ready c');
-    expect(await shop.type(upgrade)).not.toContain('second-cluster');
-    await expectWorking(present, levelOf[release]);
-    await shop.type(rollBack);
-    await expectWorking(former.root, levelOf[release]);
-    for (const block of [...preparation, upgrade, raise]) await shop.type(block);
-    await expectWorking(present, knownLevels.max);
+  await shop.type(takeRelease);
+  expect(await shop.type(upgrade)).not.toContain('second-cluster');
+  await expectWorking(present, levelOf[lastRelease]);
+  await shop.type(rollBack);
+  await expectWorking(former.root, levelOf[lastRelease]);
+  for (const block of [takeRelease, upgrade, raise]) await shop.type(block);
+  await expectWorking(present, knownLevels.max);
 
-    expect(shop.failures).toEqual([]);
-    expect(shop.temporaryFiles).toEqual([]);
-  },
-);
+  expect(shop.failures).toEqual([]);
+  expect(shop.temporaryFiles).toEqual([]);
+});

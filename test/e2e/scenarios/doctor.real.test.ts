@@ -4,6 +4,7 @@ import { Holdfast } from 'holdfast';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClientFlags } from '../../../src/cli/common/connect.ts';
 import { doctor } from '../../cli/doctor-run.ts';
+import { lastRelease } from '../../formats/last-release.ts';
 import { Issuer, ofAuthority } from '../../security/issuer.ts';
 import { run } from '../../support/cli.ts';
 import { freeAddresses } from '../../support/ports.ts';
@@ -127,8 +128,8 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
   await vi.waitFor(async () => expect(await findingsAt([listen])).toEqual(ofShared), polling);
 });
 
-it('calls unknown what nodes of release 0.3.0 do not report, and warns of mixed releases', async (context) => {
-  const released = await builtRelease(commitOf['0.3.0']);
+it('checks nodes of the last release too, and warns of mixed releases', async (context) => {
+  const released = await builtRelease(commitOf[lastRelease]);
   if ('missing' in released) return context.skip(released.missing);
   await using cluster = await ProcessCluster.prepare(three);
   const former = { program: lockHoldingNode(), release: released.root };
@@ -137,12 +138,7 @@ it('calls unknown what nodes of release 0.3.0 do not report, and warns of mixed 
 
   await vi.waitFor(async () => {
     const { code, short } = await doctor(cluster.endpoints);
-    expect(short.filter((finding) => !finding.startsWith('unknown'))).toEqual([
-      'warning releases',
-      'warning second-cluster c',
-    ]);
-    expect(short).toEqual(expect.arrayContaining(['unknown certificate a', 'unknown second-cluster b']));
-    expect(short.filter((finding) => /^unknown .* c$/.test(finding))).toEqual([]);
+    expect(short).toEqual(['warning releases', ...three.map((id) => `warning second-cluster ${id}`)]);
     expect(code).toBe(0);
   }, polling);
 });

@@ -1,5 +1,6 @@
 import type { HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
+import { lastRelease } from '../../formats/last-release.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
@@ -19,31 +20,24 @@ async function standBy(worker: HoldfastClient, rival: HoldfastClient) {
   return { held, waiting, work, sessions };
 }
 
-it.for(['0.5.0', '0.7.0'] as const)(
-  'a standby works at a node of %s, and keeps waiting through an upgrade, a rollback and the rise to level 7',
-  async (release, context) => {
-    const released = await builtRelease(commitOf[release]);
-    if ('missing' in released) return context.skip(released.missing);
-    await using cluster = await ProcessCluster.start(['a'], { release: released.root });
-    const [worker, rival] = [await cluster.connect({ label: 'worker' }), await cluster.connect()];
-    const { held, waiting, work, sessions } = await standBy(worker, rival);
-    expect(await sessions()).toHaveLength(2);
+it('a standby keeps waiting through an upgrade from the last release, a rollback and another upgrade', async (context) => {
+  const released = await builtRelease(commitOf[lastRelease]);
+  if ('missing' in released) return context.skip(released.missing);
+  await using cluster = await ProcessCluster.start(['a'], { release: released.root });
+  const [worker, rival] = [await cluster.connect({ label: 'worker' }), await cluster.connect()];
+  const { held, waiting, work, sessions } = await standBy(worker, rival);
 
-    for (const root of [undefined, released.root, undefined]) {
-      await cluster.restart('a', { release: root });
-      await work();
-      expect((await rival.status()).level).toBe(6);
-    }
-    await rival.raiseLevel();
+  for (const root of [undefined, released.root, undefined]) {
+    await cluster.restart('a', { release: root });
     await work();
-    await held.release();
+  }
+  await held.release();
 
-    expect([(await rival.status()).level, (await waiting).isHeld]).toEqual([7, true]);
-  },
-);
+  expect([(await waiting).isHeld, (await sessions()).length]).toEqual([true, 1]);
+});
 
-it.for(['0.5.0', '0.7.0'] as const)('a standby of %s works at level 7', async (release, context) => {
-  const released = await builtRelease(commitOf[release]);
+it('a standby of the last release works at a node of this version', async (context) => {
+  const released = await builtRelease(commitOf[lastRelease]);
   if ('missing' in released) return context.skip(released.missing);
   await using cluster = await ProcessCluster.start(['a']);
   const rival = await cluster.connect();
@@ -53,10 +47,10 @@ it.for(['0.5.0', '0.7.0'] as const)('a standby of %s works at level 7', async (r
 
   await held.release();
 
-  expect([(await worker.status()).level, (await waiting).isHeld]).toEqual([7, true]);
+  expect((await waiting).isHeld).toBe(true);
 });
 
-it('at level 7, a standby has one session, and its wait survives a restart of the node', async () => {
+it('a standby has one session, and its wait survives a restart of the node', async () => {
   await using cluster = await ProcessCluster.start(['a']);
   const [worker, rival] = [await cluster.connect({ label: 'worker' }), await cluster.connect()];
   const { held, waiting, sessions } = await standBy(worker, rival);

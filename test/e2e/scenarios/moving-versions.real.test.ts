@@ -1,5 +1,6 @@
 import { Holdfast, type NodeStatus } from 'holdfast';
 import { expect, it } from 'vitest';
+import { lastRelease } from '../../formats/last-release.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { pollMsMax, until } from '../../support/waiting.ts';
 import { disagreementsIn, lockHoldingNode, untilHolding } from '../lock-holding-node.ts';
@@ -18,7 +19,7 @@ async function addressesShownAt(endpoint: string): Promise<Readonly<Record<strin
 }
 
 it('a node of the release learns the new addresses of its peers, and so do its clients', async (context) => {
-  const released = await builtRelease(commitOf['0.1.0']);
+  const released = await builtRelease(commitOf[lastRelease]);
   if ('missing' in released) return context.skip(released.missing);
   const release = released.root;
   const former = await entryOf(release);
@@ -28,7 +29,6 @@ it('a node of the release learns the new addresses of its peers, and so do its c
   await using formerClient = await former.Holdfast.connect({ endpoints: cluster.endpoints, sessionTtl: 60_000 });
   const kept = await client.acquireLock('kept');
   const keptByFormer = await formerClient.acquireLock('kept by a client of the release');
-  // Only a leader of this version writes addresses.
   const leader = await until('a leader of this version', async () => {
     const { leader: found } = await client.status();
     if (found === 'c') await untilHolding(cluster.restart('c', { release }));

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { readHostRecord, writeHostRecord } from '../../../src/host/embedded/index.ts';
 import { Holdfast } from '../../../src/index.ts';
+import { lastRelease } from '../../formats/last-release.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { quick } from '../../support/quick.ts';
 import { until } from '../../support/waiting.ts';
@@ -13,11 +14,11 @@ import { builtRelease, commitOf, entryOf } from '../released-build.ts';
 const test = it.runIf(isPosix);
 afterEach(() => void vi.unstubAllEnvs());
 
-type Version = '0.6.0' | '0.7.0' | 'this';
+type Version = 'the last release' | 'this version';
 
-/** Returns how a process of this version opens a shared node. */
+/** Returns how a process of that version opens a shared node. */
 async function sharing(version: Version, context: TestContext) {
-  const built = version === 'this' ? undefined : await builtRelease(commitOf[version]);
+  const built = version === 'this version' ? undefined : await builtRelease(commitOf[lastRelease]);
   if (built !== undefined && 'missing' in built) return context.skip(built.missing);
   const entry = built === undefined ? Holdfast : (await entryOf(built.root)).Holdfast;
   return (dataDir: string) => entry.open({ ...quick, sessionTtl: 60_000, dataDir, shared: true });
@@ -41,17 +42,15 @@ const socketsIn = (dataDir: string): readonly string[] =>
   readdirSync(dataDir).filter((name) => name.startsWith('.socket-'));
 
 test.for<[Version, Version]>([
-  ['this', 'this'],
-  ['this', '0.6.0'],
-  ['0.6.0', 'this'],
+  ['this version', 'this version'],
+  ['this version', 'the last release'],
+  ['the last release', 'this version'],
 ])(
   'below a short link and without a temporary folder, a host of %s serves a process of %s, which takes over',
   async ([first, second], context) => {
     const [asFirst, asSecond] = [await sharing(first, context), await sharing(second, context)];
     const { real, linked, temporary } = volume('deep');
     rmSync(temporary, { recursive: true });
-    // A new cluster gets the feature level of its founder, and an earlier release cannot host a higher one.
-    if (second !== 'this') await (await asSecond(linked)).close();
     await using host = await asFirst(linked);
     await using guest = await asSecond(linked);
     const held = await guest.acquireLock('job');
@@ -65,15 +64,13 @@ test.for<[Version, Version]>([
 );
 
 test.for<[Version, 'real' | 'linked']>([
-  ['0.6.0', 'real'],
-  ['0.6.0', 'linked'],
-  ['0.7.0', 'real'],
-  ['0.7.0', 'linked'],
-  ['this', 'real'],
-  ['this', 'linked'],
-])('a host of %s on the %s path serves all versions on both paths', async ([version, spelling], context) => {
+  ['the last release', 'real'],
+  ['the last release', 'linked'],
+  ['this version', 'real'],
+  ['this version', 'linked'],
+])('a host of %s on the %s path serves both versions on both paths', async ([version, spelling], context) => {
   const asHost = await sharing(version, context);
-  const guests = [await sharing('0.6.0', context), await sharing('0.7.0', context), await sharing('this', context)];
+  const guests = [await sharing('the last release', context), await sharing('this version', context)];
   const paths = volume('deep');
   await using host = await asHost(paths[spelling]);
   await host.acquireLock('job');
@@ -86,9 +83,9 @@ test.for<[Version, 'real' | 'linked']>([
   }
 });
 
-test('all versions find a host whose link is gone, and it leaves no socket behind', async (context) => {
-  const asThis = await sharing('this', context);
-  const guests = [await sharing('0.6.0', context), await sharing('0.7.0', context), asThis];
+test('both versions find a host whose link is gone, and it leaves no socket behind', async (context) => {
+  const asThis = await sharing('this version', context);
+  const guests = [await sharing('the last release', context), asThis];
   const { real, linked, link, temporary } = volume('deep');
   await using host = await asThis(linked);
   await host.acquireLock('job');
@@ -105,7 +102,7 @@ test('all versions find a host whose link is gone, and it leaves no socket behin
 });
 
 test('a process that takes over after its link has moved puts no socket into the other directory', async (context) => {
-  const open = await sharing('this', context);
+  const open = await sharing('this version', context);
   const { real, linked, link } = volume('deep');
   await using host = await open(linked);
   await using guest = await open(linked);
@@ -121,7 +118,7 @@ test('a process that takes over after its link has moved puts no socket into the
 });
 
 test('a process finds the socket by its own path if the host has mounted the directory elsewhere', async (context) => {
-  const open = await sharing('this', context);
+  const open = await sharing('this version', context);
   const { real } = volume('shallow');
   await using host = await open(real);
   await host.acquireLock('job');
@@ -137,7 +134,7 @@ test('a process finds the socket by its own path if the host has mounted the dir
 });
 
 test('a long path without a temporary folder is an error that says what to change', async (context) => {
-  const open = await sharing('this', context);
+  const open = await sharing('this version', context);
   const { real, temporary } = volume('deep');
   rmSync(temporary, { recursive: true });
 

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { builtRelease } from '../../e2e/released-build.ts';
+import { builtRelease, commitOf } from '../../e2e/released-build.ts';
+import { lastRelease } from '../../formats/last-release.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 
@@ -13,7 +14,7 @@ vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let release: Awaited<ReturnType<typeof builtRelease>>;
 beforeAll(async () => {
-  release = await builtRelease('7774980');
+  release = await builtRelease(commitOf[lastRelease]);
 });
 
 let dataDir = '';
@@ -31,8 +32,8 @@ async function opened(modulePath: string): Promise<string> {
 }
 
 test.for([
-  { owner: 'release 0.1.0', other: 'this version' },
-  { owner: 'this version', other: 'release 0.1.0' },
+  { owner: 'the last release', other: 'this version' },
+  { owner: 'this version', other: 'the last release' },
 ])('a directory that a process of $owner uses is refused to one of $other', async ({ owner }, context) => {
   if ('missing' in release) return context.skip(release.missing);
   const former = join(release.root, 'dist/src/index.js');
