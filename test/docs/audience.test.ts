@@ -21,7 +21,7 @@ const pagesOfRecommendedSetup = [
   'errors',
 ].map((name) => `docs/${name}.md`);
 
-/** The pages that messages of any release name, with the headings that they quote. A running release cannot learn of a move. */
+/** The pages that messages of this and the last release name, with the headings that they quote. A running release cannot learn of a move. */
 const cited: Readonly<Record<string, readonly string[]>> = {
   administration: ['Adding nodes', 'From one node to three', 'Quotas'],
   backup: ['A disk is lost', 'A single node', 'The majority is lost'],
@@ -31,11 +31,9 @@ const cited: Readonly<Record<string, readonly string[]>> = {
   fleets: ['Never founding again'],
   guarantees: ['Assumptions'],
   limits: [],
-  operators: [],
   platforms: [],
   production: [],
   'recovery/fleet': ['The majority is lost'],
-  'runbook-fleet': ['A lost majority'],
   security: ['Permissions'],
   threads: [],
   troubleshooting: ['A node is sick', 'Most nodes are down', 'Two clusters'],
