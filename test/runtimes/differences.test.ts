@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -101,26 +101,14 @@ describe.for([nodeJs, bun, deno])('on $name', (runtime) => {
   });
 });
 
-it('the command keeps its compiled code among the caches of its user, and its program does not inherit that', async () => {
-  using directory = temporaryDirectory();
-  await using node = await Holdfast.open({ dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
-  const args = [cli, 'lock', 'job', '--endpoints', node.status().members[0]?.address ?? '', '--', 'env'];
-  const run = (XDG_CACHE_HOME: string) =>
-    promisify(execFile)(process.execPath, args, { env: { PATH: process.env['PATH'], XDG_CACHE_HOME } });
+it('the command leaves the home of its user as it is', async () => {
+  using home = temporaryDirectory();
+  for (const name of ['billing', 'reports']) {
+    mkdirSync(join(home.path, '.cache/holdfast', name), { recursive: true, mode: 0o700 });
+  }
+  const before = readdirSync(home.path, { recursive: true });
 
-  const { stdout } = await run(directory.path);
-  expect(stdout).toContain('HOLDFAST_');
-  expect(stdout).not.toContain('COMPILE_CACHE');
-  expect(readdirSync(join(directory.path, 'holdfast'), { recursive: true }).length).toBeGreaterThan(50);
+  await promisify(execFile)(process.execPath, [cli, '--version'], { env: { HOME: home.path } });
 
-  // What Node.js leaves behind on a full disk.
-  const [installation = ''] = readdirSync(join(directory.path, 'holdfast'));
-  const [version = ''] = readdirSync(join(directory.path, 'holdfast', installation));
-  const unfinished = join(directory.path, 'holdfast', installation, version, '095e685b.BKsMQU');
-  writeFileSync(unfinished, '');
-  await run(directory.path);
-  expect(existsSync(unfinished)).toBe(false);
-
-  expect((await run(join(directory.path, 'missing'))).stderr).toBe('');
-  expect(existsSync(join(directory.path, 'missing'))).toBe(false);
+  expect(readdirSync(home.path, { recursive: true })).toEqual(before);
 });
