@@ -105,7 +105,12 @@ export const folders: readonly Folder[] = [
     values: `${api} backup metrics session host/contract api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
     types: 'client',
   }),
-  folder('host/remote', { values: 'commands platform gateway transport client', types: 'settings.ts host/contract' }),
+  folder('host/remote', {
+    values: 'commands platform gateway transport client',
+    types: 'settings.ts host/contract',
+    // A client loads only its own host.
+    entries: ['index', 'client-host'],
+  }),
   folder('host/embedded', {
     values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts host/contract',
     packages: ['zod'],

@@ -68,7 +68,7 @@ export const modes: Readonly<Record<Mode, (options: object, application?: Applic
     const settings = checkClientOptions(options as ConnectOptions);
     const open: HostPlan['open'] = async (listener) => {
       await verifyTls(settings.tls, settings.logger);
-      const { ClientHost } = await import('../remote/index.ts');
+      const { ClientHost } = await import('../remote/client-host.ts');
       return await ClientHost.open(settings, listener);
     };
     return { settings, label: settings.label, awaitsLogMove: false, open };
