@@ -26,10 +26,17 @@ it.each([
   ['without the last line end', plain.trimEnd()],
   ['with blank lines at the end', `${plain}\n \r\n`],
   ['with the byte-order mark and line ends of Windows', windows],
-  ['in UTF-16, as PowerShell writes it', Buffer.from(windows, 'utf16le')],
-  ['in UTF-16 of the other order', Buffer.from(windows, 'utf16le').swap16()],
 ])('a copy of a backup has the same lines %s', async (_name, content) => {
   expect(await linesIn(content)).toEqual(lines);
+});
+
+it.each([
+  ['in UTF-16, as PowerShell writes it', Buffer.from(windows, 'utf16le')],
+  ['in UTF-16 without a mark', Buffer.from('{}\n', 'utf16le')],
+  ['with a byte of Latin-1 after the first read', Buffer.concat([Buffer.from(plain), Buffer.from('ö\n', 'latin1')])],
+  ['that ends within a character', Buffer.from('日本').subarray(0, -1)],
+])('a backup %s is refused, with the cause', async (_name, content) => {
+  await expect(linesIn(content)).rejects.toThrow(/backup\.jsonl: expected text in UTF-8, .*save the file as UTF-8$/);
 });
 
 it('blank lines within a backup stay, so that errors name the right line', async () => {

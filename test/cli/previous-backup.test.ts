@@ -111,7 +111,8 @@ describe.each([
 
 it.each([
   ['a backup of a newer version', a, textOf(a).replace('"format":1', '"format":99')],
-  ['a backup that PowerShell has copied', a, Buffer.from(`\uFEFF${textOf(a).replaceAll('\n', '\r\n')}`, 'utf16le')],
+  ['a backup that Windows has copied', a, `\uFEFF${textOf(a).replaceAll('\n', '\r\n')}`],
+  ['a backup in UTF-16', `before-${b}`, Buffer.from(`\uFEFF${textOf(a)}`, 'utf16le')],
   ['a backup whose first line is damaged', `before-${b}`, textOf(a).slice(3)],
   ['a backup whose cluster id is a path', `before-${b}`, textOf('/../../x')],
   ['a long file without lines', `before-${b}`, Buffer.alloc(300_000, 0xfe)],

@@ -142,7 +142,7 @@ describe('Permissions', () => {
     const logger = { ...silentLogger, error: (fields: object) => errors.push(Reflect.get(fields, 'reason')) };
     const may = (control: AccessControl) => control.permissionsOf('a').may('acquire', 'y');
 
-    writeFileSync(path, Buffer.from('\ufeff{ // rules\r\n "rules": [{ "who": "a", "acquire": ["x"] },] }', 'utf16le'));
+    writeFileSync(path, '\ufeff{ // rules\r\n "rules": [{ "who": "a", "acquire": ["x"] },] }');
     const control = new AccessControl(path);
     expect(may(control)).toBe(false);
 

@@ -26,22 +26,26 @@ const logger = { debug: to('debug'), info: to('info'), warn: to('warn'), error: 
 const clockAt = (wall: () => number) => Object.assign(new VirtualClock(), { wall });
 
 describe('The certificates of a node', () => {
-  it('are accepted from a directory, as PEM text, in DER, in UTF-16 and with Windows line ends', () => {
+  it('are accepted from a directory, as PEM text, in DER, and with Windows line ends', () => {
     const textOf = (path: string) => readFileSync(path, 'utf8');
     const [cert, key, ca] = [textOf(a.cert), textOf(a.key), textOf(a.ca)];
-    const wide = join(a.directory, 'wide.crt');
-    writeFileSync(wide, Buffer.from(`\ufeff${cert}`, 'utf16le'));
     const der = join(a.directory, 'cert.der');
     writeFileSync(der, certificateOf(a).raw);
     const windows = join(a.directory, 'windows.key');
     writeFileSync(windows, key.replaceAll('\n', '\r\n'));
-    const wideCert = { ...a, cert: wide };
     const derCert = { ...a, cert: der, key: windows };
-    const all = [sourcesIn(a.directory), { cert, key, ca }, wideCert, derCert];
+    const all = [sourcesIn(a.directory), { cert, key, ca }, derCert];
     for (const { cert, key, ca } of all) {
       const { current } = new CertificateStore({ cert, key, ca }, anyNode);
       expect(Number(current.expiresAt) - Date.now()).toBeGreaterThan(29 * day);
     }
+  });
+
+  it.each(['ca', 'cert', 'key'] as const)('are refused if %s is in UTF-16, with the cause', (part) => {
+    const wide = join(a.directory, 'wide.pem');
+    writeFileSync(wide, `\ufeff${readFileSync(a[part], 'utf8')}`, 'utf16le');
+
+    expect(() => new CertificateStore({ ...a, [part]: wide }, anyNode)).toThrow('UTF-16; save the file as UTF-8');
   });
 
   const b = authority.issue('b');

@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { renamePathSync } from '../../../storage/index.ts';
 import { isNodeId } from '../../commands/index.ts';
-import { textFileAt } from '../../platform/files/index.ts';
+import { FileError, textFileAt } from '../../platform/files/index.ts';
 import { codeOf } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
@@ -68,12 +68,13 @@ function hostsIn(path: string): readonly string[] {
   return names.flatMap((name) => /^(?:DNS|IP Address):(.+)$/.exec(name)?.slice(1) ?? []);
 }
 
-/** Empty if the file is missing or damaged. */
+/** Empty if the file is missing, or its certificates are damaged. Throws if it is no text in UTF-8. */
 function certificatesIn(path: string): readonly X509Certificate[] {
   try {
     const blocks = textFileAt(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
     return (blocks ?? []).map((block) => new X509Certificate(block));
-  } catch {
+  } catch (error) {
+    if (error instanceof FileError) throw usageFailure(error.message);
     return [];
   }
 }

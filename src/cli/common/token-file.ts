@@ -2,7 +2,7 @@ import { secretBytesAt, textIn } from '../../platform/files/index.ts';
 import { messageOf } from '../../platform/index.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 
-/** The longest token fits in many times, also in UTF-16. */
+/** The longest token fits in many times. */
 const bytesMax = 64 * 1024;
 
 /** Reads a secret from a file of one line. `where`: the flag or variable that names the file, for messages. */

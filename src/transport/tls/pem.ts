@@ -118,6 +118,7 @@ function contentOf(bytes: Buffer): string {
   if (text.trim() === '') return 'an empty file';
   const known = contents.find(([label]) => label.test(text));
   if (known !== undefined) return known[1];
+  if (text.includes('B\0E\0G\0I\0N')) return 'text in UTF-16; save the file as UTF-8';
   if (isPemInBase64(text)) return pemInBase64;
   if (isPkcs12(bytes)) return 'PKCS #12 (.p12 or .pfx): convert it with "openssl pkcs12 -nodes"';
   return 'a file without a line such as -----BEGIN CERTIFICATE----- or -----BEGIN PRIVATE KEY-----';

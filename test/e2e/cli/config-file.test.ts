@@ -15,16 +15,12 @@ const settingsOf = (content: string | Uint8Array) => {
 
 const plain = '{\n  "nodeId": "a",\n  "dataDir": "köln-1/日本",\n  "sessionTtl": "30s"\n}\n';
 
-const bigEndian = (text: string): Uint8Array => Buffer.from(text, 'utf16le').swap16();
+const notUtf8 = /expected text in UTF-8, got .*another encoding.*; save the file as UTF-8$/;
 
 describe('a configuration file', () => {
   it.each([
     ['in UTF-8', Buffer.from(plain)],
     ['in UTF-8 with a byte-order mark', Buffer.from(`\uFEFF${plain}`)],
-    ['in UTF-16, as PowerShell writes it', Buffer.from(`\uFEFF${plain}`, 'utf16le')],
-    ['in UTF-16 of the other order', bigEndian(`\uFEFF${plain}`)],
-    ['in UTF-16 without a mark', Buffer.from(plain, 'utf16le')],
-    ['in UTF-16 of the other order without a mark', bigEndian(plain)],
     ['with the line ends of Windows', Buffer.from(plain.replaceAll('\n', '\r\n'))],
     ['with comments', Buffer.from(plain.replace('{', '// of the first node\n{ /* its name */'))],
     ['with a comma after the last setting', Buffer.from(plain.replace('"30s"', '"30s",'))],
@@ -33,14 +29,11 @@ describe('a configuration file', () => {
   });
 
   it.each([
-    [
-      'in a legacy code page',
-      Buffer.from(plain.replace('日本', ''), 'latin1'),
-      'line 3, column 16: expected text in UTF-8',
-    ],
-    ['in UTF-8 that is cut short', Buffer.from(plain).subarray(0, 46), 'line 3, column 23: expected text in UTF-8'],
-    ['in UTF-16 that is cut short', Buffer.from(plain, 'utf16le').subarray(1), 'expected text in UTF-8, got UTF-16BE'],
-    ['in UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'expected text in UTF-8, got UTF-32'],
+    ['in a legacy code page', Buffer.from(plain.replace('日本', ''), 'latin1'), notUtf8],
+    ['in UTF-8 that is cut short', Buffer.from(plain).subarray(0, 46), notUtf8],
+    ['in UTF-16, as PowerShell writes it', Buffer.from(`\uFEFF${plain}`, 'utf16le'), notUtf8],
+    ['in UTF-16 without a mark', Buffer.from('{ "nodeId": "a" }', 'utf16le'), notUtf8],
+    ['in UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), notUtf8],
     [
       'without a comma',
       '{\n  "nodeId": "a"\n  "insecure": true }',

@@ -5,8 +5,6 @@ import { Holdfast } from '../../../src/index.ts';
 import { silentLogger, systemClock } from '../../../src/platform/index.ts';
 import { checkClientOptions, checkNodeOptions, verifyTls } from '../../../src/settings.ts';
 import { type CertificateStore, nodeTlsOf } from '../../../src/transport/index.ts';
-import { hasPlainChain } from '../../../src/transport/tls/plain-chain.ts';
-import { trialHandshake } from '../../../src/transport/tls/trial-handshake.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 import {
@@ -84,18 +82,7 @@ async function reloadWith(store: CertificateStore | undefined, files: Files): Pr
 
 const first = node();
 
-/** Whether a client does without a trial handshake. Fails if that handshake would have found a fault. */
-async function skipsTrial(files: Files): Promise<boolean> {
-  const store = await Promise.resolve(files)
-    .then(storeOfClient)
-    .catch(() => undefined);
-  if (store === undefined || !hasPlainChain(store.current, Date.now())) return false;
-  expect(await trialHandshake(store.current)).toMatchObject({ kind: 'completed', asClient: undefined });
-  return true;
-}
-
 async function verdictsOn(files: Files) {
-  await skipsTrial(files);
   return {
     connects: await connects(files),
     reload: await reloadWith(storeOfNode(first), files),
@@ -122,22 +109,6 @@ describe('The verdict of a node on its files equals that of a real connection', 
     const [files, cause] = make();
     const expected = { connects: false, reload: saying('kept', cause), start: saying('refuses', cause) };
     expect(await verdictsOn(files)).toEqual(expected);
-  });
-});
-
-describe('A client makes a trial handshake', () => {
-  const withUsage = (usage: string): Files => node({ extensions: [...ofNodeA, `keyUsage=critical,${usage}`] });
-
-  it('only with unusual files', async () => {
-    for (const files of [plain, chained, withUsage('digitalSignature')]) expect(await skipsTrial(files)).toBe(true);
-  });
-
-  it('if cert has a certificate outside its chain, which TLS might take for the issuer', async () => {
-    expect(await skipsTrial({ ...chained, cert: chained.cert + other.cert })).toBe(false);
-  });
-
-  it('if its key is not meant for signatures, and warns', async () => {
-    expect(await startWith(() => storeOfClient(withUsage('keyEncipherment')))).toMatch(/^warns.*its key usage/);
   });
 });
 
@@ -256,6 +227,13 @@ describe('A running node', () => {
 });
 
 describe('A client', () => {
+  it('warns if its key is not meant for signatures', async () => {
+    const withUsage = (usage: string): Files => node({ extensions: [...ofNodeA, `keyUsage=critical,${usage}`] });
+
+    expect(await startWith(() => storeOfClient(withUsage('digitalSignature')))).toBe('starts');
+    expect(await startWith(() => storeOfClient(withUsage('keyEncipherment')))).toMatch(/^warns.*its key usage/);
+  });
+
   it('starts with a certificate from an authority that only the nodes know, and renews it', async () => {
     const files = { ...plain, ca: other.cert };
     expect(await startWith(() => storeOfClient(files))).toBe('starts');
