@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { recoveredVariables } from '../config/index.ts';
+import { hiddenVariable } from '../config/index.ts';
 import { packageVersion } from '../platform/index.ts';
 import {
   addBackup,
@@ -19,6 +19,7 @@ import { warnOfMisspeltVariables } from './common/misspelt-variables.ts';
 import { addCompletion } from './completion/declarations.ts';
 import { addDemo } from './demo/declarations.ts';
 import { addDoctor, addLocks, addRelease, addSessions, addStatus, addUi, addWatch } from './inspect/declarations.ts';
+import { usageFailure } from './output/exit-codes.ts';
 import { addElect, addLock } from './run/declarations.ts';
 import { addHealth, addServe } from './serve/declarations.ts';
 import { addSidecar } from './sidecar/declarations.ts';
@@ -74,9 +75,10 @@ export function program(end: End): Command {
     .showHelpAfterError('(holdfast --help, or holdfast COMMAND --help)')
     .hook('preAction', (_root, command) => {
       inheritFlags(command);
-      // `serve` recovers fewer variables, and writes the warnings to its log.
+      const hidden = hiddenVariable(process.env);
+      if (hidden !== undefined) throw usageFailure(hidden);
+      // `serve` writes the warnings to its log.
       if (command.name() === 'serve') return;
-      Object.assign(process.env, recoveredVariables(process.env));
       const flags = command.options.map((option) => option.attributeName());
       warnOfMisspeltVariables(process.env, flags);
     })

@@ -3,7 +3,7 @@
 import { wrongType } from '../errors.ts';
 import type { HoldfastOptions, JoiningOptions } from '../options.ts';
 import { formatAddress, messageOf } from '../platform/index.ts';
-import { recoveredVariables, writtenName } from './env-file-faults.ts';
+import { hiddenVariable } from './env-file-faults.ts';
 import { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 import { asVariable } from './setting-names.ts';
 import { type SettingKey, settingKeys, settingOf } from './setting-table.ts';
@@ -109,12 +109,13 @@ function variablesIn(env: unknown): Environment {
   if (typeof env !== 'object' || env === null)
     throw wrongType('env must be an object of variables, such as process.env');
   const found = new Map<string, string>();
-  for (const [given, value] of Object.entries(env)) {
-    const name = writtenName(given);
-    if (typeof value === 'string') found.set(given, value);
+  for (const [name, value] of Object.entries(env)) {
+    if (typeof value === 'string') found.set(name, value);
     else if (value !== undefined && /^HOLDFAST_/i.test(name))
       throw wrongType(`${name} must be a string, as in process.env`);
   }
   const environment = Object.fromEntries(found);
-  return { ...environment, ...recoveredVariables(environment) };
+  const hidden = hiddenVariable(environment);
+  if (hidden !== undefined) throw wrongType(hidden);
+  return environment;
 }

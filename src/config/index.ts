@@ -5,7 +5,7 @@
 
 export type { ConfigFile } from './config-file.ts';
 export { durationMs } from './duration.ts';
-export { recoveredVariables } from './env-file-faults.ts';
+export { hiddenVariable } from './env-file-faults.ts';
 export { homePath, shellPath, tildeFolderWarning } from './home-path.ts';
 export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 export { asFlag, flagName, logLevels, variableName } from './setting-names.ts';

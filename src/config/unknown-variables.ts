@@ -1,4 +1,4 @@
-import { swallowedSettings, writtenName } from './env-file-faults.ts';
+import { swallowedSettings } from './env-file-faults.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { settingKeys } from './setting-table.ts';
 import type { Environment } from './variables.ts';
@@ -19,12 +19,10 @@ const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionV
 
 /** Finds the variables that look like settings, but have no effect. `flags`: the keys of those of the running command. */
 export function unknownVariables(environment: Environment, flags: readonly string[] = []): readonly UnknownVariable[] {
-  const unknown = Object.entries(environment).flatMap(([given, value = '']) => {
-    const name = writtenName(given);
-    if (!/^HOLDFAST_/i.test(name) || exported.includes(name) || isServiceLink(name, value)) return [];
-    if (name === given) return settings.includes(name) ? [] : [unknownName(name, flags)];
-    return environment[name] === value ? [] : [garbledName(name, environment)];
-  });
+  const unknown = Object.entries(environment)
+    .filter(([name, value = '']) => /^HOLDFAST_/i.test(name) && !isServiceLink(name, value))
+    .filter(([name]) => !settings.includes(name) && !exported.includes(name))
+    .map(([name]) => unknownName(name, flags));
   return [...unknown, ...swallowedSettings(environment, settings).map((warning) => ({ isMisspelt: true, warning }))];
 }
 
@@ -34,15 +32,6 @@ function unknownName(name: string, flags: readonly string[]): UnknownVariable {
   const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
   const shown = firstWord(name) === name ? name : `${firstWord(name)} with more text before its "="`;
   return { isMisspelt: meant !== undefined, warning: `${shown} is not a setting, and is ignored: ${advice}` };
-}
-
-function garbledName(name: string, environment: Environment): UnknownVariable {
-  const text =
-    environment[name] === undefined
-      ? 'with a comment, blank or byte order mark in its name is ignored, because it could select other data: ' +
-        'check that it fits the data of this node, and remove indented comments and blanks before it in the env file'
-      : 'is set twice, and the value after an indented comment or a blank in the env file is ignored: set it once';
-  return { isMisspelt: true, warning: `${firstWord(name)} ${text}` };
 }
 
 /** What follows may be a secret, as in the line `HOLDFAST_TOKEN: c2VjcmV0=`. */

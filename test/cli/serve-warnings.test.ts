@@ -41,12 +41,6 @@ it.each([
   expect(warningsFor({}, { [name]: '7400' })).toEqual([`${name} is not a setting, and is ignored: ${advice}`]);
 });
 
-it('a variable after the byte order mark of its env file gets a warning that says so', () => {
-  expect(warningsFor({}, { '\uFEFFHOLDFAST_AUTH': 'x' })).toEqual([
-    expect.stringMatching(/^HOLDFAST_AUTH with .*byte order mark/),
-  ]);
-});
-
 it.each(['HOLDFAST', 'HOLDFAST_UI'])('the variables of Kubernetes for the service %s get no warning', (service) => {
   const links = {
     SERVICE_HOST: '10.0.0.5',

@@ -115,13 +115,6 @@ describe('optionsFromEnv', () => {
     expect(read).toThrow(expect.objectContaining({ name: 'TypeError', code: 'INVALID_ARGUMENT' }));
   });
 
-  it('finds a variable after a byte order mark or a line of blanks, unless it is also set plainly', () => {
-    vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    const env = { ...three, '\uFEFFHOLDFAST_AUTH': 'rules.json', ' \nHOLDFAST_NODE_ID': 'c' };
-
-    expect(optionsFromEnv(env)).toMatchObject({ auth: 'rules.json', nodeId: 'b' });
-  });
-
   it('warns of unknown variables without their values, but not of those of Kubernetes and clients', () => {
     const unknown = { HOLDFAST_AUTH_FILE: 's3cr3t', HOLDFAST_THREAD: 'true' };
     const others = { HOLDFAST_PORT: 'tcp://10.0.0.5:7400', HOLDFAST_SERVICE_HOST: '10.0.0.5', HOLDFAST_TOKEN: 't' };

@@ -1,5 +1,6 @@
+import { parseEnv } from 'node:util';
 import { afterEach, expect, it, vi } from 'vitest';
-import { recoveredForServe, serveSettings, serveWarnings } from '../../src/cli/serve/settings.ts';
+import { serveSettings, serveWarnings } from '../../src/cli/serve/settings.ts';
 import { optionsFromEnv } from '../../src/config/env.ts';
 import type { Environment } from '../../src/config/index.ts';
 
@@ -13,33 +14,31 @@ function embedded(more: Environment) {
   return { ...optionsFromEnv({ ...single, ...more }), warnings };
 }
 
-function served(given: Environment) {
-  const environment = { ...given, ...recoveredForServe({}, given) };
+function served(environment: Environment) {
   const settings = serveSettings({}, environment);
   return { ...settings, warnings: serveWarnings(settings, undefined, environment) };
 }
 
-it.each(['# who may\n', '\n# one\r\n  # two\n\t', '# who may\nexport ', '\uFEFF'])(
-  'a setting after %j applies',
+it.each(['  # who may\n', 'A=1\n  \n  # two\n\t', '# who may\nexport ', '\uFEFF# who may\n', '\uFEFFA=1\n'])(
+  'a setting after %j in an env file applies',
   (before) => {
     for (const read of [embedded, served]) {
-      expect(read({ [`${before}HOLDFAST_AUTH`]: 'rules' })).toMatchObject({ auth: 'rules', warnings: [] });
+      expect(read(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toMatchObject({ auth: 'rules', warnings: [] });
     }
   },
 );
 
-it('a setting in an indented comment does not apply', () => {
-  for (const read of [embedded, served]) expect(read({ '# HOLDFAST_INSECURE': 'true' })).toEqual(read({}));
+it.each(['\uFEFF', '\uFEFFexport ', '\u00A0'])('optionsFromEnv refuses a setting right after %j', (before) => {
+  expect(() => embedded(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toThrow(/^HOLDFAST_AUTH has a byte-order mark/);
 });
 
 it.each([
-  [{ 'HOLDFAST_TOKEN: s3cr3t\nPORT': '1' }, 'its line has no "="'],
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN-s3cr3t': '' }, 'with more text before its "="'],
   [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
-  [{ EMPTY: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
-  [{ HOLDFAST_AUTH: 'one', '# c\nHOLDFAST_AUTH': 's3cr3t' }, 'is set twice'],
+  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of another variable'],
+  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of another variable'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],
   [{ HOLDFAST_DATA_DIR: 'data # fast disk' }, 'a part of the path'],
 ])('%j gets one warning, without a secret', (environment, text) => {
@@ -56,13 +55,6 @@ it.each(['npm_lifecycle_script', 'npm_package_scripts_join', 'BASH_FUNC_join%%']
       expect(read({ [name]: 'HOLDFAST_JOIN=true node app.mjs' }).warnings).toEqual([]);
   },
 );
-
-it('serve keeps the data directory that earlier releases took from a garbled name, and says so', () => {
-  expect(served({ '# c\nHOLDFAST_DATA_DIR': 'other' })).toMatchObject({
-    dataDir: 'holdfast-data/a',
-    warnings: [expect.stringMatching(/^HOLDFAST_DATA_DIR .* is ignored/)],
-  });
-});
 
 it('serve warns of a comma after the only member, unless the node joins', () => {
   const flags = { members: 'a=h:1, ' };

@@ -82,8 +82,7 @@ Every flag but --json has a variable, such as HOLDFAST_NODE_ID for --node-id. Fl
 variables, and these override the file of --config.`;
 
 async function run(flags: ServeFlags): Promise<number> {
-  const { configFileOf, recoveredForServe, serveSettings, serveWarnings, typedNames } = await import('./settings.ts');
-  Object.assign(process.env, recoveredForServe(flags, process.env));
+  const { configFileOf, serveSettings, serveWarnings, typedNames } = await import('./settings.ts');
   const file = configFileOf(flags, process.env);
   const settings = namingMisspeltVariables(() => serveSettings(flags, process.env, file));
   const { checkOverriddenDirectory } = await import('./overridden-directory.ts');

@@ -3,13 +3,11 @@ import {
   type ConfigFile,
   clusterOptions,
   configFileOf,
-  type Environment,
   flagName,
   givenAs,
   isSettingKey,
   nodeIdOf,
   passedTo,
-  recoveredVariables,
   type SettingKey,
   type Settings,
   settingsWithDefaults,
@@ -17,7 +15,6 @@ import {
   tildeFolderWarning,
   tlsOptions,
   unknownVariables,
-  variableName,
 } from '../../config/index.ts';
 import type { HoldfastOptions, JoiningOptions, TlsOptions } from '../../options.ts';
 import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
@@ -64,18 +61,6 @@ export function serveSettings(
   file: ConfigFile | undefined = configFileOf(flags, environment),
 ): ServeSettings {
   return completed(settingsWithDefaults({ flags, environment, file }));
-}
-
-/**
- * The variables with garbled names that `serve` applies. Those that select the data directory or the node id only get a
- * warning: earlier releases ignored them, so the node may have its data under the defaults.
- */
-export function recoveredForServe(flags: ServeFlags, environment: NodeJS.ProcessEnv): Environment {
-  const hasId = givenAs('nodeId', { flags, environment, file: undefined }) !== undefined;
-  const ignored = ['config', 'dataDir', 'nodeId', ...(hasId ? [] : ['members'])].map(variableName);
-  return Object.fromEntries(
-    Object.entries(recoveredVariables(environment)).filter(([name]) => !ignored.includes(name)),
-  );
 }
 
 /** Returns the name by which the user has given a setting, or its flag if it has its default. */
