@@ -19,18 +19,11 @@ export const whenAborted = (signal: AbortSignal, listener: () => void): (() => v
   };
 };
 
-/** Returns the reason of an aborted signal. Some polyfills do not set one. */
-export const reasonOf = (signal: AbortSignal): unknown =>
-  signal.reason ?? new DOMException('This operation was aborted', 'AbortError');
+export const reasonOf = (signal: AbortSignal): unknown => signal.reason;
 
-/** Checks members and not `instanceof`, because a signal may come from another VM context or a polyfill. */
+/** `instanceof` would refuse a signal of another VM context. */
 export const isAbortSignal = (value: unknown): value is AbortSignal =>
-  typeof value === 'object' &&
-  value !== null &&
-  'aborted' in value &&
-  typeof value.aborted === 'boolean' &&
-  'addEventListener' in value &&
-  typeof value.addEventListener === 'function';
+  typeof Object(value).throwIfAborted === 'function';
 
 const watchOver = (signal: AbortSignal): Watch => {
   const listeners = new Set<() => void>();
@@ -46,10 +39,8 @@ const watchOver = (signal: AbortSignal): Watch => {
   return watch;
 };
 
-/** Some polyfills cannot remove a listener. It then stays, and does nothing. */
 const stopWatching = (signal: AbortSignal, watch: Watch): void => {
-  const { removeEventListener }: Partial<AbortSignal> = signal;
-  removeEventListener?.call(signal, 'abort', watch.fire);
+  signal.removeEventListener('abort', watch.fire);
   if (watches.get(signal) === watch) watches.delete(signal);
 };
 

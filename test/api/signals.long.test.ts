@@ -23,22 +23,6 @@ const errorOf = (promise: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-/** As `abort-controller` and jsdom have it: no class of Node's, and no reason. */
-class ForeignSignal {
-  aborted = false;
-  readonly #listeners = new Set<() => void>();
-  addEventListener(_type: string, listener: () => void): void {
-    this.#listeners.add(listener);
-  }
-  removeEventListener(_type: string, listener: () => void): void {
-    this.#listeners.delete(listener);
-  }
-  abort(): void {
-    this.aborted = true;
-    for (const listener of [...this.#listeners]) listener();
-  }
-}
-
 describe('a signal that many calls share', () => {
   it('has one listener however many wait, and none afterwards', async () => {
     const { signal } = new AbortController();
@@ -125,17 +109,8 @@ describe('a foreign signal', () => {
     await held.release();
   });
 
-  it('of a polyfill ends a wait, and an abort without a reason gets one', async () => {
-    const foreign = new ForeignSignal();
-    const signal = checkSignal(foreign);
-    const held = await cluster.node('a').acquireLock('polyfill');
-    const waiting = errorOf(cluster.node('a').acquireLock('polyfill', { signal }));
-
-    foreign.abort();
-
-    const error = await cluster.settle(waiting);
-    expect(error).toMatchObject({ code: 'CANCELLED', cause: { name: 'AbortError' } });
-    await held.release();
+  it('of a polyfill is refused', () => {
+    expect(() => checkSignal(Object.assign(new EventTarget(), { aborted: false }))).toThrow('AbortSignal');
   });
 
   it.each([[new AbortController()], [{}], ['x'], [null], [{ aborted: false }]])('is refused if it is %o', (signal) => {
