@@ -20,6 +20,7 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.6.0': '8c3a49f3',
   '0.7.0': '25df8b50',
   '0.8.0': '61d910ed',
+  '0.9.0': '0daae859',
 };
 
 /** The URL of the main entry of a build, by default that of this repository. */

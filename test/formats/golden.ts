@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { LockInspection, LockSummary, RegisterEntry, SessionView } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
-export const releases = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const;
+export const releases = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'] as const;
 
 export type Release = (typeof releases)[number];
 
@@ -19,6 +19,7 @@ export const levelOf: Readonly<Record<Release, number>> = {
   '0.6.0': 6,
   '0.7.0': 6,
   '0.8.0': 7,
+  '0.9.0': 7,
 };
 
 /** The fuzzers run the translation of this file in `.programs/`, which has no samples. */
@@ -57,6 +58,8 @@ export const fleetDirectories: readonly Directories[] = [
   { release: '0.7.0', name: 'fleet-stopped' },
   { release: '0.8.0', name: 'fleet-killed' },
   { release: '0.8.0', name: 'fleet-stopped' },
+  { release: '0.9.0', name: 'fleet-killed' },
+  { release: '0.9.0', name: 'fleet-stopped' },
 ];
 
 /** What the release knew of a data directory that it had written. */
@@ -148,6 +151,8 @@ export const logs: readonly Log[] = [
   { release: '0.7.0', file: 'fleet-log.jsonl' },
   { release: '0.8.0', file: 'log.jsonl' },
   { release: '0.8.0', file: 'fleet-log.jsonl' },
+  { release: '0.9.0', file: 'log.jsonl' },
+  { release: '0.9.0', file: 'fleet-log.jsonl' },
 ];
 
 export const loggedEntries = ({ release, file }: Log): readonly LoggedEntry[] =>
