@@ -43,7 +43,7 @@ jobs:
           cache: npm
       - run: npm run mutants -- --simulator --jobs 4
 
-  # Users do not get our lock file, and a new grpc-js may change the private parts that we use.
+  # Users do not get our lock file.
   newest-dependencies:
     if: github.event.schedule != '47 2 * * 6'
     runs-on: ubuntu-latest

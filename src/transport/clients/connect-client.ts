@@ -1,15 +1,13 @@
 import type { X509Certificate } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
-import type { Client } from '@grpc/grpc-js';
 import type { LevelRange } from '../../commands/index.ts';
-import { type Address, type Clock, isLoopback, type Timer } from '../../platform/index.ts';
+import { type Address, type Clock, invariant, isLoopback, type Timer } from '../../platform/index.ts';
 import { decodeServerHello, encodeClientHello } from '../codec/handshake.ts';
 import { addToken, headersWith, levelsIn } from '../codec/headers.ts';
 import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts';
 import { requireAddress } from '../errors.ts';
 import { defaultTransportLimits, defaultTransportTiming, type TransportLimits } from '../limits.ts';
-import { authorityOf, clientOptions, dial, dialLocally } from '../streams/grpc.ts';
-import type { SocketWatch } from '../streams/grpc-sockets.ts';
+import { authorityOf, clientOptions } from '../streams/grpc.ts';
 import type { FrameSink } from '../streams/outbox.ts';
 import { isValidFor, shownNames } from '../tls/certificate-names.ts';
 import type { TlsSecurity } from '../tls/security.ts';
@@ -21,7 +19,7 @@ import type {
   Refused,
   ServerHello,
 } from '../transport.ts';
-import { type CallTerms, callOnSocket, callThrough, type HangUp } from './dialled-call.ts';
+import { type CallTerms, callOnSocket, type HangUp } from './dialled-call.ts';
 import { SessionStream } from './session-stream.ts';
 
 export interface ConnectOptions {
@@ -67,7 +65,7 @@ const localPrefix = 'unix:';
 const dialTiming = { redialMsMax: defaultTransportTiming.redialMsMax };
 
 interface CallRoute {
-  readonly socket: Socket | undefined;
+  readonly socket: Socket;
   readonly authority: string;
   readonly token?: string | undefined;
 }
@@ -108,7 +106,6 @@ class Connecting {
     else this.#reach(target);
   }
 
-  /** The node may be gone, and finding that out with gRPC takes much longer. */
   #reachLocally(path: string): void {
     this.#limitStep(this.#dialTimeoutMs);
     const socket = connect({ path });
@@ -116,7 +113,7 @@ class Connecting {
     socket.on('error', (error) => this.#fail(error.message));
     socket.once('connect', () => {
       // The file system protects the socket, so no token is needed.
-      this.#open({ socket, authority: 'localhost' }, (watch) => dialLocally(path, this.#limits, dialTiming, watch));
+      this.#open({ socket, authority: 'localhost' });
     });
   }
 
@@ -150,8 +147,8 @@ class Connecting {
   #dial(reached: ReachedAddress): void {
     const { token } = this.#options;
     const maySend = token !== undefined && (reached.tls !== undefined || isLoopback(reached.address.host));
-    const route = { socket: reached.socket, authority: authorityOf(reached), token: maySend ? token : undefined };
-    this.#open(route, (watch) => dial(reached, this.#limits, dialTiming, watch));
+    invariant(reached.socket !== undefined, 'a client keeps the socket of its probe');
+    this.#open({ socket: reached.socket, authority: authorityOf(reached), token: maySend ? token : undefined });
   }
 
   #progressed(): void {
@@ -165,8 +162,7 @@ class Connecting {
     this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`, 'timeout'));
   }
 
-  /** `connectAgain` is needed only if there is no socket, or gRPC cannot take it. */
-  #open({ socket, authority, token }: CallRoute, connectAgain: (watch: SocketWatch) => Client): void {
+  #open({ socket, authority, token }: CallRoute): void {
     const { clock, hello } = this.#options;
     // The connection belongs to the call from here on.
     this.#cancelProbe = () => undefined;
@@ -182,11 +178,7 @@ class Connecting {
       ended: (text) => this.#fail(text),
     };
     if (token !== undefined) addToken(terms.headers, token);
-    this.#endCall =
-      socket && callOnSocket({ socket, authority, options: clientOptions(this.#limits, dialTiming) }, terms);
-    if (this.#endCall !== undefined) return;
-    socket?.destroy();
-    this.#endCall = callThrough(connectAgain({ clock, progressed: () => this.#progressed() }), terms);
+    this.#endCall = callOnSocket({ socket, authority, options: clientOptions(this.#limits, dialTiming) }, terms);
   }
 
   #greet(writer: FrameSink, bytes: Buffer): void {

@@ -1,17 +1,10 @@
 import type { Socket } from 'node:net';
-import { types } from 'node:util';
-import { type ChannelOptions, type Client, type Metadata, status } from '@grpc/grpc-js';
+import { type ChannelOptions, type Metadata, status } from '@grpc/grpc-js';
 import { type Clock, codeOf } from '../../platform/index.ts';
 import { abandon } from '../dial/abandon.ts';
 import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
-import { cancelSoon, clientMethod, openClientStream } from '../streams/grpc.ts';
-import {
-  avoidTransport,
-  connectTransport,
-  createCall,
-  type Transport,
-  type TransportCall,
-} from '../streams/grpc-internals.ts';
+import { cancelSoon, clientMethod } from '../streams/grpc.ts';
+import { connectTransport, type Transport, type TransportCall } from '../streams/grpc-internals.ts';
 import type { FrameSink } from '../streams/outbox.ts';
 import { CallWriter } from './call-writer.ts';
 
@@ -49,10 +42,9 @@ const prefixBytes = 5;
 
 /**
  * Makes the call on gRPC's transport, without a channel. A channel resolves names, balances, retries and compresses. A
- * client needs none of that, and would pay for it with each connection and each message. Returns undefined if gRPC cannot
- * be handed the socket.
+ * client needs none of that, and would pay for it with each connection and each message.
  */
-export function callOnSocket({ socket, authority, options }: ReadySocket, terms: CallTerms): HangUp | undefined {
+export function callOnSocket({ socket, authority, options }: ReadySocket, terms: CallTerms): HangUp {
   const connecting = connectTransport(socket, options, (session) => {
     if (isDeno) guardDenoSession(session);
     session.ref();
@@ -61,7 +53,6 @@ export function callOnSocket({ socket, authority, options }: ReadySocket, terms:
       if (codeOf(error) === 'ERR_HTTP2_ERROR') terms.ended(otherProtocolText);
     });
   });
-  if (connecting === undefined) return undefined;
   let isOver = false;
   let close = (): void => connecting.cancel();
   const start = (transport: Transport): void => {
@@ -73,10 +64,8 @@ export function callOnSocket({ socket, authority, options }: ReadySocket, terms:
     };
   };
   connecting.transport.then(start).catch((error: unknown) => {
-    // Node.js gives its own errors a code, such as that for an invalid header.
-    if (types.isNativeError(error) && error.name === 'TypeError' && codeOf(error) === undefined) avoidTransport();
     // gRPC rejects with a text if the connection has ended.
-    const text = types.isNativeError(error) ? `gRPC: ${error.message}` : 'the connection was closed without an answer';
+    const text = Error.isError(error) ? `gRPC: ${error.message}` : 'the connection was closed without an answer';
     const report = (): void => terms.clock.soon(() => terms.ended(text));
     // The session may know a better reason, and tells it when the socket has closed.
     if (socket.closed) report();
@@ -86,20 +75,6 @@ export function callOnSocket({ socket, authority, options }: ReadySocket, terms:
     isOver = true;
     close();
     abandon(socket, terms.clock);
-  };
-}
-
-/** Makes the call through a client that connects by itself. */
-export function callThrough(client: Client, terms: CallTerms): HangUp {
-  const call = openClientStream(client, terms.headers);
-  call.on('error', (error) => terms.ended(error.message));
-  call.on('end', () => terms.ended(endedText));
-  call.on('metadata', (headers: Metadata) => terms.answered(headers));
-  call.on('data', (bytes: Buffer) => terms.message(bytes, call));
-  call.write(terms.hello);
-  return () => {
-    cancelSoon(call, terms.clock);
-    client.close();
   };
 }
 
@@ -118,7 +93,7 @@ class DirectCall extends CallWriter {
       onReceiveStatus: ({ code, details }) =>
         terms.ended(code === status.OK ? endedText : `${code} ${status[code]}: ${details}`),
     };
-    this.#call = createCall(transport, terms.headers, authority, clientMethod, listener, {});
+    this.#call = transport.createCall(terms.headers, authority, clientMethod, listener, {});
     this.#call.startRead();
     this.write(terms.hello);
   }

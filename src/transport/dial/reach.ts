@@ -37,7 +37,7 @@ export interface ReachOptions {
   readonly ip?: string | undefined;
   /** See `ProbeOptions`. */
   readonly attempt?: number | undefined;
-  /** Leaves the connection open for gRPC. That is not possible if a node has answered TLS in plaintext. */
+  /** Leaves the connection open for gRPC. */
   readonly keepsSocket?: boolean | undefined;
 }
 
@@ -69,7 +69,12 @@ export function reach(address: Address, options: ReachOptions, done: (outcome: R
     const keepIf = keepsSocket ? (certificate: X509Certificate) => distrust(certificate) === undefined : undefined;
     const handshake = { certificates, clock, limitMs: handshakeMs, host: address.host, socket, keepIf };
     current = probeTls(found.address, handshake, (outcome) => {
-      if (outcome.kind === 'plaintext' && security.insecure) return done(unencrypted);
+      if (outcome.kind === 'plaintext' && security.insecure) {
+        if (!keepsSocket) return done(unencrypted);
+        // The handshake has spoiled that connection.
+        current = reach(address, { ...options, ip: found.address.host, security: { insecure: true } }, done);
+        return;
+      }
       const trusted = outcome.kind === 'trusted' ? outcome : undefined;
       const secured = { tls: { certificates, distrust }, certificate: trusted?.certificate, socket: trusted?.socket };
       done(failureOf(outcome, distrust) ?? { ...unencrypted, ...secured });

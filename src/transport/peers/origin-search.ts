@@ -65,7 +65,7 @@ function ask(
 ): Probe {
   const headers = new Metadata();
   askForProcess(headers, process);
-  const client = dial(target, limits, { redialMsMax: timing.redialMsMax }, { clock });
+  const client = dial(target, limits, { redialMsMax: timing.redialMsMax }, clock);
   const call = openIdentifyStream(client, headers);
   let isOver = false;
   const cancel = (): void => {

@@ -116,7 +116,7 @@ export class PeerConnection {
 
   #dial(): Client {
     const { clock, limits, timing } = this.#context;
-    return dial(this.#target, limits, timing, { clock });
+    return dial(this.#target, limits, timing, clock);
   }
 
   #outboxOf(streamClass: StreamClass): Outbox | undefined {

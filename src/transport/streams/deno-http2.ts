@@ -11,7 +11,7 @@ const noBytes = new Uint8Array(0);
 export const isDeno: boolean = 'deno' in process.versions;
 
 /**
- * Keeps Deno from sending on a session, or freeing it, while nghttp2 is working on it. Deno 2.9.4 to 2.9.6 would do this
+ * Keeps Deno from sending on a session, or freeing it, while nghttp2 is working on it. Deno 2.9.10 would do this
  * (https://github.com/denoland/deno/issues/36788):
  *
  * 1. nghttp2 reads a GOAWAY frame, and calls JavaScript.

@@ -5,12 +5,6 @@ import { abandon } from '../dial/abandon.ts';
 import { guardDenoSession, isDeno } from './deno-http2.ts';
 import { watchSessions, watchSockets } from './grpc-internals.ts';
 
-export interface SocketWatch {
-  readonly clock: Clock;
-  /** Called after the TCP connect, and again after the TLS handshake or at once without one. */
-  readonly progressed?: (() => void) | undefined;
-}
-
 /**
  * A client whose connections end after `close`. gRPC itself leaves one open that is still in its handshake, and that keeps
  * the process running for as long as the other side hangs.
@@ -20,17 +14,11 @@ export class ClosingClient extends Client {
   readonly #sockets = new Set<Socket>();
   #isClosed = false;
 
-  constructor(target: string, credentials: ChannelCredentials, options: ChannelOptions, watch: SocketWatch) {
+  constructor(target: string, credentials: ChannelCredentials, options: ChannelOptions, clock: Clock) {
     super(target, credentials, options);
-    this.#clock = watch.clock;
-    watchSockets(credentials, {
-      connected: (socket) => {
-        this.#add(socket);
-        watch.progressed?.();
-      },
-      secured: () => watch.progressed?.(),
-    });
-    if (isDeno) watchSessions(this, 'Deno can crash when a connection closes', guardDenoSession);
+    this.#clock = clock;
+    watchSockets(credentials, (socket) => this.#add(socket));
+    if (isDeno) watchSessions(this, guardDenoSession);
   }
 
   override close(): void {

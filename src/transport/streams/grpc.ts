@@ -15,7 +15,7 @@ import type { ReachedAddress } from '../dial/reach.ts';
 import type { TransportLimits } from '../limits.ts';
 import { channelCredentials } from '../tls/security.ts';
 import { type Caller, connectionOf, nameConnection } from './connection-names.ts';
-import { ClosingClient, type SocketWatch } from './grpc-sockets.ts';
+import { ClosingClient } from './grpc-sockets.ts';
 
 /** A stream on the side that opened it, and on the side that accepted it. Each gRPC message contains one frame. */
 export type OutgoingCall = ClientDuplexStream<Buffer, Buffer>;
@@ -64,9 +64,6 @@ export const openPeerStream = (client: Client, streamClass: StreamClass, headers
 export const openIdentifyStream = (client: Client, headers: Metadata): OutgoingCall =>
   client.makeBidiStreamRequest(identifyMethod, asIs, asIs, headers);
 
-export const openClientStream = (client: Client, headers: Metadata): OutgoingCall =>
-  client.makeBidiStreamRequest(clientMethod, asIs, asIs, headers);
-
 /**
  * Cancels a call after the events that are pending. If its connection has just ended, and Node.js has not read that yet, a
  * reset of one stream can make HTTP/2 send empty frames for another one for ever, which blocks the process.
@@ -92,23 +89,19 @@ export function dial(
   { address, serverName, tls }: ReachedAddress,
   limits: TransportLimits,
   timing: DialTiming,
-  watch: SocketWatch,
+  clock: Clock,
 ): Client {
   const options = clientOptions(limits, timing);
   // Proxies route by these names. By default gRPC sends the IP address, which TLS does not allow.
   if (tls !== undefined) options['grpc.ssl_target_name_override'] = serverName ?? 'holdfast';
   if (serverName !== undefined) options['grpc.default_authority'] = authorityOf({ address, serverName });
-  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch);
+  return new ClosingClient(targetOf(address), channelCredentials(tls), options, clock);
 }
 
 /** The name by which a call asks for its server. It cannot have the zone of an IPv6 address. */
 export function authorityOf({ address, serverName }: Pick<ReachedAddress, 'address' | 'serverName'>): string {
   return formatAddress({ host: serverName ?? address.host.replace(/%.*/, ''), port: address.port });
 }
-
-/** Creates a client with one connection to the Unix domain socket at `path`. */
-export const dialLocally = (path: string, limits: TransportLimits, timing: DialTiming, watch: SocketWatch): Client =>
-  new ClosingClient(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing), watch);
 
 export function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
   return {
