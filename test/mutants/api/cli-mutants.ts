@@ -37,8 +37,8 @@ export const cliMutants: readonly Mutant[] = [
     id: 'cli-legacy-code-page',
     guard: 'a configuration file in a legacy code page is refused, not misread',
     in: 'textFileAt',
-    find: 'if (isUtf8(content)) return',
-    plant: 'if (content.length > 0) return',
+    find: '{ fatal: true }',
+    plant: '{ fatal: false }',
     killer: { tests: ['test/e2e/cli/config-file.test.ts'] },
   },
   {
