@@ -1,4 +1,4 @@
-// What a new user does first, with the built package on this system. Needs nothing but Node.js, so it also runs under Wine.
+// What a new user does first, with the built package on this system. Needs nothing but Node.js.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
