@@ -1,6 +1,5 @@
 // Installs the packages of a fresh clone.
-// Builds the package and the programs for developers, each only if its sources have changed since this script did it.
-// `npm run build` and `npm run programs` always do it. With the argument `build`, it builds the package only.
+// Builds the package if its sources have changed since this script did it. `npm run build` always does it.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -10,16 +9,13 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.base.json'];
-const sources = ['raft', 'storage', 'src'];
+const sources = [...settings, 'rolldown.config.mjs', 'raft', 'storage', 'src', 'web'];
 
 /**
- * `stamp`: a file beside the results, with the hash of the sources that they were made from. The configurations of the
- * bundler remove it, so it never describes the results of others.
+ * The hash of the sources that the results were made from. The configuration of the bundler removes this file, so it never
+ * describes the results of others.
  */
-const steps = [
-  { script: 'build', stamp: 'dist/unbundled/sources', from: [...settings, 'rolldown.config.mjs', ...sources, 'web'] },
-  { script: 'programs', stamp: '.programs/sources', from: [...settings, ...sources, 'test', 'bench'] },
-];
+const stamp = join(root, 'dist/unbundled/sources');
 
 function filesIn(path) {
   if (!statSync(join(root, path)).isDirectory()) return [path];
@@ -55,15 +51,12 @@ if (!existsSync(join(root, 'node_modules/rolldown/package.json'))) {
   run('npm ci --ignore-scripts --include=dev --no-global --no-dry-run --no-audit --no-fund --loglevel=error');
 }
 
-const [, , only] = process.argv;
-for (const { script, stamp, from } of steps.filter(({ script }) => only === undefined || script === only)) {
-  const path = join(root, stamp);
-  const hash = hashOf(from);
-  const isFresh = existsSync(path) && readFileSync(path, 'utf8') === hash;
+const hash = hashOf(sources);
+if (existsSync(stamp) && readFileSync(stamp, 'utf8') === hash) {
   // The compiler looks for changes itself. Somebody may have run it alone, for other sources.
-  if (isFresh && script === 'build') run('npm run --silent tsc -- -b');
-  if (isFresh) continue;
-  console.error(`npm run ${script}`);
-  run(`npm run ${script}`);
-  writeFileSync(path, hash);
+  run('npm run --silent tsc -- -b');
+} else {
+  console.error('npm run build');
+  run('npm run build');
+  writeFileSync(stamp, hash);
 }

@@ -41,8 +41,7 @@ const suites: readonly Suite<object>[] = [
 
 const formerNames: ReadonlyMap<string, string> = new Map([['fleet', 'clients']]);
 
-/** From `.programs/bench`. */
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('..', import.meta.url));
 
 const elapsed = (): string => `${Math.round(process.uptime())} s`;
 const say = (line: string): void => console.error(`${elapsed().padStart(6)}  ${line}`);

@@ -5,8 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { adopt } from '../processes/children.ts';
 
-/** From `.programs/bench/network`. */
-const source = fileURLToPath(new URL('../../../bench/network/delay.c', import.meta.url));
+const source = fileURLToPath(new URL('delay.c', import.meta.url));
 
 /**
  * Creates the network devices `near` and `far`. A frame that is sent through one arrives at the other after `delayMs`.

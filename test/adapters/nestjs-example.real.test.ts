@@ -1,29 +1,25 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import ts from 'typescript';
-import { beforeAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Compiled as NestJS projects are: with the decorators that TypeScript had before there was a standard. */
-beforeAll(() => {
-  const { outputText } = ts.transpileModule(readFileSync(`${root}/examples/nestjs.ts`, 'utf8'), {
-    compilerOptions: {
-      target: ts.ScriptTarget.ES2022,
-      module: ts.ModuleKind.ESNext,
-      useDefineForClassFields: false,
-      experimentalDecorators: true,
-      emitDecoratorMetadata: true,
-    },
-  });
-  mkdirSync(`${root}/.programs/examples`, { recursive: true });
-  writeFileSync(`${root}/.programs/examples/nestjs.mjs`, outputText);
+const { outputText } = ts.transpileModule(readFileSync(`${root}/examples/nestjs.ts`, 'utf8'), {
+  compilerOptions: {
+    target: ts.ScriptTarget.ES2022,
+    module: ts.ModuleKind.ESNext,
+    useDefineForClassFields: false,
+    experimentalDecorators: true,
+    emitDecoratorMetadata: true,
+  },
 });
 
 it.each(['express', 'fastify'])('the NestJS example works with %s', async (server) => {
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, ['.programs/examples/nestjs.mjs', server], {
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--eval', outputText, 'nestjs', server], {
     cwd: root,
   });
 

@@ -28,7 +28,7 @@ describe('the benchmark', () => {
 
     const { stdout } = await run(
       process.execPath,
-      [join(root, '.programs/bench/main.js'), '--alternate', ...short, '--out', join(folder, 'alternate.jsonl')],
+      [join(root, 'bench/main.ts'), '--alternate', ...short, '--out', join(folder, 'alternate.jsonl')],
       {
         env: { ...process.env, TMPDIR: folder },
       },
@@ -61,7 +61,7 @@ describe('the benchmark', () => {
     const parts = 'pairs,contended,verify,kept-result,failover';
     const what = ['--only', parts, '--places', 'leader,remote', '--reads', '4', '--kills', '1', '--out', out];
 
-    const { stdout } = await run(process.execPath, [join(root, '.programs/bench/main.js'), ...short, ...what], {
+    const { stdout } = await run(process.execPath, [join(root, 'bench/main.ts'), ...short, ...what], {
       env: { ...process.env, TMPDIR: folder },
     });
 
@@ -82,7 +82,7 @@ describe('the benchmark', () => {
     const short = ['--window-ms', '100', '--warm-ms', '10', '--warm-pairs', '10', '--crowds', '4', '--locks', '10'];
     const what = ['--only', 'profile-contended,profile-idle,profile-start', '--out', join(folder, 'profiles.jsonl')];
 
-    const { stderr } = await run(process.execPath, [join(root, '.programs/bench/main.js'), ...short, ...what], {
+    const { stderr } = await run(process.execPath, [join(root, 'bench/main.ts'), ...short, ...what], {
       env: { ...process.env, TMPDIR: folder },
     });
 

@@ -9,7 +9,7 @@ async function chaos(
   args: readonly string[],
   env = process.env,
 ): Promise<{ readonly code: Ending; readonly stderr: string }> {
-  const { code, stderr } = await runToEnd([`${root}.programs/test/chaos/main.js`, ...args], { env });
+  const { code, stderr } = await runToEnd([`${root}test/chaos/main.ts`, ...args], { env });
   return { code, stderr };
 }
 

@@ -147,5 +147,4 @@ function clientRole(name: string, members: Network['members'], hasWitness: boole
 /** The name of a worker's session in `inspect`: the id of its node, or the label of its connection. */
 export const homeOf = (host: string, isNode: boolean, seat: number): string => (isNode ? host : `${host}.${seat + 1}`);
 
-/** The root of this repository, relative to the built harness. */
-export const repository: string = fileURLToPath(new URL('../../..', import.meta.url));
+export const repository: string = fileURLToPath(new URL('../..', import.meta.url));

@@ -1,9 +1,6 @@
-import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Scenario, ScenarioFault, Step } from './scenario.ts';
-
-const root = fileURLToPath(new URL('../../', import.meta.url));
+import { runScenario, type Scenario, type ScenarioFault, type Step } from './scenario.ts';
 
 /** The number of clusters with five processes each. */
 const clusters = Number(process.env['HOLDFAST_TEST_CLUSTERS'] ?? 1);
@@ -40,7 +37,6 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
 
 describe('real processes with random commands, schedules and faults', () => {
   it(`show linearizable histories (${clusters} clusters)`, { timeout: 60_000 * clusters + 120_000 }, async () => {
-    const { runScenario }: typeof import('./scenario.ts') = await import(`${root}.programs/test/chaos/scenario.js`);
     let acquires = 0;
 
     await fc.assert(

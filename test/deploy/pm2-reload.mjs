@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { freePorts } from '../../.programs/test/support/ports.js';
+import { freePorts } from '../../test/support/ports.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const versions = process.argv.length > 2 ? process.argv.slice(2) : ['7'];

@@ -8,8 +8,7 @@ import { type BuildOptions, build } from 'rolldown';
 import type { Release } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
-/** The chaos test runs the translation of this file in `.programs/`. */
-const repository = fileURLToPath(new URL('../..', import.meta.url.replace('/.programs/test/', '/test/')));
+const repository = fileURLToPath(new URL('../..', import.meta.url));
 
 export const commitOf: Readonly<Record<Release, string>> = {
   '0.1.0': '7774980',

@@ -22,11 +22,8 @@ export const levelOf: Readonly<Record<Release, number>> = {
   '0.9.0': 7,
 };
 
-/** The fuzzers run the translation of this file in `.programs/`, which has no samples. */
-const source = import.meta.url.replace('/.programs/test/', '/test/');
-
 const fileOf = (release: Release, name: string): string =>
-  fileURLToPath(new URL(`../golden/${release}/${name}`, source));
+  fileURLToPath(new URL(`../golden/${release}/${name}`, import.meta.url));
 
 /** The data directories of one cluster of a release. */
 export interface Directories {

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import type { Mutant } from './mutant.ts';
 
-/** The files `NAME-mutants.ts` in the subfolders, or what `npm run programs` has made of them. */
+/** The files `NAME-mutants.ts` in the subfolders. */
 const lists = readdirSync(new URL('.', import.meta.url), { encoding: 'utf8', recursive: true })
-  .filter((path) => /-mutants\.[jt]s$/.test(path))
+  .filter((path) => path.endsWith('-mutants.ts'))
   .sort();
 
 const modules: readonly Record<string, readonly Mutant[]>[] = await Promise.all(

@@ -7,7 +7,7 @@ import type { Mutation } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
 import { TestRunner } from './runner/test-runner.ts';
 
-/** What tests need: `dist` and `examples` for those that start processes, `bench` for the programs, `docs` for tests of the manual. */
+/** What tests need: `dist` and `examples` for those that start processes, `bench` for the tools, `docs` for tests of the manual. */
 const parts = [
   'raft',
   'storage',

@@ -266,7 +266,7 @@ describe('the package', () => {
     expect([...files]).toEqual(expect.arrayContaining(wanted));
     expect(
       [...files].filter((path) =>
-        /^(test|bench|dist\/unbundled|\.ci|\.programs|\.bench)\/|tsbuildinfo|tsconfig|\.ts\.map$|^(src|raft|storage)\/.*\.ts$/.test(
+        /^(test|bench|dist\/unbundled|\.ci|\.bench)\/|tsbuildinfo|tsconfig|\.ts\.map$|^(src|raft|storage)\/.*\.ts$/.test(
           path,
         ),
       ),

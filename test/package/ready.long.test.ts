@@ -15,13 +15,13 @@ const run = (command: string, cwd: string) => promisify(exec)(command, { cwd, en
 async function freshClone(): Promise<string> {
   const clone = join(temporaryDirectory({ removedBy: onTestFinished }).path, 'holdfast');
   const { name, version, scripts } = JSON.parse(await readFile(ownFile('package.json'), 'utf8'));
-  const unread = 'tsconfig.json tsconfig.base.json rolldown.config.mjs raft storage src web test bench'.split(' ');
+  const unread = 'tsconfig.json tsconfig.base.json rolldown.config.mjs raft storage src web'.split(' ');
   const files = {
     ...Object.fromEntries(unread.map((file) => [file, ''])),
     'package.json': JSON.stringify({
       name,
       version,
-      scripts: { ...scripts, build: 'rolldown', programs: 'mkdir .programs', tsc: 'true' },
+      scripts: { ...scripts, build: 'rolldown', tsc: 'true' },
       devDependencies: { rolldown: 'file:tools' },
     }),
     'tools/package.json': JSON.stringify({
@@ -32,7 +32,7 @@ async function freshClone(): Promise<string> {
     }),
     'tools/build':
       '#!/bin/sh\nmkdir -p dist/unbundled dist/src/cli && touch dist/src/cli/main.js && echo built >> builds',
-    'tools/test': '#!/bin/sh\ntest -d .programs',
+    'tools/test': '#!/bin/sh\ntest -d dist',
   };
   for (const [file, text] of Object.entries(files)) {
     await mkdir(dirname(join(clone, file)), { recursive: true });

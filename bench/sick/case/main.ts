@@ -14,7 +14,7 @@ import { prepareNodes } from './nodes.ts';
 // Runs one case and prints its row. This is the first process of new namespaces, so the kernel removes its children,
 // mounts and network when it ends.
 
-if (process.pid !== 1) throw new Error('a case needs namespaces of its own: use npm run bench:sick');
+if (process.pid !== 1) throw new Error('a case needs namespaces of its own: use npm run bench -- sick');
 process.stdin.once('end', () => process.exit(1)).resume();
 
 const startMsMax = 90_000;

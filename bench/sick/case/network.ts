@@ -17,8 +17,8 @@ export const ports = [7400, 7401, 7402] as const;
 
 export const endpointOf = (id: string): string => `${hostOf(id)}:${ports[0]}`;
 
-/** From `.programs/bench/sick/case`. */
-export const sourceAt = (path: string): string => fileURLToPath(new URL(`../../../../${path}`, import.meta.url));
+/** `path` begins at the root of the repository. */
+export const sourceAt = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 
 export const execute = async (command: string, ...args: readonly string[]): Promise<string> =>
   (await promisify(execFile)(command, args)).stdout;

@@ -16,8 +16,7 @@ const requireReal = createRequire(import.meta.url);
 
 /** Bundles the unchanged sources. The bundle gets its modules from the loader, so nothing global is replaced. */
 export async function storeLoader(): Promise<StoreLoader> {
-  // The search runs a translated copy of this file.
-  const input = fileURLToPath(new URL('store-exports.ts', import.meta.url.replace('/.programs/test/', '/test/')));
+  const input = fileURLToPath(new URL('store-exports.ts', import.meta.url));
   const bundle = await rolldown({ input, platform: 'node', external: ['level', 'msgpackr'], tsconfig: false });
   const { output } = await bundle.generate({ format: 'cjs' });
   await bundle.close();
