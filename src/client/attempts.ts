@@ -147,9 +147,10 @@ export class Attempts {
 
   #historyOf(endpoint: string): EndpointHistory {
     const { firstMs, factorMax } = dialling.stepLimit;
-    const history = this.#histories.get(endpoint) ?? { limit: new GrowingLimit(firstMs, factorMax), attempts: 0 };
-    this.#histories.set(endpoint, history);
-    return history;
+    return this.#histories.getOrInsertComputed(endpoint, () => ({
+      limit: new GrowingLimit(firstMs, factorMax),
+      attempts: 0,
+    }));
   }
 }
 

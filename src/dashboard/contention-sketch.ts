@@ -34,8 +34,7 @@ export class ContentionSketch {
   queued(name: string, time: number): void {
     const at = Math.floor(time / sliceMs);
     this.#dropBefore(time - windowMs);
-    const slice = this.#slices.get(at) ?? new Map<string, Counter>();
-    this.#slices.set(at, slice);
+    const slice = this.#slices.getOrInsertComputed(at, () => new Map());
     const counter = slice.get(name);
     if (counter !== undefined) {
       counter.queued += 1;

@@ -1,4 +1,3 @@
-import { types } from 'node:util';
 import { InvariantViolation } from '../../raft/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { codeOf } from '../platform/index.ts';
@@ -20,7 +19,7 @@ function textOf(error: Error, code: string | undefined): string {
 
 /** Makes an `Error` of any thrown value. `instanceof` would miss errors of another `node:vm` context, as under Jest. */
 export const asError = (thrown: unknown): Error =>
-  types.isNativeError(thrown) ? thrown : new Error(String(thrown), { cause: thrown });
+  Error.isError(thrown) ? thrown : new Error(String(thrown), { cause: thrown });
 
 /**
  * The data was written by a newer version, or the cluster uses a feature level that this version does not know. Has a

@@ -1,5 +1,3 @@
-import { types } from 'node:util';
-
 /** The errors that `withoutStack` has made, until they get their lines. */
 const bare = new WeakSet<object>();
 
@@ -9,7 +7,7 @@ const bare = new WeakSet<object>();
  * async functions that wait for it.
  */
 export function withCallerStack<T>(error: T, below: (...args: never) => unknown = withCallerStack): T {
-  if (!types.isNativeError(error)) return error;
+  if (!Error.isError(error)) return error;
   if (bare.delete(error) && !Object.isFrozen(error)) {
     Error.captureStackTrace(error, below);
     return error;

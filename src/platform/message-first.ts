@@ -1,4 +1,4 @@
-import { inspect, types } from 'node:util';
+import { inspect } from 'node:util';
 import type { Logger } from './logger.ts';
 
 /** A logger whose methods take the text before the fields, such as `console` and those of winston and log4js. */
@@ -40,7 +40,7 @@ const logLevels = ['debug', 'info', 'warn', 'error'] as const;
 
 /** The message and stack of an error are not enumerable, so JSON would not have them. `console` prints it as before. */
 const readable = (value: unknown): unknown => {
-  if (!types.isNativeError(value)) return value;
+  if (!Error.isError(value)) return value;
   const { name, message, stack } = value;
   return Object.defineProperty({ ...value, name, message, stack }, inspect.custom, { value: () => value });
 };

@@ -43,7 +43,7 @@ export class Connections {
     if (this.#reserve.shortfall('whole') > this.#closable.size) return undefined;
     const wait = new AbortController();
     if (socket.destroyed) wait.abort();
-    else this.#waits.set(socket, (this.#waits.get(socket) ?? new Set<AbortController>()).add(wait));
+    else this.#waits.getOrInsertComputed(socket, () => new Set()).add(wait);
     this.#closable.delete(socket);
     return wait;
   }

@@ -23,8 +23,7 @@ export class OwnerIndex {
 
   /** Adds a lock record with an owner. It counts as a hold if it has a token, otherwise as a waiter. */
   add(owner: string, record: LockRecord): void {
-    const row = this.#rows.get(owner) ?? { holds: new Set(), waits: new Set() };
-    this.#rows.set(owner, row);
+    const row = this.#rows.getOrInsertComputed(owner, () => ({ holds: new Set(), waits: new Set() }));
     if (record.token > 0) row.holds.add(record);
     else row.waits.add(record);
   }

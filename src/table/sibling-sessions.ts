@@ -10,8 +10,7 @@ export class SiblingSessions {
 
   add(session: Session): void {
     const key = sharedPartOf(session.nonce);
-    const group = this.#groups.get(key) ?? { firstId: session.id, size: 0 };
-    this.#groups.set(key, group);
+    const group = this.#groups.getOrInsertComputed(key, () => ({ firstId: session.id, size: 0 }));
     group.size += 1;
     session.firstId = group.firstId;
   }

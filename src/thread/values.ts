@@ -18,7 +18,7 @@ export function packed(value: unknown, depth = 0): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || types.isDate(value)) return value;
   if (Array.isArray(value)) return value.map((item) => packed(item, depth + 1));
   const fields = mapFields(value, (field) => packed(field, depth + 1));
-  if (!types.isNativeError(value)) return fields;
+  if (!Error.isError(value)) return fields;
   const { name, message, stack, cause } = value;
   return { [errorKey]: { name, message, stack, cause: packed(cause, depth + 1), fields } };
 }

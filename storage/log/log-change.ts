@@ -52,14 +52,7 @@ export function encodeChange({ bounds, hardState, entries }: LogChange): Content
 /** Every write repeats the hard state, which seldom changes. */
 const encodedStates = new WeakMap<HardState, Buffer>();
 
-function encodedOnce(hardState: HardState): Buffer {
-  let state = encodedStates.get(hardState);
-  if (state === undefined) {
-    state = encodeHardState(hardState);
-    encodedStates.set(hardState, state);
-  }
-  return state;
-}
+const encodedOnce = (hardState: HardState): Buffer => encodedStates.getOrInsertComputed(hardState, encodeHardState);
 
 /** Decodes content whose checksum was verified. The payloads are views of it. */
 export function decodeChange(content: Buffer): LogChange {

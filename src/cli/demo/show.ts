@@ -1,4 +1,4 @@
-import { constants } from 'node:os';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { foregroundStopSignals } from '../common/stop-signals.ts';
 import { messageFor } from '../output/exit-codes.ts';
 import { outputClosed, print, printError, printJson } from '../output/output.ts';
@@ -39,7 +39,7 @@ export async function showDemo(flags: DemoFlags): Promise<number> {
   try {
     summary = await played({ runMs: flags.seconds * 1_000, signal: stop.signal });
   } catch (error) {
-    if (signalled !== undefined) return 128 + constants.signals[signalled];
+    if (signalled !== undefined) return convertProcessSignalToExitCode(signalled);
     if (outputClosed.aborted) return 0;
     printError(`the demo did not finish: ${messageFor(error)}`);
     return 1;

@@ -1,6 +1,5 @@
 import { fstatSync } from 'node:fs';
-import { constants } from 'node:os';
-import { styleText } from 'node:util';
+import { convertProcessSignalToExitCode, styleText } from 'node:util';
 import { endProcess } from './process-end.ts';
 import { visible, visibleJson } from './visible.ts';
 
@@ -51,7 +50,7 @@ const isTerminalGone = (descriptor: number, error: NodeJS.ErrnoException): boole
 function hangUp(): void {
   if (isHungUp) return;
   isHungUp = true;
-  if (!process.emit('SIGHUP', 'SIGHUP')) endProcess(128 + constants.signals.SIGHUP);
+  if (!process.emit('SIGHUP', 'SIGHUP')) endProcess(convertProcessSignalToExitCode('SIGHUP'));
 }
 
 /** Prints the result of a command on standard output. */

@@ -1,5 +1,5 @@
-import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
+import { convertProcessSignalToExitCode } from 'node:util';
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import { codeOf } from '../../platform/index.ts';
 import { clusterOutage } from '../common/cluster-outage.ts';
@@ -188,7 +188,7 @@ export async function closeClient(client: HoldfastClient): Promise<void> {
 const moment = (): Promise<void> => pause(closeTimeoutMs);
 
 export const signalCode = (signal: NodeJS.Signals | undefined): number =>
-  signal === undefined ? exitCodes.internal : 128 + constants.signals[signal];
+  signal === undefined ? exitCodes.internal : convertProcessSignalToExitCode(signal);
 
 /** Handles the signals that this process receives, from its start until `close`. */
 export class Signals {

@@ -1,5 +1,5 @@
-import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { type LoggerOptions, pino, stdSerializers, stdTimeFunctions } from 'pino';
 import { shellPath } from '../../config/index.ts';
 import { HoldfastNode } from '../../holdfast.ts';
@@ -286,7 +286,8 @@ class StopSignals {
       const take = (signal: NodeJS.Signals): void => {
         count += 1;
         logger.info({ signal }, `got ${signal}`);
-        if (count > 1) void endBackgroundOutput(hurriedLogMs).then(() => endProcess(128 + constants.signals[signal]));
+        if (count > 1)
+          void endBackgroundOutput(hurriedLogMs).then(() => endProcess(convertProcessSignalToExitCode(signal)));
         resolve(undefined);
       };
       for (const signal of stopSignals()) process.on(signal, take);

@@ -1,4 +1,4 @@
-import { constants } from 'node:os';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { homePath } from '../../config/index.ts';
 import { messageOf, systemClock, systemRandom } from '../../platform/index.ts';
 import { createSidecarServer, listenAt, Sidecar, socketPath } from '../../sidecar/index.ts';
@@ -47,7 +47,7 @@ function firstSignal(): Promise<undefined> {
     const take = (signal: NodeJS.Signals): void => {
       if (isStopping) {
         printError(`the sidecar exits at a second signal. Its locks stay held until its session expires`);
-        void endBackgroundOutput(hurriedLogMs).then(() => endProcess(128 + constants.signals[signal]));
+        void endBackgroundOutput(hurriedLogMs).then(() => endProcess(convertProcessSignalToExitCode(signal)));
       }
       isStopping = true;
       resolve(undefined);

@@ -14,14 +14,11 @@ export type InboxReader = Pick<HostListener, 'failed' | 'metrics'> &
 export class HostInbox implements HostListener {
   #reader: InboxReader | undefined;
   #earlyFailure: Failure | undefined;
-  #endCatchingUp: () => void = () => undefined;
-  #catchingUp: Promise<void> | undefined = new Promise((resolve) => {
-    this.#endCatchingUp = resolve;
-  });
+  #catchingUp: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
 
   /** Resolves at the call of `caughtUp`. Undefined after that. */
   get catchingUp(): Promise<void> | undefined {
-    return this.#catchingUp;
+    return this.#catchingUp?.promise;
   }
 
   /** For the constructor of the provider. An earlier failure is passed on soon, and not within this call. */
@@ -37,8 +34,8 @@ export class HostInbox implements HostListener {
   };
 
   readonly caughtUp: HostListener['caughtUp'] = () => {
+    this.#catchingUp?.resolve();
     this.#catchingUp = undefined;
-    this.#endCatchingUp();
   };
 
   readonly roleChanged: HostListener['roleChanged'] = (role) => this.#reader?.roleChanged?.(role);

@@ -14,8 +14,7 @@ export class RefusalLog {
   }
 
   refused(peer: string, { code, text, by, isExpected }: Rejection): void {
-    const logged = this.#logged.get(peer) ?? new LoggedReasons(refusalsPerPeerMax);
-    this.#logged.set(peer, logged);
+    const logged = this.#logged.getOrInsertComputed(peer, () => new LoggedReasons(refusalsPerPeerMax));
     const reason = `${by} ${code} ${text}`;
     if (!logged.admit(reason)) return;
     // Blank nodes refuse each other like this at every first start, until all of them have met.

@@ -19,10 +19,7 @@ export class TimeRecordSchedule {
 
   /** Limits must be added in the order of their starts. */
   add(limit: Readonly<TimeLimit>): void {
-    const intervalMs = intervalMsOf(limit);
-    const limits = this.#byIntervalMs.get(intervalMs) ?? new SerialMap();
-    limits.set(limit, undefined);
-    this.#byIntervalMs.set(intervalMs, limits);
+    this.#byIntervalMs.getOrInsertComputed(intervalMsOf(limit), () => new SerialMap()).set(limit, undefined);
   }
 
   delete(limit: Readonly<TimeLimit>): void {

@@ -63,10 +63,9 @@ export class DnsCache {
    */
   find(name: string, clock: Clock, done: (outcome: NameOutcome) => void): () => void {
     const former = this.#known.get(name)?.outcome;
-    const wanted = this.#wanted.get(name) ?? { waiters: new Set(), askedAt: 0 };
+    const wanted = this.#wanted.getOrInsertComputed(name, () => ({ waiters: new Set(), askedAt: 0 }));
     const { waiters } = wanted;
     wanted.askedAt = clock.now();
-    this.#wanted.set(name, wanted);
     const stop = (): void => {
       waiters.delete(answered);
       timer.cancel();

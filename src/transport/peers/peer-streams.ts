@@ -146,8 +146,7 @@ export class PeerStreams {
       this.#bulk.set(peer, stream);
       return;
     }
-    const streams = this.#current.get(peer) ?? new Map<StreamClass, PeerStream>();
-    this.#current.set(peer, streams);
+    const streams = this.#current.getOrInsertComputed(peer, () => new Map());
     const former = streams.get(stream.kind);
     streams.set(stream.kind, stream);
     // A peer that opens a new stream has lost the old one, even if this node has not detected it yet.
