@@ -18,7 +18,8 @@ async function limited(call) {
   try {
     return await call();
   } finally {
-    setTimeout(() => permit[Symbol.asyncDispose](), windowMs);
+    // Nobody awaits this release. If it fails, maxHold returns the permit.
+    setTimeout(() => permit.release().catch(() => undefined), windowMs);
   }
 }
 

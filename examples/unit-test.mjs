@@ -3,17 +3,13 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
 import { createTestCluster } from 'holdfast/testing';
 
-/** The code under test: works off a queue, one worker at a time, and stops when its lock is lost. */
+/** The code under test: works off a queue, one worker at a time, and fails when its lock is lost. */
 const workOff = async (locks, queue, work) => {
-  const handle = await locks.acquireLock('queue', { timeout: 30_000 });
+  await using handle = await locks.acquireLock('queue', { timeout: 30_000 });
   let done = 0;
-  try {
-    while (queue.length > 0 && handle.isHeld) {
-      await work(queue.shift(), handle.fencingToken);
-      done += 1;
-    }
-  } finally {
-    await handle[Symbol.asyncDispose]();
+  while (queue.length > 0 && handle.isHeld) {
+    await work(queue.shift(), handle.fencingToken);
+    done += 1;
   }
   return done;
 };
@@ -53,12 +49,12 @@ test('a worker that loses its lock stops, and its successor has a higher token',
     cluster.isolate('a');
     await cluster.advance(15_000);
   });
-  const done = await cluster.settle(working);
+  await assert.rejects(cluster.settle(working), { code: 'LOCK_LOST' });
+  assert.deepEqual(queue, ['y', 'z']);
   cluster.heal();
 
   await cluster.settle(workOff(cluster.node('b'), queue, async (_, token) => tokens.push(token)));
 
-  assert.equal(done, 1);
   assert.equal(queue.length, 0);
   assert.ok(tokens[1] > tokens[0]);
 });

@@ -94,8 +94,13 @@ async function useRegister(provider: HoldfastProvider): Promise<void> {
 
 async function forceRelease(provider: HoldfastProvider): Promise<void> {
   const name = newName('forced');
-  await using _handle = await provider.acquireLock(name, patient);
-  await provider.forceRelease(name, { actor: newName('actor'), reason: newName('reason') });
+  const handle = await provider.acquireLock(name, patient);
+  try {
+    await provider.forceRelease(name, { actor: newName('actor'), reason: newName('reason') });
+  } finally {
+    // It reports the loss.
+    await handle.release().catch(() => undefined);
+  }
 }
 
 async function campaign(provider: HoldfastProvider): Promise<void> {

@@ -1,5 +1,5 @@
 import { type Clock, isAbortSignal, raceClock, waitAtMost, whenAborted } from '../../platform/index.ts';
-import type { SessionPool } from '../../session/index.ts';
+import { answerMs, type SessionPool } from '../../session/index.ts';
 import { checkDuration } from '../arguments.ts';
 import type { GraceOptions } from './lock-provider.ts';
 
@@ -105,7 +105,8 @@ export class Shutdown {
       await raceClock(clock, msUntil(releasesUntil) / 2, settled);
     }
     const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, msUntil(until)) : msUntil(releasesUntil);
-    await waitAtMost(clock, sessionCloseMs, (resolve) => pool.close(resolve));
+    // If the work has used all the time, the end of its session still needs a moment to leave. Otherwise that would expire.
+    await waitAtMost(clock, Math.max(sessionCloseMs, hasWork ? answerMs : 0), (resolve) => pool.close(resolve));
     pool.endReleases();
     await shutDown(msUntil(until));
   }

@@ -337,8 +337,10 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
 
   /** Its holder knows of a loss already, so only the log hears that the lock has passed on behind the work. */
   #loseKept(cause: TerminationCause): void {
-    this.#deps.losses.add(this.name, cause.reason === 'closed' ? unfinishedWork : cause);
-    this.#deps.kept.delete(this);
+    const { losses, kept } = this.#deps;
+    if (cause.reason !== 'closed') losses.add(this.name, cause);
+    else if (this.options?.sticky !== true) losses.add(this.name, unfinishedWork);
+    kept.delete(this);
   }
 
   #check(uptimeAgeMsMax?: number): void {

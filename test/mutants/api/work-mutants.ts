@@ -57,6 +57,14 @@ export const workMutants: readonly Mutant[] = [
     killer: close,
   },
   {
+    id: 'close-grants-sticky-beside-work',
+    guard: 'sticky requests leave their queues before close frees a lock',
+    in: 'SessionPool',
+    find: 'withdrawSticky([...this.#known]);',
+    plant: '',
+    killer: close,
+  },
+  {
     id: 'close-ignores-lead',
     guard: 'close waits for lead and own',
     in: 'CampaignLoop',

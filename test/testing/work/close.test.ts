@@ -99,6 +99,26 @@ describe('close()', () => {
     expect(await holder.inspect('busy')).toMatchObject({ waiting: 0 });
   });
 
+  it('leaves no sticky hold to a waiting request, although it frees what that waits for', async () => {
+    const cluster = await start({ nodes: 1, networkDelay: 5 });
+    const [holder, other] = [cluster.client(), cluster.node('a')];
+    const work = await beginWork(cluster, useX(holder));
+    await cluster.settle(Promise.all([holder.acquireLock('own'), other.acquireReadLock('shared')]));
+    const waits = [
+      holder.acquireLock('own', { sticky: true }),
+      holder.acquireWriteLock('shared'),
+      holder.acquireReadLock('shared', { sticky: true }),
+    ].map(codeOf);
+    await cluster.advance(100);
+
+    const closed = holder.close();
+    work.end();
+    await cluster.settle(closed);
+
+    expect(await Promise.all(waits)).toEqual(Array(3).fill('SHUTTING_DOWN'));
+    expect((await other.list()).locks).toMatchObject([{ name: 'shared', holders: [{ label: 'a' }] }]);
+  });
+
   it('keeps a node serving its clients while the work ends', async () => {
     const cluster = await start({ nodes: 1 });
     const client = cluster.client();

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { HoldfastProvider } from '../../../src/index.ts';
+import { answerMs } from '../../../src/session/index.ts';
 import { createTestCluster, type TestCluster } from '../../../src/testing/public.ts';
 import { closeTimeoutMs } from '../../../src/testing/test-hosts.ts';
 import { runs } from '../../linearizability/runs.ts';
@@ -119,7 +120,7 @@ it.each(Object.keys(kinds))(
       // A paused process runs no timers.
       if (story.fault?.kind === 'pause') return;
       expect(aborted).toBeLessThanOrEqual(Math.min(rival, close + story.gracePeriod));
-      expect(closed).toBeLessThanOrEqual(overdue);
+      expect(closed).toBeLessThanOrEqual(overdue + answerMs);
     });
 
     await fc.assert(property, { numRuns: runs(24) });
