@@ -1,4 +1,4 @@
-import { swallowedSettings } from './env-file-faults.ts';
+import { misreadSettings, swallowedSettings } from './env-file-faults.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { settingKeys } from './setting-table.ts';
 import type { Environment } from './variables.ts';
@@ -23,7 +23,8 @@ export function unknownVariables(environment: Environment, flags: readonly strin
     .filter(([name, value = '']) => /^HOLDFAST_/i.test(name) && !isServiceLink(name, value))
     .filter(([name]) => !settings.includes(name) && !exported.includes(name))
     .map(([name]) => unknownName(name, flags));
-  return [...unknown, ...swallowedSettings(environment, settings).map((warning) => ({ isMisspelt: true, warning }))];
+  const faults = [...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
+  return [...unknown, ...faults.map((warning) => ({ isMisspelt: true, warning }))];
 }
 
 function unknownName(name: string, flags: readonly string[]): UnknownVariable {

@@ -39,6 +39,7 @@ it.each([
   [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
   [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of another variable'],
   [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of another variable'],
+  [{ HOLDFAST_DATA_DIR: Buffer.from('köln', 'latin1').toString() }, 'save the env file as UTF-8'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],
   [{ HOLDFAST_DATA_DIR: 'data # fast disk' }, 'a part of the path'],
 ])('%j gets one warning, without a secret', (environment, text) => {
