@@ -247,7 +247,8 @@ describe('the package', () => {
     const imported = sources.flatMap((text) => [
       ...text.matchAll(/^(?:import|export)\b[^'"=]* from ['"]([^.'"][^'"]*)['"];$/gm),
     ]);
-    const names = new Set(imported.map(([, name = '']) => name).filter((name) => !name.startsWith('node:')));
+    const packageOf = (path: string): string => path.split('/', path.startsWith('@') ? 2 : 1).join('/');
+    const names = new Set(imported.map(([, path = '']) => packageOf(path)).filter((name) => !name.startsWith('node:')));
 
     expect([...names].sort()).toEqual(Object.keys({ ...dependencies, ...peerDependencies }).sort());
   });
