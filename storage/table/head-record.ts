@@ -10,6 +10,7 @@ export interface TableHead {
   readonly rowSum: number;
 }
 
+/** Its strings are ids and addresses, which are ASCII. msgpackr reads those exactly, with and without its accelerator. */
 const packr = new Packr({ useRecords: false });
 
 const packMember = (member: Member): unknown => [member.id, member.address];

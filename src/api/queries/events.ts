@@ -13,6 +13,7 @@ import {
   wholeEntry,
 } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
+import { checkComparedText } from './compared-text.ts';
 import { Reader, type ReaderSource } from './reader.ts';
 
 /** Options of `provider.events`. */
@@ -171,7 +172,7 @@ const checkEventOptions = (
 ): { readonly prefix: string; readonly after: EventPosition | undefined; readonly signal: AbortSignal | undefined } => {
   checkKeys(options, ['prefix', 'after', 'signal']);
   const { prefix = '', after, signal } = options;
-  if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
+  checkComparedText(prefix, 'prefix');
   if (prefix.length > prefixCharsMax) {
     throw outOfRange(`prefix must have at most ${prefixCharsMax} characters, not ${prefix.length}`);
   }

@@ -11,6 +11,7 @@ import {
 import { outOfRange, wrongType } from '../../errors.ts';
 import { type Consistency, decode } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
+import { checkComparedText } from './compared-text.ts';
 
 /** Options of every read. */
 export interface QueryOptions extends SignalOptions {
@@ -77,8 +78,8 @@ export const checkListOptions = (
 ): CheckedQueryOptions & { readonly prefix: string; readonly limit: number; readonly after: string | undefined } => {
   const { consistency, signal } = checkQueryOptions(options, ['prefix', 'limit', 'after']);
   const { prefix = '', limit = 1_000, after } = options;
-  if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
-  if (after !== undefined && typeof after !== 'string') throw wrongType('after must be a string');
+  checkComparedText(prefix, 'prefix');
+  if (after !== undefined) checkComparedText(after, 'after');
   if (typeof limit !== 'number') throw wrongType(`limit must be a number, not ${JSON.stringify(limit)}`);
   if (!Number.isInteger(limit) || limit < 1 || limit > listMax) {
     throw outOfRange(`limit must be a whole number from 1 to ${listMax}, not ${limit}`);

@@ -2,7 +2,6 @@ import type { HoldName, SessionId, TableEvent } from '../../commands/index.ts';
 import type { SessionListener } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { TableReader } from '../../table/index.ts';
-import { ownString } from '../state/own-strings.ts';
 
 interface Watch {
   readonly session: SessionId;
@@ -43,7 +42,7 @@ export class ContentionWatches {
    * lag behind the node that reported the grant.
    */
   add(session: SessionId, { name, token }: HoldName): void {
-    const hold = { name: ownString(name), token };
+    const hold = { name, token };
     this.drop(session, hold.token);
     const ofSession = this.#bySession.get(session) ?? new Map<number, Watch>();
     if (ofSession.size >= this.#deps.perSessionMax) return;

@@ -1,12 +1,11 @@
 import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import { type Command, field, parseCommand } from '../../commands/index.ts';
-import { inScratchBuffer, pooledCopy } from '../../platform/index.ts';
-import { ownStringsIn } from './own-strings.ts';
+import { pooledCopy, readMsgpack } from '../../platform/index.ts';
 
 /** Raise it when the format of a batch changes, but write the new format only when all voters can read it. */
 const batchVersion = 1;
 
-const packr = new Packr({ useRecords: false, variableMapSize: true, copyBuffers: true });
+const packr = new Packr({ useRecords: false, variableMapSize: true });
 
 /** The commands of one log entry, with the leader's wall clock when it proposed them. */
 export interface Batch {
@@ -36,15 +35,13 @@ export function decodeBatch(payload: Uint8Array): Batch {
   if (typeof stamp !== 'number' || !Number.isSafeInteger(stamp) || stamp < 0)
     throw new BatchError('its timestamp is not a non-negative integer');
   if (!Array.isArray(tuples)) throw new BatchError('it holds no list of commands');
-  ownStringsIn(tuples);
   return { stamp, commands: tuples.map(commandOf) };
 }
 
 function unpack(payload: Uint8Array): unknown {
   try {
-    return packr.unpack(inScratchBuffer(payload) ?? payload, payload.length);
+    return readMsgpack(payload);
   } catch {
-    // The message of msgpackr can quote the entry, with the values that users have stored.
     throw new BatchError('it is not valid MessagePack');
   }
 }

@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
 import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import type { Row, RowChange } from '../../../storage/index.ts';
+import { readMsgpack } from '../../platform/index.ts';
 import { MalformedRowError, type RowTuple, type Table } from '../../table/index.ts';
 
-const packr = new Packr({ useRecords: false, variableMapSize: true, copyBuffers: true });
-
-/** msgpackr prepares each buffer that is new to it, which takes longer than to copy a small row into this one. */
-const scratch: Buffer = Buffer.alloc(256);
+const packr = new Packr({ useRecords: false, variableMapSize: true });
 
 /** Encodes a row of the table for the store. */
 export function rowChangeOf(row: RowTuple): RowChange {
@@ -16,12 +14,9 @@ export function rowChangeOf(row: RowTuple): RowChange {
 
 /** Decodes a stored row, or throws a `MalformedRowError`. The table validates its contents. */
 export function rowTupleOf(row: Row): { readonly key: string; readonly value: unknown } {
-  const { length } = row.value;
-  const isSmall = length > 0 && length <= scratch.length;
-  if (isSmall) scratch.set(row.value);
   const key = asBuffer(row.key).toString();
   try {
-    return { key, value: packr.unpack(isSmall ? scratch : row.value, length) };
+    return { key, value: readMsgpack(row.value) };
   } catch {
     throw new MalformedRowError(key, 'its value is not valid MessagePack');
   }

@@ -138,6 +138,7 @@ export const refusingEvents = (subject: () => LockProvider): void => {
     [5],
     [null],
     [{ prefix: 3 }],
+    [{ prefix: '\ud83d' }],
     [{ after: '5' }],
     [{ after: null }],
     [{ after: { index: 1 } }],

@@ -20,6 +20,20 @@ export const querying = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
+  it('tells a name with a byte-order mark from the same name without it', async () => {
+    const { subject, other } = pair();
+    const name = freshName().padEnd(100, '.');
+    const marked = `\uFEFF${name}`;
+    await using held = await subject.acquireLock(marked, { metadata: marked });
+
+    expect(await other.tryAcquireLock(marked)).toBeNull();
+    expect(await other.inspect(marked)).toMatchObject({
+      name: marked,
+      holders: [{ token: held.fencingToken, metadata: marked }],
+    });
+    expect((await other.inspect(name)).holders).toEqual([]);
+  });
+
   it('shows a lock without holders as idle', async () => {
     const { subject } = pair();
 
@@ -160,6 +174,8 @@ export const refusing = (subject: () => LockProvider): void => {
     for (const options of [{ limit: 0 }, { limit: 10_001 }, { limit: 1.5 }, { prefix: 3 }, { depth: 1 }]) {
       await expect(Reflect.apply(list, undefined, [options])).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     }
+    await expect(provider.list({ prefix: '\ud83d' })).rejects.toThrow('lone surrogate');
+    await expect(provider.list({ after: '\ud83d' })).rejects.toThrow('lone surrogate');
     await expect(provider.list({ limit: 0 })).rejects.toBeInstanceOf(RangeError);
     await expect(provider.inspect('')).rejects.toMatchObject({ code: 'INVALID_NAME' });
   });

@@ -1,8 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { decodeCompact } from '../../../src/transport/bulk/compact-frames.ts';
 import { FrameReader, headerBytes } from '../../../src/transport/bulk/frames.ts';
-import { decodeValue } from '../../../src/transport/codec/msgpack.ts';
-import { validateMsgpack } from '../../../src/transport/codec/validate-msgpack.ts';
+import { decodeValue, encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import { defaultTransportLimits } from '../../../src/transport/limits.ts';
 import { decodeFrame, encodeFrame, sectorBytes, tornBytes } from '../../../storage/log/frame.ts';
 import { joined, piecesOf, type Target, wireSeeds } from '../parser.ts';
@@ -30,9 +29,12 @@ function acceptsStream(bytes: Buffer): boolean {
 }
 
 function acceptsMsgpack(bytes: Buffer): boolean {
-  const isValid = validateMsgpack(bytes, defaultTransportLimits) === undefined;
-  deepStrictEqual(decodeValue(bytes).ok, isValid, 'the validator and the decoder disagree');
-  return isValid;
+  const decoded = decodeValue(bytes);
+  if (!decoded.ok) return false;
+  const encoded = encodeValue(decoded.value);
+  const again = decodeValue(encoded);
+  deepStrictEqual(again.ok && encodeValue(again.value), encoded, 'a value changes on its way');
+  return true;
 }
 
 /** A segment consists of whole sectors. */
@@ -47,7 +49,7 @@ const sectorsOf = (length: number): Buffer =>
 /** The envelopes around messages and around writes to the log. */
 export const frames: Target = {
   isAsync: false,
-  files: /bulk\/(compact-)?frames|codec\/(validate-)?msgpack|log\/frame\./,
+  files: /bulk\/(compact-)?frames|(codec\/|read-)msgpack|log\/frame\./,
   parsers: {
     'bulk connections': {
       seeds: () => {

@@ -346,4 +346,12 @@ export const transportMutants: readonly Mutant[] = [
       '    if (rejection !== undefined && this.#redialPause.ms < this.#context.timing.redialMsMax) this.report(rejection);',
     killer: { tests: ['test/transport/refusal-contract.real.test.ts'] },
   },
+  {
+    id: 'byte-order-mark-dropped',
+    guard: 'all nodes read the name that was written',
+    in: 'MsgpackReader',
+    find: 'utf8.decode(',
+    plant: 'new TextDecoder().decode(',
+    killer: { tests: ['test/platform/read-msgpack.test.ts'] },
+  },
 ];
