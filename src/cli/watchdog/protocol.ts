@@ -75,7 +75,9 @@ export const reportsPipe = 4;
 export const monotonicNow = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 /** Encodes a message as one line. */
-export const lineOf = (message: WatchdogCommand | WatchdogReport): string => `${JSON.stringify(message)}\n`;
+export const lineOf = (message: WatchdogCommand | WatchdogReport): string =>
+  // JSON leaves these two as they are, but `readline` ends a line at them.
+  `${JSON.stringify(message).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')}\n`;
 
 /** Decodes a command. It is not validated, because both programs are from this package. */
 export const commandIn = (line: string): WatchdogCommand => JSON.parse(line) as WatchdogCommand;
