@@ -58,6 +58,11 @@ const batchBeatsMax = 10_000;
 /** The options of a hold are at most as large as this many names. */
 const optionNames = 3;
 
+/** Ids are used again after this many runs, so that they stay safe integers. */
+const runsMax = 4096;
+
+const idsPerRun = 2 ** 40;
+
 /** The actor and reason of an admin request are at most as large as this many names. */
 const adminNameCount = 2;
 
@@ -75,10 +80,12 @@ export class Forwarder {
   readonly #acknowledgements: DelayedAcknowledgements;
   /** By peer: batches that were accepted, and whose receipts have not been sent yet. */
   readonly #accepted = new Map<MemberId, number[]>();
-  #nextId = 1;
+  #nextId: number;
   #lastBatchId = 0;
 
-  constructor(transport: Pick<PeerTransport, 'send'>, clock: Clock, handlers: ForwardHandlers) {
+  /** Each `run` of a node has its own ids, because the leader may still answer a request of an earlier one. */
+  constructor(transport: Pick<PeerTransport, 'send'>, clock: Clock, handlers: ForwardHandlers, run = 1) {
+    this.#nextId = ((run - 1) % runsMax) * idsPerRun + 1;
     this.#transport = transport;
     this.#adminRequests = new PendingAdminRequests(clock);
     this.#handlers = handlers;

@@ -54,6 +54,32 @@ it('an admin request that the leader refuses is answered with the code and text 
   expect(malformed).toEqual([]);
 });
 
+it('the answer to an admin request from before a restart settles no request of the new process', () => {
+  const clock = new NodeClock(new VirtualTime());
+  const underWay: ((outcome: AdminOutcome) => void)[] = [];
+  const answers: AdminOutcome[] = [];
+  const link = (to: () => Forwarder, from: typeof asker): ConstructorParameters<typeof Forwarder>[0] => ({
+    send: (_, packets) => {
+      for (const packet of packets) if (packet.kind === 'forward') to().receive(from, packet.body);
+    },
+  });
+  const administer: ForwardHandlers['administer'] = (_, done) => void underWay.push(done);
+  const leads: Forwarder = new Forwarder(
+    link(() => restarted, leader),
+    clock,
+    { ...idleHandlers, administer },
+  );
+  const toLeader = link(() => leads, asker);
+  const restarted: Forwarder = new Forwarder(toLeader, clock, idleHandlers, 2);
+  new Forwarder(toLeader, clock, idleHandlers, 1).sendAdmin(leader, { kind: 'replace', nodeId: 'c' }, () => {});
+  restarted.sendAdmin(leader, { kind: 'replace', nodeId: 'd' }, (outcome) => answers.push(outcome));
+
+  underWay[0]?.({ ok: true });
+  expect(answers).toEqual([]);
+  underWay[1]?.({ ok: true });
+  expect(answers).toEqual([{ ok: true }]);
+});
+
 it('receipts for accepted batches are sent periodically and together; other receipts are sent at once', () => {
   const receipts: Receipt[] = ['accepted', 'slow-down', 'accepted'];
   const heard: unknown[] = [];
