@@ -2,7 +2,7 @@ import type { Member } from './config.ts';
 import { isVoter, membersOf } from './config.ts';
 import type { Proposal } from './input.ts';
 import type { Message } from './message.ts';
-import { electionResult } from './quorum.ts';
+import { isQuorum } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
 import { leaderless, type RoleState, refuseProposal, refuseRead, type Transition } from './role.ts';
 import type { PeerProgress } from './status.ts';
@@ -34,8 +34,6 @@ export class Candidate implements RoleState {
    * Who has granted its vote in this campaign. A `candidate` is in it only once its own vote is durable. It only grows.
    */
   readonly #granted: Set<MemberId> = new Set();
-  /** Who has refused its vote in this campaign. It only grows, and nobody is in both sets. */
-  readonly #refused: Set<MemberId> = new Set();
   /** The votes of the current term, for a pre-candidate whose candidacy has timed out. It only grows. */
   readonly #votes: Set<MemberId> | undefined;
   readonly #beganAt: number;
@@ -80,11 +78,12 @@ export class Candidate implements RoleState {
     const { term } = this.#state;
     switch (message.kind) {
       case 'pre-vote-reply':
-        if (this.role !== 'pre-candidate' || message.term !== (message.granted ? term + 1 : term)) return undefined;
-        return this.#count(message.from, message.granted);
+        if (this.role !== 'pre-candidate' || !message.granted || message.term !== term + 1) return undefined;
+        return this.#count(message.from);
       case 'vote-reply':
-        if (this.role === 'candidate') return this.#count(message.from, message.granted);
-        return message.granted ? this.#countLateVote(message.from) : undefined;
+        // A refusal decides nothing: it may answer the request of an earlier term, and the grant may follow.
+        if (!message.granted) return undefined;
+        return this.role === 'candidate' ? this.#count(message.from) : this.#countLateVote(message.from);
       case 'read-request': {
         const { from: to, read } = message;
         this.#state.post({ kind: 'read-reply', from: this.#state.self, to, term, read, index: undefined });
@@ -166,7 +165,7 @@ export class Candidate implements RoleState {
    */
   meetRival(rival: MemberId): Transition | undefined {
     const { self, membership, isPromotable } = this.#state;
-    const areQuorum = electionResult(membership.configuration, new Set([self, rival]), new Set()) === 'won';
+    const areQuorum = isQuorum(membership.configuration, new Set([self, rival]));
     const isSplit = this.#campaign.urgent && areQuorum;
     return isSplit && self < rival && isPromotable ? { to: 'candidate', urgent: false, transfer: false } : undefined;
   }
@@ -187,7 +186,7 @@ export class Candidate implements RoleState {
       if (!ballotIsDurable) return undefined;
       this.#deadline = this.#state.deadlineAfterVote(this.#beganAt);
     }
-    return this.#count(self, true);
+    return this.#count(self);
   }
 
   /**
@@ -199,15 +198,12 @@ export class Candidate implements RoleState {
   #countLateVote(from: MemberId): Transition | undefined {
     const granted = this.#votes?.add(from);
     if (granted === undefined) return undefined;
-    const hasWon = electionResult(this.#state.membership.configuration, granted, new Set()) === 'won';
+    const hasWon = isQuorum(this.#state.membership.configuration, granted);
     return hasWon ? { to: 'leader', granted } : undefined;
   }
 
-  #count(from: MemberId, granted: boolean): Transition | undefined {
-    // Only the first reply of a voter counts: a repeated reply must neither count twice nor change the result.
-    if (this.#granted.has(from) || this.#refused.has(from)) return undefined;
-    (granted ? this.#granted : this.#refused).add(from);
-    if (electionResult(this.#state.membership.configuration, this.#granted, this.#refused) !== 'won') return undefined;
+  #count(from: MemberId): Transition | undefined {
+    if (!isQuorum(this.#state.membership.configuration, this.#granted.add(from))) return undefined;
     if (this.role === 'candidate') return { to: 'leader', granted: this.#granted };
     return this.#state.isPromotable ? { to: 'candidate', urgent: this.#campaign.urgent, transfer: false } : leaderless;
   }

@@ -303,20 +303,19 @@ export class Core {
     return isRival ? role.meetRival(request.from) : undefined;
   }
 
-  /** Tells a sender with an older term about the current one. Only requests get a reply. */
+  /**
+   * Tells a sender with an older term about the current one. Only requests get a reply. The sender may lead the current term
+   * when that arrives, and would take the old number of a round or an append for a new one. So the reply names neither.
+   */
   #answerStale(message: Exclude<Message, PreVote | Vote>): void {
     const state = this.#state;
     const envelope = { from: state.self, to: message.from, term: state.term };
     switch (message.kind) {
-      case 'append': {
-        const { request, prevIndex } = message;
-        const { index: lastIndex, term: hintTerm } = state.log.last;
-        const hints = { prevIndex, hintIndex: lastIndex, hintTerm, lastIndex };
-        state.post({ kind: 'append-reply', ...envelope, accepted: false, request, ...hints });
+      case 'append':
+        this.#refuseStaleEntries(message.from);
         return;
-      }
       case 'heartbeat':
-        state.post({ kind: 'heartbeat-reply', ...envelope, round: message.round });
+        state.post({ kind: 'heartbeat-reply', ...envelope, round: 0 });
         return;
       case 'read-request':
         state.post({ kind: 'read-reply', ...envelope, read: message.read, index: undefined });
@@ -333,6 +332,14 @@ export class Core {
     }
   }
 
+  /** Answers an append or a snapshot of an earlier term. A leader ignores a refusal whose `request` is 0. */
+  #refuseStaleEntries(to: MemberId): void {
+    const { self: from, term, log } = this.#state;
+    const { index: lastIndex, term: hintTerm } = log.last;
+    const hints = { prevIndex: 0, hintIndex: lastIndex, hintTerm, lastIndex };
+    this.#state.post({ kind: 'append-reply', from, to, term, accepted: false, request: 0, ...hints });
+  }
+
   #snapshotReceived({ from, term, head }: Received, role: RoleState): undefined {
     const state = this.#state;
     const { index } = head.position;
@@ -341,15 +348,12 @@ export class Core {
       invariant(role.role !== 'leader', `${state.self} and ${from} lead term ${term}`);
       this.#become({ to: 'follower', leader: from, deadline: undefined });
     }
-    const isCurrent = term === state.term;
-    if (isCurrent && this.#role instanceof Follower) this.#role.follow(from);
-    if (isCurrent && index > state.commit) {
-      state.install(head);
-      this.#acknowledge(from, index, true);
-      return;
-    }
     if (index <= state.commit) this.#compare(head);
-    this.#acknowledge(from, state.commit, false);
+    if (term < state.term) return ignore(this.#refuseStaleEntries(from));
+    if (this.#role instanceof Follower) this.#role.follow(from);
+    if (index <= state.commit) return ignore(this.#acknowledge(from, state.commit, false));
+    state.install(head);
+    this.#acknowledge(from, index, true);
   }
 
   /**

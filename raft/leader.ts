@@ -15,7 +15,7 @@ import {
   withChange,
   withLearner,
 } from './membership-change.ts';
-import type { Message } from './message.ts';
+import { type Message, roundsBefore } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 import { ReadIndexRounds, type ReadRequester } from './read-index.ts';
@@ -72,8 +72,8 @@ export class Leader implements RoleState {
   /** The outgoing voters that stay as learners, by the last change that this leader has accepted. */
   #demoted: readonly MemberId[] = [];
   /**
-   * The newest heartbeat round that was sent; 0 before the first. It rises by one, and replies that name a later round
-   * are ignored.
+   * The newest heartbeat round that was sent; 0 before the first. It rises by one within the range of this term, and a
+   * reply that names another round confirms nothing.
    */
   #round = 0;
   /** When a tick last asked for a heartbeat, or this leader began. Rounds that only serve reads do not move it. */
@@ -137,7 +137,7 @@ export class Leader implements RoleState {
         return undefined;
       case 'heartbeat-reply':
         if (progress === undefined || message.round > this.#round) return undefined;
-        progress.answered(message.round, this.#state.now);
+        progress.answered(message.round > roundsBefore(message.term) ? message.round : 0, this.#state.now);
         this.#confirm();
         return undefined;
       case 'read-request':
@@ -349,7 +349,7 @@ export class Leader implements RoleState {
     const forReads = this.#reads.hasNews && this.#isOpen();
     if (!forReads && !this.#beatIsDue) return;
     this.#beatIsDue = false;
-    this.#round += 1;
+    this.#round = Math.max(this.#round, roundsBefore(this.#state.term)) + 1;
     this.#replication.beat(this.#round);
     if (!forReads) return;
     const { peers, durableSent } = this.#replication;

@@ -84,6 +84,7 @@ export interface AppendAccepted extends Envelope {
 export interface AppendRejected extends Envelope {
   readonly kind: 'append-reply';
   readonly accepted: false;
+  /** That of the append, or 0 for an append or a snapshot of an earlier term. */
   readonly request: number;
   /** The `prevIndex` that was refused. It distinguishes a late refusal from a current one. */
   readonly prevIndex: LogIndex;
@@ -103,14 +104,22 @@ export interface Heartbeat extends Envelope {
    */
   readonly commit: LogIndex;
   /**
-   * The leader's round counter, which starts at 1 in each term. A reply to round n confirms all reads that were asked
-   * before round n was sent. 0 means that the message only announces the commit index and needs no reply.
+   * The leader's round counter, which starts above `roundsBefore(term)`. A reply to round n confirms all reads that were
+   * asked before round n was sent. 0 means that the message only announces the commit index and needs no reply.
    */
   readonly round: number;
 }
 
+/**
+ * Each term has its own range of rounds, which begins after this number. So a leader knows a reply to a heartbeat of an earlier
+ * term even if it repeats the round, as in release 0.9.0, whose rounds begin at 1. A range lasts for three years at 10,000 rounds
+ * a second. It is used again after 4,096 terms, so that rounds stay safe integers.
+ */
+export const roundsBefore = (term: Term): number => (1 + (term % 4096)) * 2 ** 40;
+
 export interface HeartbeatReply extends Envelope {
   readonly kind: 'heartbeat-reply';
+  /** That of the heartbeat, or 0 if it was of an earlier term. */
   readonly round: number;
 }
 

@@ -96,8 +96,8 @@ export class Peers {
   }
 
   status(mayVote: (id: MemberId) => boolean): readonly PeerProgress[] {
-    return this.#all.map(({ id, match, mode, reverted, contactAt }) => {
-      return { id, match, mode, reverted, contactAt, mayVote: mayVote(id) };
+    return this.#all.map(({ id, match, mode, round, reverted, contactAt }) => {
+      return { id, match, mode, round, reverted, contactAt, mayVote: mayVote(id) };
     });
   }
 }

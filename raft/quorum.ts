@@ -17,19 +17,9 @@ export function reachedByQuorum(configuration: Configuration, of: ValueOf): numb
   return Math.min(incoming, reachedByMajority(configuration.outgoing, of));
 }
 
-/** `lost`: the remaining votes are not enough to win. */
-export type ElectionResult = 'won' | 'lost' | 'open';
-
-/** The result of an election. Votes of members that are not voters do not count. */
-export function electionResult(
-  configuration: Configuration,
-  granted: ReadonlySet<MemberId>,
-  refused: ReadonlySet<MemberId>,
-): ElectionResult {
-  const reached = reachedByQuorum(configuration, (id) => (granted.has(id) ? 2 : refused.has(id) ? 0 : 1));
-  if (reached === 2) return 'won';
-  return reached === 1 ? 'open' : 'lost';
-}
+/** Whether these members are a quorum. Those that are not voters do not count. */
+export const isQuorum = (configuration: Configuration, members: ReadonlySet<MemberId>): boolean =>
+  reachedByQuorum(configuration, (id) => (members.has(id) ? 1 : 0)) === 1;
 
 function reachedByMajority(members: readonly Member[], of: ValueOf): number {
   // In descending order. There are so few members that insertion is faster than a sort.

@@ -27,6 +27,8 @@ export interface PeerProgress {
   readonly id: MemberId;
   readonly match: LogIndex;
   readonly mode: 'probe' | 'replicate' | 'snapshot';
+  /** The newest heartbeat round of this term that the peer has answered; 0 if there is none. */
+  readonly round: number;
   /**
    * The peer's log is shorter than what it once acknowledged, so its disk lost data. It does not count towards any
    * quorum.

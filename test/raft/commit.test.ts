@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { commitNotice, InvariantViolation, type Message } from '../../raft/index.ts';
+import { commitNotice, InvariantViolation, type Message, roundsBefore } from '../../raft/index.ts';
 import { CoreCluster } from './core-cluster.ts';
 import { logOf, textOf, votersOf } from './entries.ts';
 import { accepted, heartbeat, heartbeatReply, preVoteReply, rejected, voteReply } from './messages.ts';
@@ -245,7 +245,7 @@ describe('a leader', () => {
       .receive(accepted({ term: 1, match: 1 }))
       .step({ kind: 'read', id: 1 });
 
-    node.receive(heartbeatReply({ term: 1, round: 99 }));
+    node.receive(heartbeatReply({ term: 1, round: roundsBefore(1) + 99 }));
 
     expect(node.reads).toEqual([]);
   });

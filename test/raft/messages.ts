@@ -1,4 +1,4 @@
-import type { AppendAccepted, Entry, Message } from '../../raft/index.ts';
+import { type AppendAccepted, type Entry, type Message, roundsBefore } from '../../raft/index.ts';
 
 type Of<K extends Message['kind']> = Extract<Message, { kind: K }>;
 
@@ -80,7 +80,7 @@ export const heartbeatReply = (
   kind: 'heartbeat-reply',
   from: 'b',
   to: 'a',
-  round: 1,
+  round: roundsBefore(over.term) + 1,
   ...over,
 });
 

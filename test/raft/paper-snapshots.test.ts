@@ -77,7 +77,7 @@ describe('figure 13, InstallSnapshot, receiver', () => {
   test('1: a snapshot from a leader of an older term is rejected with the newer term', () => {
     const node = new Node('a', { term: 7 }).step(received(4));
 
-    expect(node.sent('append-reply')).toMatchObject([{ term: 7, match: 0 }]);
+    expect(node.sent('append-reply')).toMatchObject([{ term: 7, accepted: false, request: 0 }]);
     expect(node.status).toMatchObject({ lastIndex: 0, commitIndex: 0 });
   });
 

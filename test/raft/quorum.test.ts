@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Configuration } from '../../raft/index.ts';
-import { electionResult, majority, reachedByQuorum } from '../../raft/quorum.ts';
+import { isQuorum, majority, reachedByQuorum } from '../../raft/quorum.ts';
 import { member } from './entries.ts';
 
 const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'];
@@ -38,21 +38,10 @@ test('the quorum index is the highest on a majority of each voter set, for any a
   );
 });
 
-test('an election is won exactly with a majority of each voter set, and lost once that is impossible', async () => {
-  const answers = fc.array(fc.tuple(fc.constantFrom(...ids, 'stranger'), fc.boolean()), { maxLength: 20 });
-
+test('members are a quorum exactly if they are a majority of each voter set', async () => {
   await fc.assert(
-    fc.property(configurations, answers, (configuration, votes) => {
-      const granted = new Set<string>();
-      const refused = new Set<string>();
-      for (const [id, grants] of votes) {
-        if (granted.has(id) || refused.has(id)) continue;
-        (grants ? granted : refused).add(id);
-        const won = quorumHolds(configuration, (each) => granted.has(each));
-        const possible = quorumHolds(configuration, (each) => !refused.has(each));
-
-        expect(electionResult(configuration, granted, refused)).toBe(won ? 'won' : possible ? 'open' : 'lost');
-      }
+    fc.property(configurations, fc.subarray([...ids, 'stranger']), (configuration, members) => {
+      expect(isQuorum(configuration, new Set(members))).toBe(quorumHolds(configuration, (id) => members.includes(id)));
     }),
     { numRuns: 300 },
   );
@@ -65,6 +54,6 @@ test('a majority is more than half, for even numbers too', () => {
 test('an empty configuration has no quorum', () => {
   const empty: Configuration = { voters: [], outgoing: [], learners: [] };
 
-  expect(electionResult(empty, new Set(ids), new Set())).toBe('lost');
+  expect(isQuorum(empty, new Set(ids))).toBe(false);
   expect(reachedByQuorum(empty, () => 9)).toBe(Number.NEGATIVE_INFINITY);
 });

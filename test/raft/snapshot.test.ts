@@ -84,7 +84,7 @@ describe('an incoming snapshot', () => {
     node.step(received(headAt(theirs, 4), 3));
 
     expect(node.status).toMatchObject({ lastIndex: 1, commitIndex: 0 });
-    expect(node.sent('append-reply')).toMatchObject([{ term: 7, match: 0 }]);
+    expect(node.sent('append-reply')).toMatchObject([{ term: 7, accepted: false, request: 0 }]);
   });
 
   test('that conflicts with a committed entry stops the node (S63)', () => {

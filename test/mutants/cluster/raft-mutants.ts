@@ -1,8 +1,9 @@
 import type { Mutant } from '../mutant.ts';
 
 const raft = { tests: ['test/raft'] };
+const earlierTerms = { tests: ['test/raft/earlier-terms.test.ts'] };
 
-/** Bugs of the algorithm; the first twelve are those that the literature and its implementations had. */
+/** Bugs of the algorithm; the first ones are those that the literature and its implementations had. */
 export const raftMutants: readonly Mutant[] = [
   {
     id: 'commit-old-term',
@@ -59,6 +60,30 @@ export const raftMutants: readonly Mutant[] = [
     find: 'if (message.term < state.term) return ignore(this.#answerStale(message));',
     plant: "if (message.term < state.term && message.kind !== 'vote-reply') return ignore(this.#answerStale(message));",
     killer: raft,
+  },
+  {
+    id: 'stale-heartbeat-round-repeated',
+    guard: 'the reply to a heartbeat of an earlier term names no round (S41)',
+    in: 'Core',
+    find: '...envelope, round: 0 }',
+    plant: '...envelope, round: message.round }',
+    killer: earlierTerms,
+  },
+  {
+    id: 'stale-append-number-repeated',
+    guard: 'the refusal of an append of an earlier term names no request',
+    in: 'Core',
+    find: 'accepted: false, request: 0,',
+    plant: 'accepted: false, request: 9,',
+    killer: earlierTerms,
+  },
+  {
+    id: 'stale-rounds-in-same-range',
+    guard: 'each term has its own rounds, because a follower of release 0.9.0 repeats old ones (S41)',
+    in: 'roundsBefore',
+    find: '(1 + (term % 4096))',
+    plant: '(1 + (term % 1))',
+    killer: earlierTerms,
   },
   {
     id: 'commit-unverified',
