@@ -20,7 +20,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
       14, 17, 48, 81, 112, 9, 214,
     ],
   },
-  core: { seeds: [2, 6, 23, 30, 75, 149, 249, 448, 486, 505, 822, 1016, 1339] },
+  core: { seeds: [2, 6, 23, 24, 30, 149, 448, 486, 1016, 1339] },
   losses: { seeds: [5, 29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
   nodes: {
     seeds: [

@@ -25,12 +25,19 @@ export const coreFaults = [
   'lost-changes',
   'bare-majority',
   'disk-majorities',
+  'held-messages',
 ] as const;
 
 export type CoreFault = (typeof coreFaults)[number];
 
 /** Each is drawn from a random stream of its own, so that it does not change the other values of a seed. */
-const separateFaults: readonly CoreFault[] = ['voters', 'lost-changes', 'bare-majority', 'disk-majorities'];
+const separateFaults: readonly CoreFault[] = [
+  'voters',
+  'lost-changes',
+  'bare-majority',
+  'disk-majorities',
+  'held-messages',
+];
 
 /** These are active in 70 % of the seeds. */
 const frequentFaults: readonly CoreFault[] = ['compaction', 'bare-majority'];

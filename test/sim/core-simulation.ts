@@ -10,6 +10,7 @@ import type {
 } from '../../raft/index.ts';
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import { VirtualTime } from '../../src/testing/virtual-time.ts';
+import { AnswerChecker } from './answer-checker.ts';
 import type { CoreConditions } from './core-conditions.ts';
 import type { Table } from './disk.ts';
 import type { Environment, SnapshotMessage } from './environment.ts';
@@ -36,6 +37,7 @@ export class CoreSimulation implements Environment {
   readonly time: VirtualTime = new VirtualTime();
   readonly trace: Trace = new Trace();
   readonly checker: InvariantChecker;
+  readonly answers: AnswerChecker;
   readonly network: Network;
   readonly requests: Requests;
   readonly processes: Map<MemberId, Process> = new Map();
@@ -52,6 +54,7 @@ export class CoreSimulation implements Environment {
     this.conditions = conditions;
     this.mutant = mutant;
     this.checker = new InvariantChecker(ignoredRules);
+    this.answers = new AnswerChecker(this.checker);
     this.network = new Network(this.time, conditions);
     this.requests = new Requests(this.checker);
     this.#stream = new RandomStream(conditions.seed, 'world');

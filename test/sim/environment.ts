@@ -1,5 +1,6 @@
 import type { Entry, Input, MemberId, Message, ProposalAnswer, ReadAnswer, Term } from '../../raft/index.ts';
 import type { VirtualTime } from '../../src/testing/virtual-time.ts';
+import type { AnswerChecker } from './answer-checker.ts';
 import type { CoreConditions } from './core-conditions.ts';
 import type { Disk, Table } from './disk.ts';
 import type { InvariantChecker } from './invariant-checker.ts';
@@ -19,6 +20,7 @@ export interface Environment {
   readonly time: VirtualTime;
   readonly conditions: CoreConditions;
   readonly checker: InvariantChecker;
+  readonly answers: AnswerChecker;
   readonly trace: Trace;
   readonly mutant: Mutant;
   readonly send: (message: Message) => void;

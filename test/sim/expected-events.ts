@@ -8,6 +8,9 @@ export const expectedEvents: readonly string[] = [
   'paused majorities of disks',
   'slow majorities of disks',
   'elections won by a late vote',
+  'messages of an earlier term',
+  'leaders that were elected again',
+  'late answers to a leader that was elected again',
 ];
 
 /** Rare branches that such a search must reach at least once. */

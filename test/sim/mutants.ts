@@ -1,4 +1,13 @@
-import type { Core, CoreStatus, Effects, MemberId, Message, ReadAnswer } from '../../raft/index.ts';
+import {
+  type Core,
+  type CoreStatus,
+  type Effects,
+  type MemberId,
+  type Message,
+  type ReadAnswer,
+  roundsBefore,
+} from '../../raft/index.ts';
+import { linkName } from './links.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Sends the messages that `isEarly` selects before their data is durable. */
@@ -53,6 +62,34 @@ function readWithoutQuorum(): Mutant {
       answers.delete(core);
       return { ...effects, reads };
     },
+  };
+}
+
+/**
+ * A member answers a request of an earlier term with the number that the request would have in the present one. So it is if
+ * each term counts from 1, and replies repeat what they were asked.
+ */
+function repeatOldNumbers(kind: 'heartbeat' | 'append'): Mutant {
+  const numbers = new Map<string, number>();
+  const withOldNumber = (reply: Message): Message => {
+    const number = numbers.get(linkName(reply.to, reply.from));
+    if (number === undefined || reply.kind !== `${kind}-reply`) return reply;
+    if (reply.kind === 'heartbeat-reply' && reply.round === 0)
+      return { ...reply, round: roundsBefore(reply.term) + number };
+    return reply.kind === 'append-reply' && !reply.accepted && reply.request === 0
+      ? { ...reply, request: number }
+      : reply;
+  };
+  return {
+    name: `a reply repeats the number of ${kind === 'append' ? 'an' : 'a'} ${kind} of an earlier term`,
+    input: (input, core) => {
+      if (input.kind !== 'message' || input.message.kind !== kind || input.message.term >= core.term) return input;
+      const { message } = input;
+      const number = message.kind === 'append' ? message.request : message.round - roundsBefore(message.term);
+      if (number > 0) numbers.set(linkName(message.from, message.to), number);
+      return input;
+    },
+    effects: (effects) => ({ ...effects, send: effects.send.map(withOldNumber) }),
   };
 }
 
@@ -121,4 +158,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     internalRules: [],
     seed: 1,
   },
+  { mutant: () => repeatOldNumbers('heartbeat'), internalRules: ['I24'], seed: 1 },
+  { mutant: () => repeatOldNumbers('append'), internalRules: ['I24'], seed: 250 },
 ];

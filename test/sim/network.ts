@@ -9,6 +9,8 @@ const tailStretch = 20;
 
 /** Links in virtual time, on which messages are lost, delayed, repeated or reordered at random. */
 export class Network extends Links {
+  /** Returns true if it keeps a message of this link. It may then call `send` at any later time. */
+  holds: (link: string, send: () => void) => boolean = () => false;
   readonly #time: VirtualTime;
   readonly #stream: RandomStream;
   /** The arrival time of the newest message on each link. With `fifo`, the next one arrives later. */
@@ -30,6 +32,7 @@ export class Network extends Links {
   carry({ from, to }: { readonly from: MemberId; readonly to: MemberId }, deliver: () => void): void {
     const { loss, duplicate } = this.#conditionsOf(from, to);
     if (this.isCut(from, to) || this.#stream.chance(loss)) return;
+    if (this.holds(linkName(from, to), () => this.#plan(from, to, deliver))) return;
     this.#plan(from, to, deliver);
     if (duplicate > 0 && this.#stream.chance(duplicate)) this.#plan(from, to, deliver);
   }

@@ -103,6 +103,7 @@ export class ProcessRun implements ProcessContext {
 
   send(message: Message): void {
     this.#observer.sending(message);
+    this.simulation.answers.sending(message);
     this.simulation.send(message);
   }
 
@@ -142,9 +143,11 @@ export class ProcessRun implements ProcessContext {
       const detail = delivered.kind === 'message' ? delivered.message : delivered;
       this.simulation.trace.note({ time: this.simulation.time.now, who: this.id, what: detail.kind, detail });
       const termBeforeVote = detail.kind === 'vote' ? this.#core.status.term : undefined;
+      if (delivered.kind === 'message') this.simulation.answers.receiving(delivered.message, this.#core);
       this.#core.step(delivered, now);
       const { status } = this.#core;
       this.#observer.stepped(status);
+      this.simulation.answers.stepped(status);
       if (status.role === 'candidate' && status.term - 1 === termBeforeVote)
         this.simulation.checker.count('campaigns after a split vote');
     }

@@ -1,6 +1,7 @@
 import { BareMajority } from './bare-majority.ts';
 import { type CoreConditions, type CoreOverrides, drawCoreConditions } from './core-conditions.ts';
 import { CoreSimulation } from './core-simulation.ts';
+import { HeldMessages } from './held-messages.ts';
 import { Liveness } from './liveness.ts';
 import { LostChanges } from './lost-changes.ts';
 import { type Mutant, noMutant } from './mutant.ts';
@@ -55,6 +56,7 @@ export function simulateCores(
     replacement.start();
     voterChanges.start();
     new LostChanges(simulation, { nemesis, workload, replacement }).start();
+    new HeldMessages(simulation, nemesis).start();
     workload.start(() => !nemesis.isOver);
     simulation.runUntil(conditions.safetyMs);
     if (conditions.faults.includes('bare-majority')) bareMajority.check();
