@@ -154,7 +154,7 @@ export class Replica {
       wake: () => this.driver.wake(),
       failed: (error) => this.#fail(error),
     });
-    this.#forwarder = new Forwarder(transport, clock, this.#forwardHandlers());
+    this.#forwarder = new Forwarder(transport, clock, this.#forwardHandlers(), members.identity.run);
     this.admin = this.#adminRoutes();
     this.#installer = new SnapshotInstaller(store, limits.table, {
       loaded: (head, table) => this.#guarded(() => this.#loaded(head, table)),

@@ -23,7 +23,6 @@ import {
 import { type BackoffRange, backoffMs, type Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { NodeLimits, Timings } from '../options.ts';
-import { withOwnStrings } from '../state/own-strings.ts';
 import { type Lane, RequestLanes } from './request-lanes.ts';
 import { beatRepeatMs, retryBackoff, retryMs, slowDownBackoffFor } from './retry-times.ts';
 
@@ -498,7 +497,6 @@ export class PendingRequests {
     attachment.lane?.remove(pending);
     if (answer.kind === 'queued') {
       pending.due = Number.POSITIVE_INFINITY;
-      pending.command = withOwnStrings(pending.command);
     } else {
       attachment.open.delete(sequence);
       this.#openCount -= 1;
