@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { Socket } from 'node:net';
 import { CancelledError, wrongType } from '../errors.ts';
-import { isAbortSignal, reasonOf, whenAborted } from '../platform/index.ts';
+import { isAbortSignal, whenAborted } from '../platform/index.ts';
 
 /** An HTTP request and its response, as Node.js has made them. */
 export interface HttpCaller {
@@ -55,7 +55,7 @@ export async function whileConnected<T>(
   if (given?.aborted === true) return wait(given);
   const stop = new AbortController();
   const forget = [
-    given && whenAborted(given, () => stop.abort(reasonOf(given))),
+    given && whenAborted(given, () => stop.abort(given.reason)),
     whenDisconnected(caller, () => stop.abort(disconnected)),
   ];
   try {

@@ -5,7 +5,6 @@ import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongTy
 import {
   isAbortSignal,
   isMeantAsOptions,
-  reasonOf,
   rethrow,
   warnOfBareValue,
   warnOfUnknownOptions,
@@ -106,7 +105,7 @@ export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable,
       const unsent = withdraw?.();
       if (unsent === undefined) return reject(cancelledError({ signal, what, outcome }));
       const text = `${what} was aborted by its signal ${unsent}`;
-      reject(withoutStack(() => new CancelledError(text, { cause: reasonOf(signal) })));
+      reject(withoutStack(() => new CancelledError(text, { cause: signal.reason })));
     };
     // `start` can call listeners, and one of them can abort the signal.
     if (signal.aborted) abort();
@@ -119,5 +118,5 @@ export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable,
 export const cancelledError = ({ signal, what, outcome }: Cancellable): CancelledError =>
   new CancelledError(`${what} was aborted by its signal${outcome === 'unknown' ? '; it may still take effect' : ''}`, {
     outcome,
-    cause: signal && reasonOf(signal),
+    cause: signal?.reason,
   });

@@ -13,7 +13,7 @@ import {
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { NotHeldError, wrongType } from '../errors.ts';
-import { reasonOf, report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
+import { report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -163,7 +163,7 @@ export class Mutex {
     const { signal } = checkAcquireOptions(options);
     const controller = new AbortController();
     // `AbortSignal.any` is not used, because a signal keeps each derived signal alive for as long as that has a listener.
-    const abort = (): void => controller.abort(signal && reasonOf(signal));
+    const abort = (): void => controller.abort(signal?.reason);
     if (signal?.aborted === true) abort();
     const forget = signal?.aborted === false ? whenAborted(signal, abort) : undefined;
     this.#waiting.add(controller);

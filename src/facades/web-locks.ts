@@ -14,15 +14,7 @@ import { isOfOtherCluster, providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import { defaultPageLimits } from '../gateway/index.ts';
-import {
-  isAbortOf,
-  raceClock,
-  reasonOf,
-  report,
-  silentLogger,
-  systemClock,
-  warnOfUnknownOptions,
-} from '../platform/index.ts';
+import { isAbortOf, raceClock, report, silentLogger, systemClock, warnOfUnknownOptions } from '../platform/index.ts';
 
 /** `exclusive`: one holder at a time. `shared`: several holders at the same time. */
 export type WebLockMode = 'exclusive' | 'shared';
@@ -256,7 +248,7 @@ export class WebLocks {
     try {
       return await operations.wait(this.#provider, name, { signal, onQueued });
     } catch (error) {
-      if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);
+      if (error instanceof CancelledError && signal?.aborted === true) throw signal.reason;
       throw error;
     }
   }
@@ -340,7 +332,7 @@ const optionsError = (name: string, { mode, ifAvailable, steal, signal }: Resolv
   if (signal !== undefined && (steal || ifAvailable)) {
     return notSupported('signal cannot be used with steal or ifAvailable');
   }
-  return signal?.aborted === true ? reasonOf(signal) : undefined;
+  return signal?.aborted === true ? signal.reason : undefined;
 };
 
 /** The error for requests that the specification or this implementation does not support. */

@@ -19,8 +19,6 @@ export const whenAborted = (signal: AbortSignal, listener: () => void): (() => v
   };
 };
 
-export const reasonOf = (signal: AbortSignal): unknown => signal.reason;
-
 /** `instanceof` would refuse a signal of another VM context. */
 export const isAbortSignal = (value: unknown): value is AbortSignal =>
   typeof Object(value).throwIfAborted === 'function';

@@ -3,7 +3,7 @@
  * replaces clocks and random numbers by virtual ones.
  */
 
-export { isAbortSignal, reasonOf, whenAborted } from './abort-signals.ts';
+export { isAbortSignal, whenAborted } from './abort-signals.ts';
 export { type Address, formatAddress, isAddress, parseAddress } from './address.ts';
 export { bindContext, outsideCallers } from './async-context.ts';
 export { Backoff, type BackoffRange, backoffMs, GrowingLimit, isTimeout, jittered } from './backoff.ts';

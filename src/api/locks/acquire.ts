@@ -10,15 +10,7 @@ import {
 } from '../../errors.ts';
 import { type Failure, neverLeft, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
-import {
-  isMeantAsOptions,
-  type Logger,
-  reasonOf,
-  rethrow,
-  warnOnce,
-  whenAborted,
-  withoutStack,
-} from '../../platform/index.ts';
+import { isMeantAsOptions, type Logger, rethrow, warnOnce, whenAborted, withoutStack } from '../../platform/index.ts';
 import {
   type AbandonReason,
   type AcquireOutcome,
@@ -226,7 +218,7 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
   const startedAt = now();
   if (signal?.aborted === true) {
     return Promise.reject(
-      new CancelledError(`acquiring ${shown()} was aborted by its signal before it began`, { cause: reasonOf(signal) }),
+      new CancelledError(`acquiring ${shown()} was aborted by its signal before it began`, { cause: signal.reason }),
     );
   }
   return new Promise((resolve, reject) => {
@@ -248,7 +240,7 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
       }
     };
     if (signal !== undefined) {
-      forget = whenAborted(signal, () => started?.giveUp({ kind: 'abort', reason: reasonOf(signal) }));
+      forget = whenAborted(signal, () => started?.giveUp({ kind: 'abort', reason: signal.reason }));
     }
     started = start(settle, startedAt);
   });

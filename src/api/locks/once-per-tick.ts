@@ -9,7 +9,7 @@ import {
   wrongType,
 } from '../../errors.ts';
 import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
-import { type Clock, type Logger, reasonOf, rethrow, sleep, whenAborted } from '../../platform/index.ts';
+import { type Clock, type Logger, rethrow, sleep, whenAborted } from '../../platform/index.ts';
 import { afterEffect, answerMs, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkNotTimestamp, checkSignal } from '../arguments.ts';
 import { decodeFlag, decodeRegister, type LockInspection, type ReadQueue } from '../queries/index.ts';
@@ -311,8 +311,8 @@ function waitUnless(
   signal: AbortSignal | undefined,
 ): { readonly signal: AbortSignal; end(): void } {
   const stop = new AbortController();
-  if (signal?.aborted === true) stop.abort(reasonOf(signal));
-  const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(reasonOf(signal))) : undefined;
+  if (signal?.aborted === true) stop.abort(signal.reason);
+  const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(signal.reason)) : undefined;
   let isEnded = false;
   const poll = async (): Promise<void> => {
     // The read is repeated under the lock, where its error counts.
@@ -449,4 +449,4 @@ class TickWait {
 }
 
 const cancelled = (signal: AbortSignal): CancelledError =>
-  new CancelledError('the signal of oncePerTick aborted', { cause: reasonOf(signal) });
+  new CancelledError('the signal of oncePerTick aborted', { cause: signal.reason });

@@ -1,5 +1,5 @@
 import { CancelledError } from '../../errors.ts';
-import { reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
+import { rethrow, whenAborted } from '../../platform/index.ts';
 import { checkSignal } from '../arguments.ts';
 
 /** Where a `Reader` gets its values from. */
@@ -31,7 +31,7 @@ export class Reader<T> implements AsyncIterableIterator<T, undefined>, AsyncDisp
     checkSignal(signal);
     if (signal === undefined) return;
     const abort = (): void =>
-      this.#end({ error: new CancelledError(`the signal of ${what} aborted`, { cause: reasonOf(signal) }) });
+      this.#end({ error: new CancelledError(`the signal of ${what} aborted`, { cause: signal.reason }) });
     if (signal.aborted) abort();
     else this.#forgetSignal = whenAborted(signal, abort);
   }
