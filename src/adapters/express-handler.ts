@@ -1,16 +1,13 @@
 import type { ServerResponse } from 'node:http';
-import type { Readable } from 'node:stream';
-import { finished } from 'node:stream/promises';
 import { checkWorkResult } from '../api/locks/index.ts';
 import { codeOf, errorsIn } from '../platform/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
-import { isStreamComplete, latch } from './lazy-result.ts';
+import { latch } from './lazy-result.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
 import { replaceAnswerIf } from './replaced-answer.ts';
 import type { RequestLock } from './request-lock.ts';
 import { afterHandler, chosenStatus } from './route-lock.ts';
-import { cutOffText } from './unfinished-work.ts';
 import { WatchedResponse } from './watched-response.ts';
 
 type Next = (error?: unknown) => void;
@@ -35,13 +32,8 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
     writeError = error;
     watched.noteAnswer();
   });
-  const sources = new Set<Readable>();
-  response.on('pipe', (source) => sources.add(source));
   const release = async (): Promise<void> => {
-    // After a disconnect, the handler can end when its `pipeline` has only asked the source to stop.
-    const stopping = [...sources].filter(({ destroyed, closed }) => destroyed && !closed);
-    if (stopping.length > 0) await lock.outlast(Promise.allSettled(stopping.map((source) => finished(source))));
-    if (![...sources].every(isStreamComplete)) lock.doubt(cutOffText);
+    await watched.outlastSources();
     await lock.release();
   };
 

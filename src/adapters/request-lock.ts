@@ -1,7 +1,7 @@
 import { afterEffect, beginWork, type LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
 import { type Logger, report } from '../platform/index.ts';
-import { endsInTime, giveUp, isGivenUp, notStoppedText } from './unfinished-work.ts';
+import { endsInTime, giveUp, isGivenUp, notStoppedText, stuckText } from './unfinished-work.ts';
 
 /** Waits for a grant. Rejects with the loss if the lock is lost already, so that no handler begins without it. */
 export async function lockForRequest(granted: Promise<LockHandle>, logger?: Logger): Promise<RequestLock> {
@@ -56,7 +56,7 @@ export class RequestLock {
   /** Waits for the end of a stream that was cut off, within the limit of `endsInTime`. */
   async outlast(ended: Promise<unknown>): Promise<void> {
     if (await endsInTime(ended)) return;
-    this.doubt('its stream was cut off, and has not stopped');
+    this.doubt(stuckText);
     this.warn(notStoppedText);
   }
 

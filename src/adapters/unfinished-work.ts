@@ -5,13 +5,18 @@ import { silenceMs } from './disconnect.ts';
 
 export const cutOffText = 'its result was cut off before its end, and the work behind it may go on';
 
+export const stuckText = 'its stream was cut off, and has not stopped';
+
 export const notStoppedText = 'a stream was cut off and has not stopped: giving up the lock';
 
 const givenUp = new WeakSet<LockHandle>();
 
-/** Aborts the signal of the handle, and lets the lock pass on after its lock delay. `why` goes into the error. */
+/**
+ * Aborts the signal of the handle, and lets the lock pass on after its lock delay. `why` goes into the error. Any client can
+ * cut a result off, so that loss has a routine reason, which raises no alert.
+ */
 export function giveUp(handle: LockHandle, why: string): void {
-  if (handle.abandon(why)) givenUp.add(handle);
+  if (handle.abandon(why, why === cutOffText ? 'closed' : 'overdue')) givenUp.add(handle);
 }
 
 /** Whether `giveUp` has caused the loss of this handle. That is no failure to report. */

@@ -1,9 +1,13 @@
 import type { ServerResponse } from 'node:http';
-import { type HttpCaller, silenceMs } from './disconnect.ts';
+import { finished } from 'node:stream/promises';
+import { getCallSites } from 'node:util';
+import { type HttpCaller, hasLeft, silenceMs } from './disconnect.ts';
 import { intercepted, interceptGetter } from './intercepted.ts';
 import { latch } from './lazy-result.ts';
 import { closeWithConnection, isDestroyedWithConnection, repeatClose } from './missed-close.ts';
 import type { RequestLock } from './request-lock.ts';
+import { SourceEnd } from './source-end.ts';
+import { cutOffText } from './unfinished-work.ts';
 import { WatchedUpload } from './watched-upload.ts';
 
 /**
@@ -11,35 +15,49 @@ import { WatchedUpload } from './watched-upload.ts';
  * client may leave earlier.
  */
 export class WatchedResponse {
+  readonly #caller: HttpCaller;
   readonly #raw: ServerResponse;
   readonly #lock: RequestLock;
   readonly #upload: WatchedUpload;
   readonly #over = latch();
+  /** What was piped to the response before the answer. Later streams are those of the framework, or of the next handler. */
+  readonly #sources: SourceEnd[] = [];
   #isAnswered = false;
   /** Whether the handler has written or piped to the response. After a disconnect, `headersSent` does not show that. */
   #hasOutput = false;
+  #hasPipeline = false;
+  /** Whether the client had left in the middle of the output when the handler answered. */
+  #wasCutOff = false;
   #isOutlivingClient = false;
   #silence: NodeJS.Timeout | undefined;
 
   constructor(caller: HttpCaller & { readonly response: ServerResponse }, lock: RequestLock) {
     const raw = caller.response;
+    this.#caller = caller;
     this.#raw = raw;
     this.#lock = lock;
     closeWithConnection(caller);
     repeatClose(caller);
     this.#upload = new WatchedUpload(caller, () => this.#restartSilence());
-    raw.end = intercepted(raw.end, () => this.noteAnswer());
+    // A handler that has made all writes itself is done when it ends the response.
+    raw.end = intercepted(raw.end, () => this.#noteAnswer(this.#hasPipeline));
     raw.write = intercepted(raw.write, () => this.noteOutput());
     raw.writeHead = intercepted(raw.writeHead, () => this.noteOutput());
-    raw.on('pipe', () => this.noteOutput());
+    raw.on('pipe', (source) => {
+      if (!this.#isAnswered) this.#sources.push(new SourceEnd(source, () => hasLeft(caller)));
+      this.noteOutput();
+    });
     // `pipeline` also destroys a response, possibly while its source still works. So that is no answer. Node.js destroys
     // that of a pipelined request whose client has left, which is not even output.
     raw.destroy = intercepted(raw.destroy, ([error]) =>
       isDestroyedWithConnection(caller, error) ? undefined : this.noteOutput(),
     );
-    // For a closed response, `pipeline` reads this property and fails. Only the stack tells it from a callback that still works.
-    interceptGetter(raw, 'closed', (isClosed) => {
-      if ((isClosed === true || raw.destroyed) && /\bpipelineImpl\b/.test(String(new Error().stack))) this.noteOutput();
+    // `pipeline` emits no `pipe` for a web stream, an iterable or a closed response. But it always reads this property, and
+    // only the stack tells it from a callback that looks whether its client has left.
+    interceptGetter(raw, 'closed', () => {
+      if (this.#isAnswered || !getCallSites().some(({ functionName }) => functionName === 'pipelineImpl')) return;
+      this.#hasPipeline = true;
+      this.noteOutput();
     });
   }
 
@@ -53,8 +71,7 @@ export class WatchedResponse {
   }
 
   noteAnswer(): undefined {
-    this.#isAnswered = true;
-    this.#over.open();
+    this.#noteAnswer(this.#hasOutput);
   }
 
   noteOutput(): undefined {
@@ -73,6 +90,26 @@ export class WatchedResponse {
     await this.#over.opened;
     this.#isOutlivingClient = false;
     clearTimeout(this.#silence);
+  }
+
+  /** Call this before the lock ends. If work may go on behind the output of the handler, the hold will end as a loss. */
+  async outlastSources(): Promise<void> {
+    const sources = this.#sources;
+    const isCutOff = this.#isAnswered ? this.#wasCutOff : this.#hasOutput && hasLeft(this.#caller);
+    // After a disconnect, the handler can end when its `pipeline` has only asked the source to stop.
+    const stopping = sources.filter(({ stream }) => stream.destroyed && stream.closed === false);
+    if (stopping.length > 0)
+      await this.#lock.outlast(Promise.allSettled(stopping.map(({ stream }) => finished(stream))));
+    const hasUnknownSource = isCutOff && sources.every(({ hasEnded }) => hasEnded);
+    if (hasUnknownSource || sources.some(({ isComplete }) => !isComplete)) this.#lock.doubt(cutOffText);
+    for (const source of sources) source.forget();
+  }
+
+  #noteAnswer(mayHaveSource: boolean): undefined {
+    if (this.#isAnswered) return;
+    this.#isAnswered = true;
+    this.#wasCutOff = mayHaveSource && hasLeft(this.#caller);
+    this.#over.open();
   }
 
   #restartSilence(): void {

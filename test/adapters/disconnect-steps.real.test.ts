@@ -157,6 +157,14 @@ const inCallback =
   (call) =>
     void work(call);
 
+const withoutStackTraces: Handler = ({ response }) => {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const piped = pipeline(Readable.from(['a']), response).catch(nothing);
+  Error.stackTraceLimit = stackTraceLimit;
+  return piped;
+};
+
 describe.each(callbackAdapters)('a callback in %s', (adapter) => {
   describe.each(moments)('whose client leaves %s', (moment) => {
     it.each<[string, string, Handler]>([
@@ -191,6 +199,7 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
       ['writes', ({ response }) => response.write('a')],
       ['destroys the response', ({ response }) => response.destroy()],
       ['catches a failed pipeline', ({ response }) => pipeline(Readable.from(['a']), response).catch(nothing)],
+      ['catches a failed pipeline without stack traces', withoutStackTraces],
     ])('is given up 10 s after it %s, however late', async (_what, step) => {
       const call = await deserted(adapter, moment, nothing, halfUpload);
       expect(await stateAfter(20_000, call.handle)).toBe('held');
@@ -198,6 +207,7 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
       await Promise.race([step(call), setImmediate()]);
 
       expect([await stateAfter(9_999, call.handle), await stateAfter(1, call.handle)]).toEqual(['held', 'given up']);
+      expect(call.handle.signal.reason).toMatchObject({ reason: 'overdue' });
     });
 
     it.each<[string, (call: Call) => NodeJS.EventEmitter]>([

@@ -58,7 +58,7 @@ function whyLost({ cause, ttlMs, by }: Loss): string {
     abandoned: `it gave its session up: no heartbeat was acknowledged in time (TTL ${ttl})`,
     closed: 'it closed its session without a release: at a shutdown, or after a loss that only its own log explains',
     superseded: 'its node was started again',
-    overdue: 'its maxHold had passed, or its clocks jumped so that it could not tell',
+    overdue: 'an adapter gave it up, as after a disconnect, or its maxHold had passed, or its clocks jumped',
     'session-closed': `${actor} closed its session${because}`,
     'force-released': `${actor} released it by force${because}`,
     stolen: `${actor} stole it${because}`,

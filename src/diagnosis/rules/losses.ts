@@ -11,7 +11,7 @@ const causes: ReadonlyMap<string, string> = new Map([
   ['expired', 'with an expired session'],
   ['abandoned', 'for lack of acknowledged heartbeats'],
   ['superseded', 'at the restart of a node'],
-  ['overdue', 'by maxHold'],
+  ['overdue', 'by maxHold or given up by an adapter'],
   ['session-closed', 'with a session that an operator closed'],
   ['force-released', 'by a forced release'],
   ['stolen', 'by steal'],

@@ -11,7 +11,7 @@ import { type AcquireRequest, isRepeatable, nameOf, namesOf, partsOf, reentryOf 
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
 import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
-import { unknownHold } from '../requests/termination-cause.ts';
+import { isEndedByHolder, unknownHold } from '../requests/termination-cause.ts';
 import type { OwnerRequests } from './owner-requests.ts';
 import type { WaitSurveys } from './wait-survey.ts';
 
@@ -281,9 +281,9 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.request.kind === 'acquire-all' && this.request.reenters && !this.wasQueued;
   }
 
-  /** Its hold is overdue, so entering it is of no use. A request that this hold guards asks again, and is then fenced. */
+  /** Its hold is overdue or abandoned, so entering it is of no use. A request that this hold guards asks again, and is then fenced. */
   get #isTooLate(): boolean {
-    return this.enters?.cause?.reason === 'overdue' && !this.#isGuardedByItsHold;
+    return isEndedByHolder(this.enters?.cause) && !this.#isGuardedByItsHold;
   }
 
   get #isGuardedByItsHold(): boolean {
@@ -313,7 +313,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
 const none: readonly never[] = [];
 
-const isOverdue = ({ grant }: Reentry): boolean => grant.cause?.reason === 'overdue';
+const isOverdue = ({ grant }: Reentry): boolean => isEndedByHolder(grant.cause);
 
 const viewOf = ({ grant, terms }: Reentry): HoldView => new HoldView(grant, terms);
 

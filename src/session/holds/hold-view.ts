@@ -11,7 +11,13 @@ import type {
   TerminationCause,
 } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
-import { escapeControls, unfinishedWork, unknownHold } from '../requests/termination-cause.ts';
+import {
+  escapeControls,
+  isClosing,
+  isEndedByHolder,
+  unfinishedWork,
+  unknownHold,
+} from '../requests/termination-cause.ts';
 import { uptimeEveryMsAtGrant } from '../session-liveness.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
 import { type ExtendCallback, Extension, extensionRefusal } from './extension.ts';
@@ -229,11 +235,11 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     });
   }
 
-  abandon(text: string): boolean {
+  abandon(text: string, reason: 'closed' | 'overdue'): boolean {
     return this.#deps.changes.batch(() => {
       this.#check();
       const { isGone } = this;
-      if (!isGone || this.isKept) this.grant.abandon(this, { reason: 'overdue', finding: 'abandoned', text });
+      if (!isGone || this.isKept) this.grant.abandon(this, { reason, finding: 'abandoned', text });
       return !isGone;
     });
   }
@@ -272,7 +278,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { changes, metrics, losses, owners } = this.#deps;
     const { owner } = this.grant;
     // A process that has closed or failed is granted nothing any more.
-    const mayAskAgain = cause.reason !== 'closed' && cause.reason !== 'failed';
+    const mayAskAgain = !isClosing(cause) && cause.reason !== 'failed';
     if (owner !== undefined && mayAskAgain) {
       const { name, isWorking } = this;
       this.#forgetLoss = owners.noteLoss({ name, owner, isWorking, refusal: refusalAfterLoss(this, cause) });
@@ -299,7 +305,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     if (kind === 'released') return this.#settleRelease(released);
     if (kind !== 'not-held') return this.timedOut();
     const { revocation, cause } = this.grant;
-    this.#loseRelease(revocation ?? (cause?.reason === 'overdue' ? cause : unknownHold));
+    this.#loseRelease(revocation ?? (isEndedByHolder(cause) ? cause : unknownHold));
   }
 
   /** Its release will get no answer. */
@@ -347,7 +353,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   /** Its holder knows of a loss already, so only the log hears that the lock has passed on behind the work. */
   #loseKept(cause: TerminationCause): void {
     const { losses, kept } = this.#deps;
-    if (cause.reason !== 'closed') losses.add(this.name, cause);
+    if (!isClosing(cause)) losses.add(this.name, cause);
     else if (this.options?.sticky !== true) losses.add(this.name, unfinishedWork);
     kept.delete(this);
   }

@@ -29,6 +29,14 @@ export const unfinishedWork: TerminationCause = {
   text: 'its work had not ended within closeTimeout. End the work when its signal aborts, or close with a grace period',
 };
 
+/** Whether the node or client closes. A hold that its holder has abandoned can have the same reason. */
+export const isClosing = ({ reason, finding }: TerminationCause): boolean =>
+  reason === 'closed' && finding !== 'abandoned';
+
+/** Whether the holder has ended the hold as a loss. The cluster may still have it. */
+export const isEndedByHolder = (cause: TerminationCause | undefined): cause is TerminationCause =>
+  cause?.reason === 'overdue' || cause?.finding === 'abandoned';
+
 /** Why a session ended whose client has moved to another cluster. */
 export const replacedCluster: TerminationCause = {
   reason: 'session',

@@ -3,6 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const fastify = { tests: ['test/adapters/fastify-answers.real.test.ts'] };
 const express = { tests: ['test/adapters/express.real.test.ts'] };
 const fetchStandard = { tests: ['test/adapters/fetch.test.ts'] };
+const ends = { tests: ['test/adapters/stream-ends.real.test.ts'] };
 const steps = { tests: ['test/adapters/disconnect-steps.real.test.ts'] };
 const closing = { tests: ['test/adapters/closing.real.test.ts'] };
 const abandon = { tests: ['test/api/locks/abandon.test.ts'] };
@@ -77,7 +78,7 @@ export const adapterMutants: readonly Mutant[] = [
   {
     id: 'express-frees-stopping-source',
     guard: 'the source of a pipeline keeps the lock until it has stopped',
-    in: 'runHandler',
+    in: 'WatchedResponse',
     find: 'stopping.length > 0',
     plant: 'stopping.length < 0',
     killer: express,
@@ -221,8 +222,8 @@ export const adapterMutants: readonly Mutant[] = [
   {
     id: 'express-frees-cut-source',
     guard: 'the work behind a source that was cut off is told',
-    in: 'runHandler',
-    find: '    if (![...sources].every(isStreamComplete)) lock.doubt(cutOffText);\n',
+    in: 'WatchedResponse',
+    find: ' || sources.some(({ isComplete }) => !isComplete)',
     plant: '',
     killer: express,
   },
@@ -267,11 +268,19 @@ export const adapterMutants: readonly Mutant[] = [
     killer: fetchStandard,
   },
   {
+    id: 'adapter-frees-unknown-source',
+    guard: 'the work behind a pipeline without a known source is told of a disconnect',
+    in: 'WatchedResponse',
+    find: 'hasUnknownSource || ',
+    plant: '',
+    killer: ends,
+  },
+  {
     id: 'nest-frees-cut-result',
     guard: 'the work behind a lazy result that was cut off is told',
     in: 'outlast',
-    find: '  if (!lazy.isComplete()) giveUp(handle, cutOffText);\n',
-    plant: '',
+    find: '!lazy.isComplete()',
+    plant: 'false',
     killer: nest,
   },
   {

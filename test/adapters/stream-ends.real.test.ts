@@ -1,0 +1,158 @@
+// How the hold ends for each way in which the stream of an answer can end.
+
+import { PassThrough, Readable, Stream } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { setImmediate } from 'node:timers/promises';
+import Fastify from 'fastify';
+import { firstValueFrom, from, NEVER, type Observable, startWith } from 'rxjs';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { withLock } from '../../src/adapters/express.ts';
+import { holdfastPlugin } from '../../src/adapters/fastify.ts';
+import { followNestResult } from '../../src/adapters/nestjs/nest-results.ts';
+import type { LockHandle } from '../../src/index.ts';
+import { freshName } from '../api/pair.ts';
+import { expressApplication } from './express-application.ts';
+import { handlerCluster } from './handler-cluster.ts';
+import { type Call, lockedServer } from './locked-servers.ts';
+
+const { provider, other, isHeld } = handlerCluster();
+
+const nothing = (): undefined => undefined;
+
+/** What the handler knows when the next holder begins. */
+const outcome = ({ name, signal }: LockHandle): Promise<string> =>
+  other()
+    .createLock(name)
+    .use(() => (signal.aborted ? signal.reason.reason : 'released'));
+
+const failing = (): Readable =>
+  new Readable({
+    read() {
+      this.destroy(new Error('a bug'));
+    },
+  });
+
+describe.each(['Express', 'Fastify'] as const)('a handler of %s that writes to the response of Node.js', (adapter) => {
+  describe.each<[string, (source: PassThrough) => Readable | ReadableStream]>([
+    ['a stream', (source) => source],
+    ['a web stream', (source) => Readable.toWeb(source) as ReadableStream],
+  ])('with a pipeline from %s', (_kind, sourceOf) => {
+    it.each<[string, (call: Call, error: unknown) => unknown]>([
+      ['rejects', (_call, error) => Promise.reject(error)],
+      ['ends the response', ({ response }) => void response.end()],
+    ])('is told of a disconnect before its lock passes on, if it then %s', async (_what, onError) => {
+      const source = new PassThrough().on('error', nothing);
+      source.write('a');
+      const { send, begun } = await lockedServer(adapter, provider(), freshName(), (call) =>
+        pipeline(sourceOf(source), call.response).catch((error) => onError(call, error)),
+      );
+      const leave = await send();
+      const { handle } = await begun;
+
+      await leave();
+      source.write('b');
+
+      expect(await outcome(handle)).toBe('closed');
+    });
+
+    it('releases its lock if the client reads it all', async () => {
+      const { url, begun } = await lockedServer(adapter, provider(), freshName(), ({ response }) =>
+        pipeline(sourceOf(new PassThrough().end('done')), response),
+      );
+
+      expect(await (await fetch(url)).text()).toBe('done');
+      expect(await outcome((await begun).handle)).toBe('released');
+    });
+  });
+
+  it('releases its lock if the source of its pipeline fails by itself', async () => {
+    const { send, begun } = await lockedServer(adapter, provider(), freshName(), ({ response }) =>
+      pipeline(failing(), response),
+    );
+    await send();
+
+    expect(await outcome((await begun).handle)).toBe('released');
+  });
+
+  it('releases its lock after a stream without readableEnded, and leaves no listener on it', async () => {
+    const source = new Stream();
+    const { url, begun } = await lockedServer(adapter, provider(), freshName(), ({ response }) => {
+      source.pipe(response);
+      source.emit('data', 'done');
+      source.emit('end');
+    });
+
+    expect(await (await fetch(url)).text()).toBe('done');
+    expect(await outcome((await begun).handle)).toBe('released');
+    expect(source.listenerCount('end')).toBe(0);
+  });
+});
+
+it('a stream of the next handler of Express does not count', async () => {
+  const { app, url, close } = await expressApplication();
+  onTestFinished(close);
+  const begun = Promise.withResolvers<LockHandle>();
+  const source = new PassThrough();
+  const locked = withLock(provider(), freshName(), async (handle, _request, _response, next) => {
+    begun.resolve(handle);
+    await setImmediate();
+    next();
+  });
+  app.get('/', locked, (_request, response) => source.pipe(response));
+  const answer = fetch(url);
+
+  expect(await outcome(await begun.promise)).toBe('released');
+  source.end('done');
+  expect(await (await answer).text()).toBe('done');
+});
+
+it.each(['Fastify', 'NestJS on Express', 'NestJS on Fastify'] as const)(
+  'with %s, a returned stream that fails by itself releases its lock',
+  async (adapter) => {
+    const { send, begun } = await lockedServer(adapter, provider(), freshName(), ({ answer }) => answer(failing()));
+    await send();
+
+    expect(await outcome((await begun).handle)).toBe('released');
+  },
+);
+
+it('with Fastify, a stream that is destroyed with an error at the disconnect counts as cut off', async () => {
+  const { send, begun } = await lockedServer('Fastify', provider(), freshName(), ({ answer, response }) => {
+    const source = new PassThrough().on('error', nothing);
+    response.prependListener('close', () => source.destroy(new Error('the client has left')));
+    answer(source);
+  });
+  const leave = await send();
+  const { handle } = await begun;
+  await isHeld(handle.name);
+
+  await leave();
+
+  expect(await outcome(handle)).toBe('closed');
+});
+
+it('with Fastify, HEAD cuts a web stream off', async () => {
+  const app = Fastify();
+  const begun = Promise.withResolvers<LockHandle>();
+  await app.register(holdfastPlugin, { provider: provider() });
+  app.get('/', { config: { lock: freshName() } }, async ({ lock }) => {
+    begun.resolve(lock as LockHandle);
+    return new ReadableStream();
+  });
+
+  await app.inject({ method: 'HEAD', url: '/' });
+
+  expect(await outcome(await begun.promise)).toBe('closed');
+});
+
+it.each<[string, () => Observable<unknown>, boolean]>([
+  ['completes with its first value', () => from(setImmediate()), true],
+  ['has more to send', () => NEVER.pipe(startWith('a')), false],
+])('firstValueFrom tells whether the work has ended for an Observable that %s', async (_what, sourceOf, isComplete) => {
+  const lazy = followNestResult(sourceOf(), () => Promise.reject(new Error('a second subscription')));
+
+  await firstValueFrom(lazy?.value as Observable<unknown>);
+  await lazy?.ended;
+
+  expect(lazy?.isComplete()).toBe(isComplete);
+});
