@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { brokenExclusionIn } from '../support/exclusion.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const project = 'holdfast-test';
@@ -135,16 +136,18 @@ async function progress(what, at, count) {
 }
 
 function judge() {
-  const visits = [...stays]
-    .map(([token, stay]) => ({ token, ...stay }))
-    .toSorted((one, other) => one.entered - other.entered);
   // A client that was killed never said that it left; the guard is that nobody enters before its command is gone, and
   // a killed container has no processes left.
-  const overlaps = visits.slice(1).filter(({ entered }, at) => (visits[at].left ?? visits[at].entered) > entered);
-  const falling = visits.slice(1).filter(({ token }, at) => token <= visits[at].token);
-  say(`${visits.length} visits, ${overlaps.length} overlaps, ${falling.length} tokens that did not rise`);
-  if (overlaps.length > 0) failures.push(`overlaps: ${JSON.stringify(overlaps)}`);
-  if (falling.length > 0) failures.push(`tokens that did not rise: ${JSON.stringify(falling)}`);
+  const visits = [...stays].map(([token, { entered, left }]) => ({
+    lock: 'visit',
+    token,
+    from: entered,
+    to: left ?? entered,
+  }));
+  const { overlaps, fallingTokens } = brokenExclusionIn(visits);
+  say(`${visits.length} visits, ${overlaps.length} overlaps, ${fallingTokens.length} tokens that did not rise`);
+  if (overlaps.length > 0) failures.push(`overlaps: ${overlaps.join(', ')}`);
+  if (fallingTokens.length > 0) failures.push(`tokens that did not rise: ${fallingTokens.join(', ')}`);
 }
 
 async function leader() {

@@ -1,3 +1,4 @@
+import { brokenExclusionIn } from '../support/exclusion.ts';
 import { monotonicNow, until } from '../support/waiting.ts';
 
 /** A time in which a caller certainly had a lock, by `monotonicNow`. */
@@ -166,16 +167,14 @@ export class FleetRecord {
     return this.holds.reduce((first, { from }) => Math.min(first, from), Number.POSITIVE_INFINITY) - this.#startedAt;
   }
 
-  /** Describes each hold that began before the former one of its lock had ended. */
+  /** Describes each hold that began before another one of its lock had ended. */
   get overlaps(): readonly string[] {
-    return this.#successions.filter(({ former, next }) => next.from < former.to).map((pair) => JSON.stringify(pair));
+    return brokenExclusionIn(this.holds).overlaps;
   }
 
-  /** Describes each hold whose token is not above that of the former one of its lock. */
+  /** Describes each hold whose token is not above those of the former ones of its lock. */
   get fallingTokens(): readonly string[] {
-    return this.#successions
-      .filter(({ former, next }) => next.token <= former.token)
-      .map((pair) => JSON.stringify(pair));
+    return brokenExclusionIn(this.holds).fallingTokens;
   }
 
   /** The longest time between two holds of a lock that the callers compete for. */

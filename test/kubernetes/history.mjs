@@ -1,16 +1,13 @@
 // Judges the events of contend.mjs.
+import { brokenExclusionIn } from '../support/exclusion.ts';
 
 /** Describes each hold that overlaps another, and each token that does not exceed those of all earlier holds. */
 export function violationsIn(events) {
-  const holds = holdsIn(events);
-  const violations = [];
-  for (const [index, one] of holds.entries()) {
-    for (const other of holds.slice(index + 1)) {
-      const broken = one.lock === other.lock ? (ruleBroken(one, other) ?? ruleBroken(other, one)) : undefined;
-      if (broken !== undefined) violations.push(`${broken}: ${JSON.stringify([one, other])}`);
-    }
-  }
-  return violations;
+  const { overlaps, fallingTokens } = brokenExclusionIn(holdsIn(events));
+  return [
+    ...overlaps.map((pair) => `two holds overlap: ${pair}`),
+    ...fallingTokens.map((pair) => `a token did not rise: ${pair}`),
+  ];
 }
 
 /** The events that say that a lock was lost, also by the application. */
@@ -33,19 +30,12 @@ function holdsIn(events) {
   const holds = [];
   const open = new Map();
   for (const { kind, client, lock, token, at, askedAt } of events) {
-    if (kind === 'served') holds.push({ client, lock, token, from: askedAt, to: at, isExact: false });
+    if (kind === 'served') holds.push({ client, lock, token, from: askedAt, to: at, isVague: true });
     if (kind === 'entered') {
-      open.set(client, { client, lock, token, from: at, to: Number.POSITIVE_INFINITY, isExact: true });
+      open.set(client, { client, lock, token, from: at, to: Number.POSITIVE_INFINITY });
       holds.push(open.get(client));
     }
     if (kind === 'left' || kind === 'lost') open.get(client).to = at;
   }
   return holds;
-}
-
-function ruleBroken(one, other) {
-  if (one.token === other.token) return 'two holds with one token';
-  if (one.to <= other.from) return one.token < other.token ? undefined : 'a token did not rise';
-  const hasBegunDuringOne = one.isExact && one.from <= other.from;
-  return hasBegunDuringOne && (other.isExact || other.to <= one.to) ? 'two holds overlap' : undefined;
 }

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { postgresql } from '../../fencing/databases.ts';
+import { brokenExclusionIn } from '../../support/exclusion.ts';
 import { InProcessCluster } from '../../support/in-process-cluster.ts';
 import { Subprocess } from '../../support/subprocess.ts';
 import { monotonicNow, until } from '../../support/waiting.ts';
@@ -88,10 +89,11 @@ it.skipIf(postgresql.missing !== undefined)(
 
     if (isFull) console.log({ ttlMs, stopMs, killMs, pauseMs });
     expect(all('wrote').map(({ rows }) => rows)).toEqual([1, 0]);
-    const overlaps = all('ended').filter(({ index, token, time, isHeld }) =>
-      all('began').some((later) => isHeld && later.index === index && later.token > token && later.time < time),
-    );
-    expect(overlaps).toEqual([]);
+    const holds = all('began').map(({ index, token, time }) => {
+      const end = all('ended').find((note) => note.token === token && note.isHeld);
+      return { lock: String(index), token, from: time, to: end?.time ?? time };
+    });
+    expect(brokenExclusionIn(holds).overlaps).toEqual([]);
   },
 );
 

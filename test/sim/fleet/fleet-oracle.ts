@@ -1,6 +1,7 @@
 import { type Configuration, type Entry, type Member, nodeIdOf } from '../../../raft/index.ts';
 import { type TableEvent, tokensPerSecond } from '../../../src/commands/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
+import { type Holder as AnyHolder, Holders } from '../holders.ts';
 import { Violation } from '../violation.ts';
 import type { Journal } from '../world/journal.ts';
 import { describe } from './cluster-history.ts';
@@ -12,7 +13,7 @@ interface KnownCluster {
   lastToken: number;
 }
 
-interface Holder {
+interface Holder extends AnyHolder {
   readonly user: LockUser;
   readonly hold: Hold;
   readonly clusterId: string;
@@ -30,7 +31,7 @@ export class FleetOracle {
   /** In the order of their first grants. */
   readonly #clusters = new Map<string, KnownCluster>();
   #grantedLast: string | undefined;
-  readonly #holders = new Map<string, Holder[]>();
+  readonly #holders = new Holders<Holder>();
   /** The last holder that could rely on its hold, by cluster and lock. */
   readonly #lastHolders = new Map<string, Holder>();
   readonly #excusedPairs = new Set<string>();
@@ -67,12 +68,13 @@ export class FleetOracle {
     this.#journal.count('grants');
     this.longestGapMs = Math.max(this.longestGapMs, now - this.grantedAt);
     this.grantedAt = now;
-    const holder = { user, hold, clusterId: user.clusterId ?? '' };
-    const others = (this.#holders.get(hold.name) ?? []).filter((other) => other.user.isAlive && other.hold.isHeld);
-    this.#holders.set(hold.name, [...others, holder]);
+    const { name, token } = hold;
+    const isReliedOn = (): boolean => user.isAlive && hold.isHeld;
+    const holder = { user, hold, clusterId: user.clusterId ?? '', name, token, share: 1, isReliedOn };
+    this.#holders.forget(name, (other) => !other.isReliedOn());
+    const conflict = this.#holders.add(holder, (other) => !this.#isExcused(holder, other));
+    if (conflict !== undefined) this.#fail('J1', `${shown(holder)}, and ${conflict}`);
     if (!hold.isHeld) return;
-    const rival = others.find((other) => !this.#isExcused(holder, other));
-    if (rival !== undefined) this.#fail('J1', `${shown(holder)}, while ${shown(rival)}`);
     this.#checkToken(holder);
   }
 

@@ -1,5 +1,6 @@
 import type { LockHandle } from '../../../src/index.ts';
 import type { NodeClock } from '../../../src/testing/index.ts';
+import { type Holder, Holders } from '../holders.ts';
 import type { World } from '../world/world.ts';
 
 /** The exceptions of the guarantees that a layer can reach. */
@@ -29,6 +30,7 @@ export class HoldOracle {
   readonly #exceptions: Exceptions;
   /** By name: all holds so far. */
   readonly #holdings = new Map<string, readonly Holding[]>();
+  readonly #holders = new Holders<Holder & Holding>();
 
   constructor(world: Pick<World, 'journal' | 'ttlMs'>, exceptions: Exceptions) {
     this.#world = world;
@@ -40,12 +42,16 @@ export class HoldOracle {
     const { name, fencingToken: token } = holding.handle;
     const former = this.#holdings.get(name) ?? [];
     this.#holdings.set(name, [...former, holding]);
-    if (!this.isReliedOn(holding)) return;
     const { journal } = this.#world;
-    const related = former.filter(({ clusterId }) => !this.#exceptions.areUnrelated?.(clusterId, holding.clusterId));
-    const held = [...related.filter((other) => this.isReliedOn(other)), holding];
-    if (held.reduce((sum, { share }) => sum + share, 0) > 1)
-      journal.violate('E2', `${name} is held at once with the tokens ${held.map(({ handle }) => handle.fencingToken)}`);
+    const isRelated = ({ clusterId }: Holding): boolean =>
+      !this.#exceptions.areUnrelated?.(clusterId, holding.clusterId);
+    const conflict = this.#holders.add(
+      { ...holding, name, token, isReliedOn: () => this.isReliedOn(holding) },
+      isRelated,
+    );
+    if (conflict !== undefined) journal.violate('E2', conflict);
+    if (!this.isReliedOn(holding)) return;
+    const related = former.filter(isRelated);
     const newer = related.find(({ share, handle }) => share + holding.share > 1 && handle.fencingToken >= token);
     if (newer !== undefined) journal.violate('E2', `${name} has the token ${token} after ${newer.handle.fencingToken}`);
   }
