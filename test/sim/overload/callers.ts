@@ -192,7 +192,7 @@ export class Attempt {
   async #follow<T>(call: Call, promise: Promise<T>): Promise<T> {
     const { oracle, callers } = this.#world;
     if (callers.includes(this.#application)) oracle.began(call);
-    const succeeded = this.#world.spikes.called(call.id, call.host);
+    const succeeded = this.#world.spikes.called(call.id);
     try {
       const result = await promise;
       succeeded();

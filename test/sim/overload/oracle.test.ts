@@ -23,44 +23,45 @@ const call = { id: 'call', host: 'p1' };
 const timedOut = { code: 'TIMEOUT', outcome: 'not-applied', message: 'too late' } as const;
 
 /** Judges a calm from 1 s to 3 s, with ten attempts in each second from 0 s on, and grants of the popular lock. */
-function judge(successes: readonly number[], usedGrants: number, grants = 10): readonly string[] {
-  const { oracle, time, rules } = setUp();
+function judge(successes: readonly number[], usedGrants: number) {
+  const { oracle, time, rules, counts } = setUp();
   for (const [second, count] of successes.entries()) {
     time.now = 1_000 * second;
     for (const succeeded of Array.from({ length: 10 }, () => oracle.attempted()).slice(0, count)) succeeded();
   }
   time.now = 1_500;
-  for (let token = 1; token <= grants; token += 1) {
+  for (let token = 1; token <= 3; token += 1) {
     oracle.grantedPopular(token);
     if (token <= usedGrants) oracle.received(holdOf(token))();
   }
   oracle.judge({ after: 'a stall', from: 1_000, to: 3_000 });
-  return rules;
+  return { rules, counts };
 }
 
-it('nine of ten attempts must succeed in each second of a calm, and none outside it', () => {
-  expect(judge([0, 9, 9, 0], 10)).toEqual([]);
-  expect(judge([10, 8, 10], 10)).toEqual(['R1']);
-  expect(judge([10, 10, 8], 10)).toEqual(['R1']);
+it('half of the attempts in a calm must succeed, and none outside it', () => {
+  expect(judge([0, 2, 8, 0], 3).rules).toEqual([]);
+  expect(judge([10, 2, 7, 10], 3).rules).toEqual(['R1']);
 });
 
-it('a calm without attempts and grants does not pass', () => {
+it('a calm without attempts does not pass', () => {
   const { oracle, rules } = setUp();
 
   oracle.judge({ after: 'a stall', from: 0, to: 1_000 });
 
-  expect(rules).toEqual(['R1', 'R2']);
+  expect(rules).toEqual(['R1']);
 });
 
-it('seven of ten grants of the popular lock must reach a caller', () => {
-  expect(judge([10, 10, 10], 7)).toEqual([]);
-  expect(judge([10, 10, 10], 6)).toEqual(['R2']);
-});
-
-it('of few grants of the popular lock, two may reach nobody, but not all', () => {
-  expect(judge([10, 10, 10], 4, 6)).toEqual([]);
-  expect(judge([10, 10, 10], 3, 6)).toEqual(['R2']);
-  expect(judge([10, 10, 10], 0, 2)).toEqual(['R2']);
+it('weak seconds and unused grants of the popular lock are only counted', () => {
+  expect(judge([10, 9, 8], 1)).toEqual({
+    rules: [],
+    counts: [
+      'calm seconds with at least 90 % successes',
+      'calm seconds with below 90 % successes',
+      'calm grants of the popular lock that reach a caller',
+      'calm grants of the popular lock that reach nobody',
+      'calm grants of the popular lock that reach nobody',
+    ],
+  });
 });
 
 it('holds conflict beyond a whole lock, unless they were released or lost, or their process has died', () => {

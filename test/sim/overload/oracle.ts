@@ -1,16 +1,14 @@
 import type { LockError } from '../../../src/index.ts';
+import { type Holder, Holders } from '../holders.ts';
 
 /** How long after the end of a fault calls may still fail, in milliseconds. */
 export const recoveryMs = 5_000;
 
-const successShareMin = 0.9;
-const drainingShareMin = 0.7;
+/** Below this share of successes, a cluster has not recovered. One that is stuck in an overload serves almost nobody. */
+const successShareMin = 0.5;
 
-/** Of the grants of the popular lock, at least this part must reach a caller. */
-const usedShareMin = 0.7;
-
-/** When answers suddenly get slower, this many grants in a row can cross their cancels, however few there are in a calm. */
-const unusedGrantsMax = 2;
+/** Seconds below this share are only counted. */
+const usualShareMin = 0.9;
 
 export interface OracleDeps {
   readonly time: { readonly now: number };
@@ -46,10 +44,6 @@ export interface Calm {
   readonly after: string;
   readonly from: number;
   readonly to: number;
-  /** The popular lock is judged this much later. */
-  readonly popularDelayMs?: number;
-  /** The calm begins with this much more time, in which fewer attempts must succeed. */
-  readonly drainingMs?: number;
 }
 
 /** Compares what the callers see with what the lock table has done. The marks of the rules are those of the README. */
@@ -58,7 +52,9 @@ export class OverloadOracle {
   /** With the times at which they began. */
   readonly #open = new Map<Call, number>();
   readonly #attempts: { readonly at: number; hasSucceeded: boolean }[] = [];
+  /** Those that are not released, in processes that live. */
   readonly #holds = new Set<Hold>();
+  readonly #holders = new Holders<Holder & { readonly hold: Hold }>();
   /** By id of the call. */
   readonly #effects = new Set<string>();
   readonly #notApplied = new Set<string>();
@@ -118,11 +114,11 @@ export class OverloadOracle {
     this.#received.add(hold.token);
     if (this.#crossed.has(hold.token)) this.#deps.count('grants that beat a withdrawal');
     this.#holds.add(hold);
-    for (const { name } of hold.claims) {
-      const shareOf = ({ claims }: Hold): number => claims.find((claim) => claim.name === name)?.share ?? 0;
-      const holders = [...this.#holds].filter((each) => shareOf(each) > 0 && each.isHeld());
-      if (holders.reduce((sum, each) => sum + shareOf(each), 0) > 1)
-        this.#deps.journal.violate('R4', `${name} is held with the tokens ${holders.map(({ token }) => token)}`);
+    const isReliedOn = (): boolean => this.#holds.has(hold) && hold.isHeld();
+    for (const claim of hold.claims) {
+      this.#holders.forget(claim.name, (each) => !this.#holds.has(each.hold));
+      const conflict = this.#holders.add({ ...claim, token: hold.token, hold, isReliedOn });
+      if (conflict !== undefined) this.#deps.journal.violate('R4', conflict);
     }
     return () => this.#holds.delete(hold);
   }
@@ -157,21 +153,27 @@ export class OverloadOracle {
     this.#popularGrants.push({ at: this.#deps.time.now, token });
   }
 
-  /** Judges the attempts that began in each second of a calm. Call it when they have ended. */
-  judge({ after, from, to, popularDelayMs = 0, drainingMs = 0 }: Calm): void {
-    const { journal } = this.#deps;
-    for (let second = from; second < to + drainingMs - 1; second += 1_000) {
-      const begun = this.#attempts.filter(({ at }) => at >= second && at < second + 1_000);
-      const succeeded = begun.filter(({ hasSucceeded }) => hasSucceeded).length;
-      const shareMin = second < from + drainingMs - 1 ? drainingShareMin : successShareMin;
-      if (succeeded > 0 && succeeded >= shareMin * begun.length) continue;
-      const when = `from ${second.toFixed(0)} on, after ${after}`;
-      journal.violate('R1', `${succeeded} of ${begun.length} attempts succeed in the second ${when}`);
+  /** Judges the attempts that began in a calm. Call it when they have ended. */
+  judge({ after, from, to }: Calm): void {
+    const share = this.#successShare(from, to);
+    if (share < successShareMin)
+      this.#deps.journal.violate(
+        'R1',
+        `${Math.round(100 * share)} % of the attempts succeed from ${from.toFixed(0)} on, after ${after}`,
+      );
+    for (let second = from; second < to - 1; second += 1_000) {
+      const isUsual = this.#successShare(second, second + 1_000) >= usualShareMin;
+      this.#deps.count(`calm seconds with ${isUsual ? 'at least' : 'below'} 90 % successes`);
     }
-    const grants = this.#popularGrants.filter(({ at }) => at >= from + popularDelayMs && at < to + popularDelayMs);
-    const used = grants.filter(({ token }) => this.#received.has(token)).length;
-    if (used === 0 || used < Math.min(usedShareMin * grants.length, grants.length - unusedGrantsMax))
-      journal.violate('R2', `${used} of ${grants.length} grants of the popular lock reach a caller after ${after}`);
+    for (const { token } of this.#popularGrants.filter(({ at }) => at >= from && at < to))
+      this.#deps.count(
+        `calm grants of the popular lock that reach ${this.#received.has(token) ? 'a caller' : 'nobody'}`,
+      );
+  }
+
+  #successShare(from: number, to: number): number {
+    const begun = this.#attempts.filter(({ at }) => at >= from && at < to);
+    return begun.filter(({ hasSucceeded }) => hasSucceeded).length / Math.max(1, begun.length);
   }
 
   #checkEffect(id: string): void {

@@ -16,4 +16,5 @@ it('callers succeed again after a stall if they need over half of the capacity, 
 
   expect(failure?.report).toBeUndefined();
   expect(new Map(counts).get('commits announced before they are applied')).toBeGreaterThan(0);
+  expect(new Map(counts).get('calm seconds with below 90 % successes')).toBeUndefined();
 });

@@ -8,7 +8,7 @@ import { drawOverloadConditions, overloadFaults, populations } from './condition
 import { dosesOf } from './faults.ts';
 import { type Calm, recoveryMs } from './oracle.ts';
 import { OverloadWorld, ttlMs } from './overload-world.ts';
-import { retriesMax, Workload } from './workload.ts';
+import { Workload } from './workload.ts';
 
 /** For how long the successes are judged, at the start and after each recovery. */
 const calmMs = 2_000;
@@ -74,12 +74,7 @@ async function run(world: OverloadWorld): Promise<void> {
 /** The arrivals go on for one more timeout, so that the next fault does not hit the attempts that are judged. */
 async function awaitCalm(world: OverloadWorld, after: string, fromMs: number): Promise<void> {
   const { time, oracle, conditions } = world;
-  // The retries of a spike's callers keep answers slow, and no withdrawal may lead by more than a quarter of the timeout.
-  const popularDelayMs = after === 'spikes' && conditions.retryShare > 0 ? retriesMax * conditions.timeoutMs : 0;
-  // With this timeout they go on for most of the recovery. Many clients have too few requests each to shed them.
-  const { population, timeoutMs, load } = conditions;
-  const drainingMs = population === 'many clients' && timeoutMs >= 2_000 && load > 0.4 ? popularDelayMs : 0;
-  const calm: Calm = { after, from: time.now + fromMs, to: time.now + fromMs + calmMs, popularDelayMs, drainingMs };
-  await world.advance(fromMs + calmMs + popularDelayMs + conditions.timeoutMs);
+  const calm: Calm = { after, from: time.now + fromMs, to: time.now + fromMs + calmMs };
+  await world.advance(fromMs + calmMs + conditions.timeoutMs);
   oracle.judge(calm);
 }

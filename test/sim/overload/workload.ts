@@ -3,7 +3,7 @@ import type { RandomStream } from '../../../src/testing/index.ts';
 import { Attempt, type CallerKind, callerKinds } from './callers.ts';
 import type { CallingProcess, OverloadWorld } from './overload-world.ts';
 
-export const retriesMax = 2;
+const retriesMax = 2;
 
 const kinds = Object.keys(callerKinds).filter((kind): kind is CallerKind => kind in callerKinds);
 
