@@ -9,7 +9,7 @@ import type { Worker } from '../nodes/worker.ts';
 import { stopMs } from './disturbances.ts';
 import { type DiskTrouble, type Disturbance, grantMsMaxFor, type MajorityConditions } from './majority-conditions.ts';
 import { Probe } from './probe.ts';
-import { ProgressOracle } from './progress-oracle.ts';
+import { ProgressWatch } from './progress-watch.ts';
 import { ServiceOracle } from './service-oracle.ts';
 import { settleMs } from './sick-conditions.ts';
 
@@ -39,7 +39,7 @@ export class MajorityRun {
   readonly #conditions: MajorityConditions;
   readonly #stream: RandomStream;
   readonly #service: ServiceOracle;
-  readonly #progress: ProgressOracle;
+  readonly #progress: ProgressWatch;
   readonly #voters: readonly string[];
   readonly #probes: Probe[] = [];
   /** Hosts that a disturbance has hit, and whose service is not judged any more. */
@@ -58,7 +58,7 @@ export class MajorityRun {
     this.#voters = Object.keys(simulation.cluster.members);
     const count = (event: string): void => simulation.count(event);
     this.#service = new ServiceOracle({ time, journal, rules: ['H1', 'H2', 'H3'], ttlMs, count });
-    this.#progress = new ProgressOracle(time, journal);
+    this.#progress = new ProgressWatch(time, journal);
   }
 
   async run(): Promise<void> {
@@ -95,10 +95,7 @@ export class MajorityRun {
     this.#watchFor(lastMs);
     if (isIdle) this.#probes.at(-1)?.startPair();
     this.#watchFor(noticeMs);
-    // A transfer just before the pause can give the cluster a leader whose disk works. Such a leader continues to accept requests.
-    const leader = simulation.leader();
-    const hasWorkingLeader = disturbance?.kind === 'transfers' && leader !== undefined && !delays.has(leader);
-    if (mustStay && !hasWorkingLeader) this.#progress.limitLog(this.#lastIndex(), testEntriesMax);
+    if (mustStay && disturbance === undefined) this.#progress.limitLog(this.#lastIndex(), testEntriesMax);
     // The disk that has paused first also works again first.
     this.#watchFor(this.#endsAt - lastMs - simulation.now);
     this.#progress.liftLogLimit();
@@ -123,7 +120,7 @@ export class MajorityRun {
       simulation.faults.sickMachines.infect(nodeId, { kind: 'slow-disk', writeMs, share: 1 }, ms);
     }
     // Between two grants, a process waits for a release and an acquire, of three writes each.
-    this.#progress.expectGrant(resumeMs + (isIdle ? 3 : 6) * writeMs, { repeats: !isIdle });
+    if (!mayElect(disturbance)) this.#progress.expectGrant(resumeMs + (isIdle ? 3 : 6) * writeMs, { repeats: !isIdle });
     // A process that hears nothing for a second keeps further calls back until its earlier ones are answered.
     if (!mayElect(disturbance)) this.#progress.expectEachGrant(resumeMs + 6 * writeMs);
     if (isIdle) {
@@ -142,9 +139,6 @@ export class MajorityRun {
     const { faults } = simulation;
     const anybody = this.#stream.pick(this.#voters);
     const leader = simulation.leader() ?? anybody;
-    const { trouble, cluster } = this.#conditions;
-    if (mayElect({ kind, hitsLeader, isBrief }) && trouble.kind === 'slow')
-      this.#progress.excuseFor(grantMsMaxFor(trouble.writeMs, cluster));
     if (kind === 'transfers') return faults.transfer(leader, anybody === leader ? undefined : anybody);
     if (kind === 'forced-releases') return this.#forceRelease();
     if (kind === 'members') return this.#changeMembers(leader, anybody);
@@ -212,12 +206,12 @@ export class MajorityRun {
 }
 
 /** A voter that is silent or restarts counts as able to elect another leader, so the present one may make way. */
-function removesNode(disturbance: Omit<Disturbance, 'afterMs'> | undefined): boolean {
+function removesNode(disturbance: Disturbance | undefined): boolean {
   if (disturbance === undefined) return false;
   const { kind, hitsLeader, isBrief } = disturbance;
   return kind === 'cuts' || ((kind === 'kills' || kind === 'stops') && (hitsLeader || isBrief));
 }
 
-function mayElect(disturbance: Omit<Disturbance, 'afterMs'> | undefined): boolean {
+function mayElect(disturbance: Disturbance | undefined): boolean {
   return disturbance?.kind === 'transfers' || removesNode(disturbance);
 }

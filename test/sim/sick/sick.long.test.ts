@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { runWorld } from '../world/run-world.ts';
 import { drawMajorityConditions, type MajorityConditions } from './majority-conditions.ts';
 import { MajorityRun } from './majority-run.ts';
+import { lateGrants, surplusEntries } from './progress-watch.ts';
 import { drawSickConditions } from './sick-conditions.ts';
 import { simulateSickness } from './simulate.ts';
 
@@ -44,7 +45,7 @@ it('leadership stays if all nodes are throttled in a cycle of just over a heartb
   expect(new Map(counts).get('transfers for sickness')).toBeUndefined();
 });
 
-/** Runs a cluster of so many voters whose disks get into this trouble, and returns the counts. No rule may be violated. */
+/** Runs a cluster of so many voters whose disks get into this trouble, and returns the counts. No rule or exact bound may be violated. */
 async function countsOf(nodes: number, plan: Pick<MajorityConditions, 'trouble' | 'isIdle'>) {
   const drawn = drawMajorityConditions(1, { without: ['members'] });
   const cluster = { ...drawn.cluster, nodes, concurrency: plan.isIdle ? 0 : 1 };
@@ -54,6 +55,7 @@ async function countsOf(nodes: number, plan: Pick<MajorityConditions, 'trouble' 
     run.run(),
   );
   expect(failure?.report).toBeUndefined();
+  expect(counts.filter(([event]) => event === lateGrants || event === surplusEntries)).toEqual([]);
   return Object.fromEntries(counts);
 }
 
@@ -62,6 +64,18 @@ describe.each([1, 3, 5])('if the disks of a majority of %i voters', { timeout },
     const counts = await countsOf(nodes, { trouble: { kind: 'paused', ms: 29_000, spreadMs: 500 }, isIdle: false });
 
     expect(counts).toMatchObject({ 'pauses of disks that must cost no lock': 1, 'grants that were timed': 1 });
+  });
+
+  it('pause for 35 s, grants resume as after a failed leader', async () => {
+    const counts = await countsOf(nodes, { trouble: { kind: 'paused', ms: 35_000, spreadMs: 0 }, isIdle: false });
+
+    expect(counts).toMatchObject({ 'grants that were timed': 1 });
+  });
+
+  it('take 2 s for each write, each busy process gets its grants within 2 s plus six writes', async () => {
+    const counts = await countsOf(nodes, { trouble: { kind: 'slow', ms: 40_000, writeMs: 2_000 }, isIdle: false });
+
+    expect(counts['grants that were timed']).toBeGreaterThan(3);
   });
 
   it('take 2 s for each write, a lock is granted, and the idle cluster then adds no entries', async () => {

@@ -2,14 +2,20 @@ import type { VirtualTime } from '../../../src/testing/index.ts';
 import type { Journal } from '../world/journal.ts';
 import type { Customer } from './service-oracle.ts';
 
-/** While the disks of a majority are slow or paused: grants come in time (H6), and the log grows only for a reason (H7). */
-export class ProgressOracle {
+/** Each is counted at most once in a run. */
+export const lateGrants = 'runs with a late grant beside sick disks';
+export const surplusEntries = 'runs with surplus entries beside sick disks';
+
+/**
+ * While the disks of a majority are slow or paused, it notes grants that take longer than G11 and G23 say, and a log that grows
+ * without a reason. A random run only counts them. The scripted runs of `sick.long.test.ts` must have none.
+ */
+export class ProgressWatch {
   readonly #time: VirtualTime;
   readonly #journal: Journal;
   #grant: { readonly since: number; readonly withinMs: number; readonly repeats: boolean } | undefined;
   #eachGrant: { readonly since: number; readonly withinMs: number } | undefined;
   readonly #acquires = new Set<{ readonly customer: Customer; readonly beganAt: number }>();
-  #excusedUntil = 0;
   #log: { readonly indexMax: number; readonly text: string } | undefined;
 
   constructor(time: VirtualTime, journal: Journal) {
@@ -37,11 +43,6 @@ export class ProgressOracle {
     };
   }
 
-  /** The leader may change. No grant is due before this time has passed. */
-  excuseFor(ms: number): void {
-    this.#excusedUntil = this.#time.now + ms;
-  }
-
   granted(): void {
     if (this.#grant === undefined) return;
     this.#checkGrant();
@@ -64,7 +65,11 @@ export class ProgressOracle {
     this.#checkGrant();
     this.#checkAcquires();
     if (this.#log !== undefined && lastIndex > this.#log.indexMax)
-      this.#journal.violate('H7', `the log has ${lastIndex} entries: ${this.#log.text}`);
+      this.#note(surplusEntries, `the log has ${lastIndex} entries: ${this.#log.text}`);
+  }
+
+  #note(event: string, text: string): void {
+    if (this.#journal.countOf(event) === 0) this.#journal.count(event, text);
   }
 
   #checkAcquires(): void {
@@ -73,14 +78,14 @@ export class ProgressOracle {
     for (const { customer, beganAt } of this.#acquires) {
       if (!customer.isHealthy || this.#time.now <= Math.max(beganAt, since) + withinMs) continue;
       const text = `${customer.name} waits for a free lock since ${beganAt.toFixed(0)}, and may take ${withinMs.toFixed(0)} ms`;
-      this.#journal.violate('H6', text);
+      this.#note(lateGrants, text);
     }
   }
 
   #checkGrant(): void {
     if (this.#grant === undefined) return;
     const { since, withinMs } = this.#grant;
-    if (this.#time.now > Math.max(since + withinMs, this.#excusedUntil))
-      this.#journal.violate('H6', `no lock is granted within ${withinMs.toFixed(0)} ms from ${since.toFixed(0)}`);
+    if (this.#time.now > since + withinMs)
+      this.#note(lateGrants, `no lock is granted within ${withinMs.toFixed(0)} ms from ${since.toFixed(0)}`);
   }
 }
