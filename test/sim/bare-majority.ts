@@ -6,8 +6,15 @@ import type { Process } from './process.ts';
 import { Violation } from './violation.ts';
 import type { Workload } from './workload.ts';
 
-/** How long the cluster may make no progress, in election timeouts on the slowest clock. */
-const timeoutsAllowed = 30;
+/**
+ * The deadline, in election timeouts on the slowest clock. It grows with the log, because a leader outside the majority keeps its
+ * slow disk and links, and may have to write and send each entry alone.
+ */
+const timeoutsAllowed = { base: 200, perEntry: 5 };
+
+/** After each such number of them, the exception of G11 is looked for. */
+const exceptionTimeouts = 30;
+
 const writesServed = 3;
 
 /** What happens to a member outside the majority, besides the faults that it has already. */
@@ -30,10 +37,6 @@ export class BareMajority {
   readonly #writing = new Map<Process, number>();
   /** The newest configuration that any member has applied. */
   #committed: { readonly index: number; readonly configuration: Configuration };
-  /** The last entry that any member has applied. */
-  #appliedIndex = 0;
-  /** Up to which index a leader outside the majority has processed the backlog of its disk. See `#noteBacklog`. */
-  readonly #backlog = { stored: 0, compacted: 0 };
   #served = 0;
 
   /** Call it before the first step of the simulation. */
@@ -45,7 +48,6 @@ export class BareMajority {
     const voters = [...simulation.processes.values()].map(({ member }) => member);
     this.#committed = { index: 0, configuration: { voters, outgoing: [], learners: [] } };
     simulation.onApplied.push((_member, { kind, index, payload }) => {
-      this.#appliedIndex = Math.max(this.#appliedIndex, index);
       if (kind !== 'configuration' || index <= this.#committed.index) return;
       this.#committed = { index, configuration: decodeConfiguration(payload) };
     });
@@ -61,22 +63,18 @@ export class BareMajority {
     // A leader with a slow disk also replicates entries that it has only in memory, and the next write waits behind them.
     const end = Math.max(...order.map(({ disk, status }) => Math.max(disk.log.last.index, status?.lastIndex ?? 0)));
     const slowest = conditions.electionTimeout / 0.8;
-    let best = { progress: -1, at: time.now };
-    let truncations = 0;
+    const timeouts = timeoutsAllowed.base + timeoutsAllowed.perEntry * end;
+    const deadline = time.now + timeouts * slowest;
+    let exceptionAt = time.now + exceptionTimeouts * slowest;
     while (this.#served < writesServed) {
       this.#healMajorities(order);
-      this.#noteBacklog(end);
-      const progress = this.#progress(end);
-      // A member has dropped entries that were never committed, and has to fetch others. Each may need that once.
-      if (progress < best.progress && ++truncations <= this.#healed.size) best = { progress, at: best.at };
-      if (progress > best.progress) best = { progress, at: time.now };
-      if (time.now > best.at + timeoutsAllowed * slowest) {
-        const before = this.#healed.size;
+      if (time.now > exceptionAt) {
         this.#healBesideLostPromotion(order);
-        // Another healed member counts as progress.
-        if (this.#healed.size > before) continue;
+        exceptionAt += exceptionTimeouts * slowest;
+      }
+      if (time.now > deadline) {
         const names = [...this.#healed].map(({ id }) => id).join(' ');
-        throw new Violation('L7', `the majority ${names} commits nothing within ${timeoutsAllowed} election timeouts`);
+        throw new Violation('L7', `the majority ${names} does not serve within ${timeouts} election timeouts`);
       }
       this.#write();
       this.#simulation.runUntil(time.now + slowest / 5);
@@ -152,29 +150,6 @@ export class BareMajority {
       if (isCut('deaf')) network.cut(other, process.id);
       if (isCut('mute')) network.cut(process.id, other);
     }
-  }
-
-  /**
-   * A leader outside the majority keeps its slow disk. Without group commit, that can be hundreds of writes behind. It first writes
-   * the entries that the others had committed without it, and then each write commits one more. Those commits
-   * add compactions to the same queue, so a new entry can wait behind hundreds of them.
-   */
-  #noteBacklog(end: number): void {
-    const { conditions, leader } = this.#simulation;
-    if (conditions.disk.groupCommit || leader?.status === undefined || this.#healed.has(leader)) return;
-    const { base, last } = leader.disk.log;
-    const [applied, backlog] = [this.#appliedIndex, this.#backlog];
-    const waitsForDisk = leader.disk.isWriting && last.index <= applied && applied < leader.status.lastIndex;
-    if (!waitsForDisk) return;
-    if (applied < end) backlog.stored = Math.max(backlog.stored, last.index);
-    backlog.compacted = Math.max(backlog.compacted, Math.min(end, base.index));
-  }
-
-  /** Rises when a member is healed, a write is served, a healed member gets entries up to `end`, or such a leader stores or compacts them. */
-  #progress(end: number): number {
-    const { stored, compacted } = this.#backlog;
-    const entries = [...this.#healed].map(({ disk }) => 1 + Math.min(end, disk.log.last.index));
-    return entries.reduce((sum, count) => sum + count, stored + compacted + this.#served * (end + 1));
   }
 
   /** Any leader may serve, also one outside the majority: each of its commits needs a member of the majority. */

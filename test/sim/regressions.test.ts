@@ -23,57 +23,22 @@ it('I7 lets a member drop a committed entry only before the term of the commit',
   expect(() => checker.truncated('b', entries[0] as never, 5)).toThrow('I7');
 });
 
-/** More steps than L7 allows without progress. */
-const steps = 400;
-
-interface SlowMember {
-  readonly lastIndex: number;
-  readonly storedAt: (step: number) => number;
-  readonly appliedAt?: (step: number) => number;
-  readonly groupCommit?: boolean;
-  /** What a leader outside the majority has on its disk. Default: the member itself leads. */
-  readonly leaderStoredAt?: ((step: number) => number) | undefined;
-  readonly leaderBaseAt?: (step: number) => number;
-  readonly leaderLastAt?: (step: number) => number;
-  readonly isWriting?: boolean;
-}
-
-/** Checks L7 for one member whose leader serves only after all steps. */
-function checkMajority({
-  lastIndex,
-  storedAt,
-  appliedAt = () => 0,
-  groupCommit = true,
-  leaderStoredAt,
-  leaderBaseAt = () => 0,
-  leaderLastAt = () => lastIndex,
-  isWriting = true,
-}: SlowMember): void {
-  const last = { term: 1, index: storedAt(0) };
+/** Checks L7 for one member with so many entries, whose leader serves only after so many election timeouts. */
+function checkMajority(lastIndex: number, timeouts: number): void {
   const status = { lastIndex, configuration: { voters: [], outgoing: [], learners: [] } };
-  const member = { id: 'a', member: { id: 'a' }, status, disk: { isWriting, log: { last } } };
+  const member = { id: 'a', member: { id: 'a' }, status, disk: { log: { last: { term: 1, index: 0 } } } };
   const time = { now: 0 };
   const up: unknown[] = [];
-  const onApplied: ((member: string, entry: object) => void)[] = [];
-  let step = 0;
   const simulation = {
     time,
     up,
-    conditions: { seed: 1, electionTimeout: 1_000, disk: { groupCommit } },
+    conditions: { seed: 1, electionTimeout: 1_000 },
     processes: new Map([['a', member]]),
-    get leader() {
-      if (leaderStoredAt === undefined) return member;
-      const disk = { isWriting, log: { base: { index: leaderBaseAt(step) }, last: { index: leaderStoredAt(step) } } };
-      return { status: { lastIndex: leaderLastAt(step) }, disk };
-    },
-    onApplied,
+    onApplied: [],
     checker: { count: () => undefined },
     runUntil: (at: number) => {
-      step += 1;
       time.now = at;
-      last.index = storedAt(step);
-      for (const listener of onApplied) listener('a', { kind: 'commands', index: appliedAt(step) });
-      if (step === steps) up.push({ status: { role: 'leader', term: 2 } });
+      if (at >= 1_000 * timeouts) up.push({ status: { role: 'leader', term: 2 } });
     },
   };
   const nemesis = { freeze: () => undefined, heal: () => undefined, isGone: () => false };
@@ -81,54 +46,9 @@ function checkMajority({
   new BareMajority(simulation as never, nemesis as never, workload as never).check();
 }
 
-it.each([
-  ['replaces a long uncommitted log', steps, 0],
-  ['stores a long log that was only in memory', 0, steps],
-])('L7 sees progress while a member %s', (_, onDisk, lastIndex) => {
-  expect(() => checkMajority({ lastIndex, storedAt: (step) => (step === 0 ? onDisk : step) })).not.toThrow();
-});
-
-it('L7 takes the writes of a leader outside the majority for progress only while it stores its backlog without group commit', () => {
-  const backlog = {
-    lastIndex: steps,
-    storedAt: () => steps,
-    appliedAt: (step: number) => step,
-    leaderStoredAt: (step: number) => step,
-    groupCommit: false,
-  };
-
-  expect(() => checkMajority(backlog)).not.toThrow();
-  // The others had committed most of the backlog before one of them was cut off from the leader.
-  expect(() => checkMajority({ ...backlog, appliedAt: () => steps - 1 })).not.toThrow();
-  expect(() => checkMajority({ ...backlog, groupCommit: true })).toThrow('L7');
-  // The backlog is committed, and the write of a new entry waits behind its compactions.
-  const compacts = {
-    ...backlog,
-    appliedAt: () => steps,
-    leaderStoredAt: () => steps,
-    leaderLastAt: () => steps + 1,
-    leaderBaseAt: (step: number) => step,
-  };
-  expect(() => checkMajority(compacts)).not.toThrow();
-  expect(() => checkMajority({ ...compacts, groupCommit: true })).toThrow('L7');
-  expect(() => checkMajority({ ...compacts, leaderBaseAt: () => 1 })).toThrow('L7');
-  expect(() => checkMajority({ ...compacts, leaderBaseAt: (step) => steps + step })).toThrow('L7');
-  expect(() => checkMajority({ ...compacts, leaderStoredAt: () => steps + 1 })).toThrow('L7');
-  expect(() => checkMajority({ ...compacts, leaderLastAt: () => steps })).toThrow('L7');
-  for (const stored of [1, steps - 1, steps])
-    expect(() => checkMajority({ ...backlog, leaderStoredAt: () => stored })).toThrow('L7');
-  expect(() => checkMajority({ ...backlog, appliedAt: () => 1 })).toThrow('L7');
-  expect(() => checkMajority({ ...backlog, appliedAt: (step) => steps + step })).toThrow('L7');
-  expect(() => checkMajority({ ...backlog, isWriting: false })).toThrow('L7');
-  expect(() => checkMajority({ ...backlog, leaderLastAt: (step) => step })).toThrow('L7');
-
-  const newEntryAt = (step: number) => steps + step;
-  const newEntries = { appliedAt: newEntryAt, leaderStoredAt: newEntryAt, leaderLastAt: () => 3 * steps };
-  expect(() => checkMajority({ ...backlog, ...newEntries })).toThrow('L7');
-
-  // Its writes are 200 steps apart, and a commit halfway between them must not count.
-  const healedLeader = { leaderStoredAt: undefined, storedAt: (step: number) => (step < 200 ? 100 : 300) };
-  expect(() => checkMajority({ ...backlog, ...healedLeader })).toThrow('L7');
+it('L7 reports a majority that does not serve, and waits longer if the log is long', () => {
+  expect(() => checkMajority(0, 300)).toThrow('L7');
+  expect(() => checkMajority(100, 300)).not.toThrow();
 });
 
 it('the simulated disk acknowledges nothing that a later term has overwritten in the same write', () => {

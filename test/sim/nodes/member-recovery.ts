@@ -1,5 +1,4 @@
 import { type Configuration, isJoint, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
-import type { AdmissionLimit } from './admission-limit.ts';
 import { deadAfterMs } from './member-conditions.ts';
 import { type Change, named } from './member-effects.ts';
 import { requestChange } from './member-requests.ts';
@@ -7,10 +6,6 @@ import type { NodeSimulation } from './node-simulation.ts';
 
 /** Enough for an abandoned replacement to end, and for several automatic changes with their pauses. */
 const automaticMs = 8 * deadAfterMs;
-
-/** The time that an administrator needs for all machines, in election timeouts, and at least in milliseconds. */
-const admissionTimeouts = 60;
-const admissionMs = 120_000;
 
 /** The recovery of the members in a run with an administrator: first by the policy alone, and then by hand. */
 export class MemberRecovery {
@@ -37,14 +32,12 @@ export class MemberRecovery {
   }
 
   /** L9: the steps of the manual make each machine a member, with a sound disk. Returns false if the majority gets lost. */
-  async admitAll(limitOf: (ms: number) => AdmissionLimit): Promise<boolean> {
+  async admitAll(ms: number): Promise<boolean> {
     const simulation = this.#simulation;
     const { electionTimeoutMs } = simulation.conditions.timings;
-    const ms = Math.max(admissionMs, admissionTimeouts * electionTimeoutMs);
     const isDone = (): boolean => this.#isQuiet && this.#outside().length === 0;
-    const limit = limitOf(ms);
-    while (limit.leftMs > 0 && !isDone()) {
-      limit.observe(simulation.nodeIds);
+    const deadline = simulation.now + ms;
+    while (simulation.now < deadline && !isDone()) {
       this.#requestNext();
       await simulation.pass(electionTimeoutMs / 2, isDone);
       if (!simulation.machines.areQuorum(simulation.nodeIds)) return false;

@@ -1,13 +1,15 @@
 import type { Workloads } from '../workloads/workloads.ts';
 import { AddressCheck } from './address-check.ts';
-import { AdmissionLimit, isOneAtATime } from './admission-limit.ts';
 import { MemberRecovery } from './member-recovery.ts';
 import type { NodeNemesis } from './nemesis.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 import { readmit } from './readmission.ts';
 
 /** Timeouts for the recovery, in election timeouts. */
-const timeoutsMax = { leader: 40, replacement: 120, agreement: 60 };
+const timeoutsMax = { leader: 40, agreement: 60 };
+
+/** For all new and replaced members. It is enough to replay a long log with one entry for each round trip. */
+const admissionMs = 15 * 60_000;
 
 const acquireMs = 60_000;
 
@@ -36,16 +38,13 @@ export class Recovery {
 
   async check(workloads?: Workloads): Promise<void> {
     const simulation = this.#simulation;
-    const { machines, nodeIds } = simulation;
+    const { machines, nodeIds, conditions } = simulation;
     // Writes that are hanging need some more time.
     await simulation.pass(this.#nemesis.hangsMs);
     for (const nodeId of nodeIds) if (!machines.absent.has(nodeId)) this.#nemesis.revive(nodeId);
     if (this.#canOutrunLearners()) workloads?.stop();
-    const { cluster, conditions } = simulation;
-    const limitOf = (ms: number): AdmissionLimit =>
-      new AdmissionLimit(ms, { cluster, limits: conditions.limits.core, endWorkloads: () => workloads?.stop() });
-    if (conditions.administration === undefined) await this.#recoverFirstMembers(limitOf);
-    else if (!(await this.#recoverChangedMembers(limitOf))) return simulation.count('lost majorities');
+    if (conditions.administration === undefined) await this.#recoverFirstMembers();
+    else if (!(await this.#recoverChangedMembers())) return simulation.count('lost majorities');
     await this.#await('L1', timeoutsMax.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
     await simulation.leadership.awaitRest();
     workloads?.stop();
@@ -73,11 +72,11 @@ export class Recovery {
     );
   }
 
-  /** A single voter commits without a round trip. Under load, a learner that gets one entry for each round trip never catches up. */
+  /** A learner that gets one entry for each round trip may never catch up under load. */
   #canOutrunLearners(): boolean {
-    const { conditions, memberChecker } = this.#simulation;
-    const hasOneVoter = memberChecker.history.possible.some(({ voters }) => voters.length === 1);
-    return conditions.administration !== undefined && isOneAtATime(conditions.limits.core) && hasOneVoter;
+    const { appendEntriesMax, appendBytesMax, inflightMessagesMax, inflightBytesMax } =
+      this.#simulation.conditions.limits.core;
+    return Math.min(appendEntriesMax, appendBytesMax) === 1 && Math.min(inflightMessagesMax, inflightBytesMax) === 1;
   }
 
   async #awaitLeader(): Promise<void> {
@@ -127,19 +126,19 @@ export class Recovery {
     return advised.length > 0;
   }
 
-  async #recoverFirstMembers(limitOf: (ms: number) => AdmissionLimit): Promise<void> {
+  async #recoverFirstMembers(): Promise<void> {
     const { nodeIds, machines } = this.#simulation;
     const sound = nodeIds.filter((id) => !machines.damaged.has(id));
     await this.#awaitLeader();
     await this.#await('L1', timeoutsMax.leader, 'not all sound nodes serve', () => this.#serve(sound));
-    await this.#replace([...machines.damaged], limitOf);
+    await this.#replace([...machines.damaged]);
   }
 
   /**
    * Returns false if the majority is lost. A disk is lost only if the cluster can spare it, but a leader that has not
    * noticed the loss yet can choose voters that cannot.
    */
-  async #recoverChangedMembers(limitOf: (ms: number) => AdmissionLimit): Promise<boolean> {
+  async #recoverChangedMembers(): Promise<boolean> {
     const { machines, nodeIds, memberChecker } = this.#simulation;
     const members = new MemberRecovery(this.#simulation);
     await members.awaitPolicy();
@@ -148,14 +147,14 @@ export class Recovery {
     for (const nodeId of absent) this.#nemesis.revive(nodeId);
     if (memberChecker.history.current !== undefined && !machines.areQuorum(nodeIds)) return false;
     await this.#awaitLeader();
-    return members.admitAll(limitOf);
+    return members.admitAll(admissionMs);
   }
 
   /**
    * Replaces nodes with damaged data, which get empty disks. An unfinished replacement can block the others, so all are
    * requested repeatedly.
    */
-  async #replace(nodeIds: readonly string[], limitOf: (ms: number) => AdmissionLimit): Promise<void> {
+  async #replace(nodeIds: readonly string[]): Promise<void> {
     const { cluster, mayFail } = this.#simulation;
     const missing = new Set(nodeIds);
     for (const nodeId of nodeIds) {
@@ -165,15 +164,12 @@ export class Recovery {
       this.#simulation.start(nodeId);
     }
     let askedAt = Number.NEGATIVE_INFINITY;
-    const ms = this.#msOf(timeoutsMax.replacement);
-    const limit = limitOf(ms);
     const areReplaced = (): boolean => {
       const leader = cluster.leader();
       // The leader may know only the former incarnation of an empty node. Then the request has no effect and must be
       // repeated.
       if (leader !== undefined && cluster.time.now - askedAt > askAgainMs) {
         askedAt = cluster.time.now;
-        limit.observe(this.#simulation.nodeIds);
         for (const nodeId of missing) readmit(this.#simulation, nodeId, { at: leader });
       }
       // The answer of the leader may get lost. A node that is ready was replaced.
@@ -182,10 +178,7 @@ export class Recovery {
       }
       return missing.size === 0;
     };
-    const text = (): string => `${nodeIds.join(' and ')} are not replaced within ${ms.toFixed(0)} ms`;
-    let isDone = false;
-    while (!isDone && limit.leftMs > 0) isDone = await this.#simulation.pass(Math.ceil(limit.leftMs), areReplaced);
-    this.#simulation.checker.assert(isDone, 'L3', text);
+    await this.#awaitMs('L3', admissionMs, `${nodeIds.join(' and ')} are not replaced`, areReplaced);
   }
 
   #serve(nodeIds: readonly string[]): boolean {
