@@ -1,8 +1,8 @@
-import { ReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { types } from 'node:util';
 import { bindContext } from '../platform/index.ts';
+import { SourceEnd } from './source-end.ts';
 import { WebReader } from './web-reader.ts';
 
 /** A result whose work happens while it is read, after the function that made it has returned. */
@@ -43,9 +43,12 @@ export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => vo
   return () => clearInterval(timer);
 }
 
-/** Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. */
-export function followResult(value: unknown): LazyResult | undefined {
-  if (isNodeStream(value)) return followNodeStream(value);
+/**
+ * Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else.
+ * `hasLeft` tells whether the client has left, if that is known.
+ */
+export function followResult(value: unknown, hasLeft: () => boolean = () => false): LazyResult | undefined {
+  if (isNodeStream(value)) return followNodeStream(value, hasLeft);
   if (isWebStream(value)) return followWebStream(new WebReader(value));
   if (isAsyncGenerator(value)) return followGenerator(value);
   if (!isResponse(value) || value.bodyUsed || !isWebStream(value.body)) return undefined;
@@ -56,9 +59,6 @@ export function followResult(value: unknown): LazyResult | undefined {
 /** Also true for the streams of packages such as `readable-stream`. */
 export const isNodeStream = (value: unknown): value is Readable =>
   hasMethods(value, 'pipe', 'on') && 'readable' in value && value.readable === true;
-
-/** Whether no work can be left behind a stream of Node.js. There is none behind a file. */
-export const isStreamComplete = (stream: Readable): boolean => stream.readableEnded || stream instanceof ReadStream;
 
 export const isResponse = (value: unknown): value is Response =>
   Object.prototype.toString.call(value) === '[object Response]';
@@ -82,10 +82,12 @@ export function latch(): { readonly opened: Promise<void>; readonly open: () => 
   return { opened, open };
 }
 
-function followNodeStream(stream: Readable): LazyResult {
+function followNodeStream(stream: Readable, hasLeft: () => boolean): LazyResult {
   const { opened: ended, open: end } = latch();
   const cancelling = latch();
   const isOfNode: boolean = stream instanceof Readable;
+  let isStopped = false;
+  const source = new SourceEnd(stream, () => isStopped || hasLeft());
   let isFinished = false;
   const finish = (): void => {
     isFinished = true;
@@ -98,11 +100,12 @@ function followNodeStream(stream: Readable): LazyResult {
     value: stream,
     ended,
     cancelling: cancelling.opened,
-    isComplete: () => isFinished || isStreamComplete(stream),
+    isComplete: () => isFinished || source.isComplete,
     hasReader: () => !stream.destroyed && (stream.readableFlowing === true || isListenedTo()),
     ignoresErrors: () => stream.listenerCount('error') <= listenersBeforeReader,
     stop: (error) => {
       if (stream.readableEnded) return;
+      isStopped = true;
       cancelling.open();
       if (hasMethods(stream, 'destroy')) stream.destroy(error);
       // Streams of other packages do not all tell when they have closed.

@@ -7,7 +7,7 @@ import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
 import { repeatClose } from '../missed-close.ts';
 import { neutralError, neutralized } from '../neutral-error.ts';
 import { refusalStatus } from '../route-lock.ts';
-import { cutOffText, endsInTime, giveUp, isGivenUp, notStoppedText } from '../unfinished-work.ts';
+import { cutOffText, endsInTime, giveUp, isGivenUp, notStoppedText, stuckText } from '../unfinished-work.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
 import { followNestResult, type NestResult } from './nest-results.ts';
@@ -96,8 +96,9 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, runtime: HoldfastRu
 
 /** Waits for a result that has ended or was asked to. If its work may go on, the hold ends as a loss. */
 async function outlast(lazy: LazyResult, handle: LockHandle, { logger }: HoldfastRuntime): Promise<void> {
-  if (!(await endsInTime(lazy.ended))) logger.warn(`${notStoppedText} ${JSON.stringify(handle.name)}`);
-  if (!lazy.isComplete()) giveUp(handle, cutOffText);
+  const hasStopped = await endsInTime(lazy.ended);
+  if (!hasStopped) logger.warn(`${notStoppedText} ${JSON.stringify(handle.name)}`);
+  if (!lazy.isComplete()) giveUp(handle, hasStopped ? cutOffText : stuckText);
 }
 
 /** Newer versions of Nest send only the text of the status for an error with `expose: false`. Older ones send the message. */

@@ -339,8 +339,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * Ends the hold as a loss, because its work may still run. See `Hold.abandon`.
    * @internal
    */
-  abandon(text: string): boolean {
-    return this.#hold.abandon(text);
+  abandon(text: string, reason: 'closed' | 'overdue'): boolean {
+    return this.#hold.abandon(text, reason);
   }
 
   #releaseHold(): Promise<ReleaseOutcome> {

@@ -82,7 +82,7 @@ export interface Hold {
    * Ends the hold as a loss, because its work may still run: the listener is told, and the lock delay applies. Other reentries
    * keep the lock. `text` says why. False if the hold was gone before. One that `isKept` still gets the delay.
    */
-  abandon(text: string): boolean;
+  abandon(text: string, reason: 'closed' | 'overdue'): boolean;
   /** Changes the mode; `done` is called once. Call it only while the lock is held. See `Conversions`. */
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall;
   /** Why `extend` would be refused, if it would. Compares clocks, like `isHeld`. */
