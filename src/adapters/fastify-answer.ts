@@ -8,7 +8,7 @@ import { watchHijackedSocket } from './hijacked-socket.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
-import { cutOffText } from './unfinished-work.ts';
+import { cutOff } from './unfinished-work.ts';
 import { WatchedResponse } from './watched-response.ts';
 
 /** A request of Fastify that has its lock. */
@@ -93,7 +93,11 @@ export class WatchedAnswer {
   /** For a handler that has left its answer to a callback. */
   async #awaitCallback(): Promise<void> {
     await this.#end();
-    if (this.#isTimedOut) this.#lock.doubt('its handler has not answered within the handlerTimeout of Fastify');
+    if (this.#isTimedOut)
+      this.#lock.doubt({
+        reason: 'overdue',
+        text: 'its handler has not answered within the handlerTimeout of Fastify',
+      });
   }
 
   #end(): Promise<void> {
@@ -111,7 +115,7 @@ export class WatchedAnswer {
       if (!isDraining) lazy.stop();
       await this.#lock.outlast(lazy.ended);
       lazy.stop();
-      if (!lazy.isComplete()) this.#lock.doubt(cutOffText);
+      if (!lazy.isComplete()) this.#lock.doubt(cutOff);
     }
   }
 

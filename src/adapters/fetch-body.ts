@@ -1,7 +1,7 @@
 import { whenDisconnected } from './disconnect.ts';
 import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
-import { cutOffText } from './unfinished-work.ts';
+import { cutOff } from './unfinished-work.ts';
 import { WebReader } from './web-reader.ts';
 
 /**
@@ -38,7 +38,7 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
     forgetClient();
     forgetReader();
     await lock.outlast(body.ended);
-    if (!body.isComplete()) lock.doubt(cutOffText);
+    if (!body.isComplete()) lock.doubt(cutOff);
     await lock.release();
   });
   return body;

@@ -1,7 +1,7 @@
 import { afterEffect, beginWork, type LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
 import { type Logger, report } from '../platform/index.ts';
-import { endsInTime, giveUp, isGivenUp, notStoppedText, stuckText } from './unfinished-work.ts';
+import { type Doubt, endsInTime, giveUp, isGivenUp, notStoppedText, stuckStream } from './unfinished-work.ts';
 
 /** Waits for a grant. Rejects with the loss if the lock is lost already, so that no handler begins without it. */
 export async function lockForRequest(granted: Promise<LockHandle>, logger?: Logger): Promise<RequestLock> {
@@ -17,8 +17,7 @@ export class RequestLock {
   readonly handle: LockHandle;
   readonly #logger: Logger;
   readonly #endWork: () => void;
-  /** Why the work may outlast the lock. */
-  #doubt: string | undefined;
+  #doubt: Doubt | undefined;
   #end: Promise<LockLostError | undefined> | undefined;
 
   /** By default, trouble goes to the logger of the provider, or else into process warnings. */
@@ -48,15 +47,15 @@ export class RequestLock {
     this.#log('error', 'the lock of this request was lost while its handler ran', loss);
   }
 
-  /** The work may still run when the lock ends. So the hold will end as a loss, with this text in the error. */
-  doubt(why: string): void {
+  /** The work may still run when the lock ends. So the hold will end as a loss. */
+  doubt(why: Doubt): void {
     this.#doubt ??= why;
   }
 
   /** Waits for the end of a stream that was cut off, within the limit of `endsInTime`. */
   async outlast(ended: Promise<unknown>): Promise<void> {
     if (await endsInTime(ended)) return;
-    this.doubt(stuckText);
+    this.doubt(stuckStream);
     this.warn(notStoppedText);
   }
 
@@ -65,7 +64,7 @@ export class RequestLock {
     try {
       return await steps();
     } catch (error) {
-      this.doubt('its handler could not be followed to its end');
+      this.doubt({ reason: 'overdue', text: 'its handler could not be followed to its end' });
       await this.end();
       throw error;
     }

@@ -3,20 +3,27 @@
 import type { LockHandle } from '../api/locks/index.ts';
 import { silenceMs } from './disconnect.ts';
 
-export const cutOffText = 'its result was cut off before its end, and the work behind it may go on';
+/** Why work may outlast its lock. What any client can cause by leaving has the reason `closed`, which raises no alert. */
+export interface Doubt {
+  readonly reason: 'closed' | 'overdue';
+  /** Goes into the error of the signal. */
+  readonly text: string;
+}
 
-export const stuckText = 'its stream was cut off, and has not stopped';
+export const cutOff: Doubt = {
+  reason: 'closed',
+  text: 'its result was cut off before its end, and the work behind it may go on',
+};
+
+export const stuckStream: Doubt = { reason: 'overdue', text: 'its stream was cut off, and has not stopped' };
 
 export const notStoppedText = 'a stream was cut off and has not stopped: giving up the lock';
 
 const givenUp = new WeakSet<LockHandle>();
 
-/**
- * Aborts the signal of the handle, and lets the lock pass on after its lock delay. `why` goes into the error. Any client can
- * cut a result off, so that loss has a routine reason, which raises no alert.
- */
-export function giveUp(handle: LockHandle, why: string): void {
-  if (handle.abandon(why, why === cutOffText ? 'closed' : 'overdue')) givenUp.add(handle);
+/** Aborts the signal of the handle, and lets the lock pass on after its lock delay. */
+export function giveUp(handle: LockHandle, { text, reason }: Doubt): void {
+  if (handle.abandon(text, reason)) givenUp.add(handle);
 }
 
 /** Whether `giveUp` has caused the loss of this handle. That is no failure to report. */

@@ -7,7 +7,7 @@ import { latch } from './lazy-result.ts';
 import { closeWithConnection, isDestroyedWithConnection, repeatClose } from './missed-close.ts';
 import type { RequestLock } from './request-lock.ts';
 import { SourceEnd } from './source-end.ts';
-import { cutOffText } from './unfinished-work.ts';
+import { cutOff } from './unfinished-work.ts';
 import { WatchedUpload } from './watched-upload.ts';
 
 /**
@@ -101,7 +101,7 @@ export class WatchedResponse {
     if (stopping.length > 0)
       await this.#lock.outlast(Promise.allSettled(stopping.map(({ stream }) => finished(stream))));
     const hasUnknownSource = isCutOff && sources.every(({ hasEnded }) => hasEnded);
-    if (hasUnknownSource || sources.some(({ isComplete }) => !isComplete)) this.#lock.doubt(cutOffText);
+    if (hasUnknownSource || sources.some(({ isComplete }) => !isComplete)) this.#lock.doubt(cutOff);
     for (const source of sources) source.forget();
   }
 
@@ -122,7 +122,7 @@ export class WatchedResponse {
     const hasBegun = this.#hasOutput || this.#raw.headersSent;
     if (!hasBegun && !this.#upload.isCutOff) return;
     const why = `the client has left during the ${hasBegun ? 'answer' : 'upload'}, and the response was not ended`;
-    this.#lock.doubt(why);
+    this.#lock.doubt({ reason: 'closed', text: why });
     this.#over.open();
     this.#lock.warn(`${why}: giving up the lock`);
   }

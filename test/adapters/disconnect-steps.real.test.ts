@@ -207,7 +207,7 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
       await Promise.race([step(call), setImmediate()]);
 
       expect([await stateAfter(9_999, call.handle), await stateAfter(1, call.handle)]).toEqual(['held', 'given up']);
-      expect(call.handle.signal.reason).toMatchObject({ reason: 'overdue' });
+      expect(call.handle.signal.reason).toMatchObject({ reason: 'closed' });
     });
 
     it.each<[string, (call: Call) => NodeJS.EventEmitter]>([

@@ -7,7 +7,7 @@ import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
 import { repeatClose } from '../missed-close.ts';
 import { neutralError, neutralized } from '../neutral-error.ts';
 import { refusalStatus } from '../route-lock.ts';
-import { cutOffText, endsInTime, giveUp, isGivenUp, notStoppedText, stuckText } from '../unfinished-work.ts';
+import { cutOff, endsInTime, giveUp, isGivenUp, notStoppedText, stuckStream } from '../unfinished-work.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
 import { followNestResult, type NestResult } from './nest-results.ts';
@@ -98,7 +98,7 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, runtime: HoldfastRu
 async function outlast(lazy: LazyResult, handle: LockHandle, { logger }: HoldfastRuntime): Promise<void> {
   const hasStopped = await endsInTime(lazy.ended);
   if (!hasStopped) logger.warn(`${notStoppedText} ${JSON.stringify(handle.name)}`);
-  if (!lazy.isComplete()) giveUp(handle, hasStopped ? cutOffText : stuckText);
+  if (!lazy.isComplete()) giveUp(handle, hasStopped ? cutOff : stuckStream);
 }
 
 /** Newer versions of Nest send only the text of the status for an error with `expose: false`. Older ones send the message. */
