@@ -111,6 +111,12 @@ const diagnoses: readonly Diagnosis[] = [
     advice: 'change its owner to the user that the node runs as',
   },
   {
+    fits: has('EXDEV'),
+    code: 'DATA_DIR_UNSAFE',
+    finding: 'has a folder that cannot be renamed, as when it is part of the image of a container',
+    advice: 'copy the whole directory with "cp -a", best to a volume, then try again with the copy and use only that',
+  },
+  {
     fits: has('ENOTDIR', 'EEXIST'),
     code: 'DATA_DIR_UNSAFE',
     finding: 'is not a directory, or has a file in its path',

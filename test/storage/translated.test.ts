@@ -61,3 +61,14 @@ test('a denial by the permission model names the path, and does not blame the di
   expect(message).toContain('the permission model of Node.js denies /proc/self/fd');
   expect(message).not.toContain('disk');
 });
+
+test('a folder that cannot be renamed is no fault of the disk', () => {
+  const error = Object.assign(new Error("EXDEV: cross-device link not permitted, rename '/data/log'"), {
+    code: 'EXDEV',
+  });
+
+  expect(toStorageError(error, '/data')).toMatchObject({
+    code: 'DATA_DIR_UNSAFE',
+    message: expect.stringContaining('copy the whole directory'),
+  });
+});
