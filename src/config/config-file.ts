@@ -7,6 +7,8 @@ export interface ConfigFile {
   readonly values: ReadonlyMap<string, unknown>;
   /** Says where a name is first repeated in an object, if any does. */
   readonly repetition: string | undefined;
+  /** The same for one setting, and the names within its value. */
+  repetitionIn(key: string): string | undefined;
   /** Returns `FILE: line 3, column 5`, the start of a setting's value. */
   whereIs(key: string): string;
 }
@@ -23,6 +25,7 @@ export function configFileAt(path: string): ConfigFile {
     return {
       values: new Map(Object.entries(values)),
       repetition: file.repetition,
+      repetitionIn: (key) => file.repetitionIn(key),
       whereIs: (key) => file.whereIs([key]),
     };
   } catch (error) {

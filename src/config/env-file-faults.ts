@@ -2,6 +2,12 @@
 
 import type { Environment } from './variables.ts';
 
+interface SettingFault {
+  /** The name of the variable. */
+  readonly meant: string;
+  readonly warning: string;
+}
+
 /**
  * Says why a `HOLDFAST_` variable is lost, if a byte-order mark has become a part of its name. Callers refuse to start,
  * because the default of that setting could mean a second cluster, lost data or no protection.
@@ -22,23 +28,23 @@ export function hiddenVariable(environment: Environment): string | undefined {
 }
 
 /** Warns of each of the `settings` whose line has become the value of another variable. */
-export const swallowedSettings = (environment: Environment, settings: readonly string[]): readonly string[] =>
+export const swallowedSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>
   Object.entries(environment)
     .flatMap(([name, value = '']) => (isScript(name) ? [] : [...value.matchAll(/^[ \t]*(?:export +)?(\w+)[ \t]*=/gm)]))
     .filter(([, lost = '']) => settings.includes(lost) && environment[lost] === undefined)
-    .map(
-      ([, lost]) =>
-        `${lost} is ignored, because it was read as the value of another variable: look for an empty value or an open quote before its line`,
-    );
+    .map(([, lost = '']) => ({
+      meant: lost,
+      warning: `${lost} is ignored, because it was read as the value of another variable: look for an empty value or an open quote before its line`,
+    }));
 
 /** Warns of each of the `settings` that had bytes of another encoding. A node may already have its data under such a path. */
-export const misreadSettings = (environment: Environment, settings: readonly string[]): readonly string[] =>
+export const misreadSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>
   settings
     .filter((name) => environment[name]?.includes('\uFFFD'))
-    .map(
-      (name) =>
-        `${name} has bytes that are not UTF-8, and they were replaced: save the env file as UTF-8, and rename the data directory if its path changes`,
-    );
+    .map((name) => ({
+      meant: name,
+      warning: `${name} has bytes that are not UTF-8, and they were replaced: save the env file as UTF-8, and rename the data directory if its path changes`,
+    }));
 
 /** Package managers and shells export the text of scripts, which can set variables for other commands. */
 const isScript = (name: string): boolean => /^(npm_lifecycle_script|npm_package_|BASH_FUNC_)/i.test(name);

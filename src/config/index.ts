@@ -10,12 +10,13 @@ export { homePath, shellPath, tildeFolderWarning } from './home-path.ts';
 export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 export { asFlag, flagName, logLevels, variableName } from './setting-names.ts';
 export { isSettingKey, type SettingKey, settingKeys, settingOf } from './setting-table.ts';
-export { settingWarnings } from './setting-warnings.ts';
+export { cutMembers, hashInPath, settingWarnings } from './setting-warnings.ts';
 export {
   configFileOf,
   givenAs,
   givenText,
-  overriddenDataDir,
+  type OverriddenPath,
+  overriddenDataDirs,
   type Settings,
   type Sources,
   settingsWithDefaults,

@@ -15,10 +15,7 @@ export function settingWarnings(
     nodeNames === undefined || hasTls
       ? undefined
       : `${nodeNames} is ignored without certificates: set HOLDFAST_TLS_DIR as well`,
-    /\s#/.test(settings.dataDir ?? '')
-      ? `${givenAs('dataDir', sources)} has a "#", which counts as a part of the path ${JSON.stringify(settings.dataDir)}: ` +
-        'if it is a comment, stop the node, rename the directory, and move the comment to a line of its own'
-      : undefined,
+    hashInPath(settings.dataDir, sources),
   ].filter((warning) => warning !== undefined);
 }
 
@@ -28,5 +25,14 @@ export function cutMembers(sources: Sources): string | undefined {
   return (
     `${givenAs('members', sources)} has a comma after its only member. Without the others, each copy is a cluster of its own, ` +
     'and all can hold the same lock. List all members at the first start; for a single node, remove the comma'
+  );
+}
+
+/** Describes a data directory whose path seems to end with a comment. Undefined for any other. */
+export function hashInPath(dataDir: string | undefined, sources: Sources): string | undefined {
+  if (!/\s#/.test(dataDir ?? '')) return undefined;
+  return (
+    `${givenAs('dataDir', sources)} has a "#", which counts as a part of the path ${JSON.stringify(dataDir)}: ` +
+    'move the comment to a line of its own. If that directory has data, stop the node and rename it first'
   );
 }

@@ -45,12 +45,24 @@ export function givenText(key: SettingKey, sources: Sources): string | undefined
   return typeof value === 'string' ? value : undefined;
 }
 
-/** The `dataDir` of the file, if the variable wins over it. Such a value was never checked, so one that is no path is left out. */
-export function overriddenDataDir(sources: Sources): { readonly path: string; readonly where: string } | undefined {
-  if (givenAs('dataDir', sources) !== variableName('dataDir')) return undefined;
-  const { value, where } = layerOf('dataDir', { ...sources, environment: {} });
-  const path = settingKinds.path.check.safeParse(value).data;
-  return path === undefined ? undefined : { path, where };
+/** A `dataDir` that does not count, because a source with precedence has one too. */
+export interface OverriddenPath {
+  readonly path: string;
+  readonly source: 'environment' | 'file';
+  readonly where: string;
+}
+
+/** Such values were never checked, so those that are no path are left out. */
+export function overriddenDataDirs({ flags, environment, file }: Sources): readonly OverriddenPath[] {
+  const layers = [
+    { source: 'environment', ...layerOf('dataDir', { flags: {}, environment, file: undefined }) },
+    { source: 'file', ...layerOf('dataDir', { flags: {}, environment: {}, file }) },
+  ] as const;
+  const given = layers.filter(({ value }) => value !== undefined);
+  return given.slice(flags.dataDir === undefined ? 1 : 0).flatMap(({ value, source, where }) => {
+    const path = settingKinds.path.check.safeParse(value).data;
+    return path === undefined ? [] : [{ path, source, where }];
+  });
 }
 
 /** Reads the configuration file, if one is named. It may be a pipe, which can be read only once. */

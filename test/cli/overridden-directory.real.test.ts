@@ -2,7 +2,8 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
-import { checkOverriddenDirectory } from '../../src/cli/serve/overridden-directory.ts';
+import { refuseDoubtfulStart } from '../../src/cli/serve/doubtful-start.ts';
+import { overriddenDirectoryWarnings } from '../../src/cli/serve/overridden-directory.ts';
 import { configFileOf, type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
 import { resetDataDir } from '../../src/host/embedded/index.ts';
 import { Holdfast } from '../../src/index.ts';
@@ -19,12 +20,14 @@ async function makeData(dataDir: string, nodeId = 'a'): Promise<void> {
   await (await Holdfast.open({ ...quick, dataDir, nodeId })).close();
 }
 
-function check(values: object = {}, more: ServeFlags = {}): Promise<readonly string[]> {
+async function check(values: object = {}, more: ServeFlags = {}): Promise<readonly string[]> {
   const flags = { ...more, config: join(folder, 'holdfast.json') };
   const environment = { HOLDFAST_DATA_DIR: ofVariable };
   writeFileSync(flags.config, JSON.stringify({ nodeId: 'a', dataDir: ofFile, ...values }));
   const sources = { flags, environment, file: configFileOf(flags, environment) };
-  return checkOverriddenDirectory(serveSettings(flags, environment), sources);
+  const settings = serveSettings(flags, environment);
+  await refuseDoubtfulStart(settings, sources, []);
+  return await overriddenDirectoryWarnings(settings, sources);
 }
 
 const bothPaths = (): unknown => expect.stringContaining(`names ${ofVariable}, and overrides ${ofFile} (`);
@@ -75,8 +78,8 @@ describe('if HOLDFAST_DATA_DIR names an empty directory, and that of the file ha
     );
   });
 
-  it('a flag wins over both without a word', async () => {
-    expect(await check({}, { dataDir: join(folder, 'of-flag') })).toEqual([]);
+  it('it also refuses if a flag wins over both', async () => {
+    await expect(check({}, { dataDir: join(folder, 'of-flag') })).rejects.toThrow(`set --data-dir to ${ofFile}`);
   });
 });
 
@@ -86,10 +89,19 @@ it.each<readonly [string, () => unknown]>([
   ['is a file', () => writeFileSync(ofFile, '')],
   ["has another node's data", () => makeData(ofFile, 'b')],
   ['was wiped', () => makeData(ofFile).then(() => resetDataDir(ofFile))],
-])('a node starts with a warning if the overridden directory %s', async (_, prepare) => {
+])('if the overridden directory %s, only a flag lets a blank node begin a cluster', async (_, prepare) => {
   await prepare();
 
+  await expect(check()).rejects.toThrow('remove dataDir from the file, or give both the same path');
+  expect(await check({}, { dataDir: join(folder, 'of-flag') })).toEqual([]);
+  await makeData(ofVariable);
   expect(await check()).toEqual([bothPaths()]);
+});
+
+it('a node refuses to start if a flag overrides the variable that names its data', async () => {
+  await makeData(ofVariable);
+
+  await expect(check({}, { dataDir: join(folder, 'of-flag') })).rejects.toThrow('unset HOLDFAST_DATA_DIR');
 });
 
 it('a node without a given id refuses to start beside the data of any node, and names that one', async () => {

@@ -27,12 +27,18 @@ export function watchRepeatedFlags(command: Command): void {
     const values = new Set<unknown>();
     command.on(`option:${option.name()}`, (value: unknown) => {
       if (values.has(value) || values.add(value).size !== 2) return;
+      repeatedKeys.set(command, [...repeatedFlags(command), option.attributeName()]);
       const isList = option.flags.includes(',...');
       printError(`${repetitionText(`--${option.name()}`)}${isList ? ', with commas between its items' : ''}`);
     });
   }
   for (const each of command.commands) watchRepeatedFlags(each);
 }
+
+/** The keys of the flags that `watchRepeatedFlags` has warned of. */
+export const repeatedFlags = (command: Command): readonly string[] => repeatedKeys.get(command) ?? [];
+
+const repeatedKeys = new WeakMap<Command, readonly string[]>();
 
 const isTyped = (command: Command, key: string): boolean => command.getOptionValueSource(key) === 'cli';
 

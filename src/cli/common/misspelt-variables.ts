@@ -3,5 +3,5 @@ import { printError } from '../output/output.ts';
 
 /** Prints a warning on standard error for each variable that has almost the name of a setting, or that of one of the `flags`. */
 export function warnOfMisspeltVariables(environment: Environment, flags: readonly string[] = []): void {
-  for (const { isMisspelt, warning } of unknownVariables(environment, flags)) if (isMisspelt) printError(warning);
+  for (const { meant, warning } of unknownVariables(environment, flags)) if (meant !== undefined) printError(warning);
 }

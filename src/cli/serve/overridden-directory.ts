@@ -1,36 +1,46 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { memberDataIn, memberIdIn, realPathOf } from '../../../storage/index.ts';
-import { givenAs, overriddenDataDir, type Sources } from '../../config/index.ts';
+import { memberIdIn, realPathOf } from '../../../storage/index.ts';
+import { givenAs, type OverriddenPath, overriddenDataDirs, type Sources } from '../../config/index.ts';
+import { isBlankDirectory } from '../../host/embedded/index.ts';
 import { messageOf } from '../../platform/index.ts';
-import { usageFailure } from '../output/exit-codes.ts';
 import type { ServeSettings } from './settings.ts';
 
 /**
- * Returns a warning if `HOLDFAST_DATA_DIR` wins over another `dataDir` in the configuration file, as it does under the systemd unit.
- * Throws if the node could then begin a new cluster, although its data may be in the directory of the file. That cluster would
- * grant the leases and sticky holds of the former one again.
+ * Describes the other data directories that a flag or a variable overrides. A variable is often set by an image or a systemd unit,
+ * unknown to the author of the file. A flag is typed on purpose, so it counts only if the data of the node may be left behind.
  */
-export async function checkOverriddenDirectory(settings: ServeSettings, sources: Sources): Promise<readonly string[]> {
-  const overridden = overriddenDataDir(sources);
-  if (overridden === undefined) return [];
-  const [used, ignored] = [resolve(settings.dataDir), resolve(overridden.path)];
-  if ((await identityOf(used)) === (await identityOf(ignored))) return [];
-  const conflict = `HOLDFAST_DATA_DIR names ${used}, and overrides ${ignored} (${overridden.where})`;
-  // The store reports a directory in use that cannot be read.
-  const isBlank = (await memberDataIn(used).catch(() => 'unreadable')) === 'none';
-  const finding = await findingIn(ignored, settings.nodeId, givenAs('nodeId', sources) !== undefined);
-  if (finding === undefined) return [`${conflict}: remove dataDir from the file, or give both the same path`];
-  if (!isBlank) {
-    const advice = 'Remove dataDir from the file: a start on older data could bring a former cluster back';
-    return [`${conflict}. Node ${settings.nodeId} uses its data in ${used}, but ${finding}. ${advice}`];
+export async function overriddenDirectoryWarnings(
+  settings: ServeSettings,
+  sources: Sources,
+): Promise<readonly string[]> {
+  const warnings = await Promise.all(overriddenDataDirs(sources).map((each) => warningOf(each, settings, sources)));
+  return warnings.filter((warning) => warning !== undefined);
+}
+
+async function warningOf(
+  overridden: OverriddenPath,
+  { dataDir, nodeId }: ServeSettings,
+  sources: Sources,
+): Promise<string | undefined> {
+  const [used, ignored] = [resolve(dataDir), resolve(overridden.path)];
+  if ((await identityOf(used)) === (await identityOf(ignored))) return undefined;
+  const winner = givenAs('dataDir', sources);
+  const conflict = `${winner} names ${used}, and overrides ${ignored} (${overridden.where})`;
+  const removal = overridden.source === 'file' ? 'remove dataDir from the file' : `unset ${overridden.where}`;
+  const finding = await findingIn(ignored, nodeId, givenAs('nodeId', sources) !== undefined);
+  if (finding === undefined) {
+    return sources.flags.dataDir === undefined ? `${conflict}: ${removal}, or give both the same path` : undefined;
   }
-  const text =
-    `${conflict}. Node ${settings.nodeId} has no data in ${used}, but ${finding}. ` +
-    `If those are its latest data, stop this process first, and then move them to ${used} or set HOLDFAST_DATA_DIR to ${ignored}. ` +
-    'If it has none there, or they are out of date, remove dataDir from the file';
-  if (await mayBeginCluster(settings)) throw usageFailure(`this node must not begin a new cluster: ${text}`);
-  return [text];
+  if (!(await isBlankDirectory(used))) {
+    const advice = `A start on older data could bring a former cluster back, so ${removal}`;
+    return `${conflict}. Node ${nodeId} uses its data in ${used}, but ${finding}. ${advice}`;
+  }
+  return (
+    `${conflict}. Node ${nodeId} has no data in ${used}, but ${finding}. ` +
+    `If those are its latest data, stop this process first, and then move them to ${used} or set ${winner} to ${ignored}. ` +
+    `If it has none there, or they are out of date, ${removal}`
+  );
 }
 
 /** Is the same for all names of a directory, also of one that does not exist yet. */
@@ -39,14 +49,6 @@ const identityOf = (path: string): Promise<string> =>
     ({ dev, ino }) => `${dev} ${ino}`,
     () => realPathOf(path),
   );
-
-/** A sealed cluster does not count. It grants nothing until an operator restores or unseals it. */
-async function mayBeginCluster({ nodeId, join, founders = {}, founded, sealed }: ServeSettings): Promise<boolean> {
-  if (join === true || founded === true || sealed === true) return false;
-  if (join !== 'auto') return true;
-  const { expandFounders } = await import('../../host/auto-join/index.ts');
-  return Object.hasOwn(typeof founders === 'string' ? expandFounders(founders) : founders, nodeId);
-}
 
 /** Undefined if the directory is known to have no data of this node. Without a given id, those of any node may be meant. */
 async function findingIn(path: string, nodeId: string, isIdGiven: boolean): Promise<string | undefined> {

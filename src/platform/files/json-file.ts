@@ -30,6 +30,8 @@ export interface JsonFile {
   readonly value: Readonly<Record<string, unknown>>;
   /** Says where a name is first repeated in an object, if any does. `value` has the last one. */
   readonly repetition: string | undefined;
+  /** The same for one name of the outermost object, and the names within its value. */
+  repetitionIn(name: string): string | undefined;
   /** Returns `FILE: line 3, column 5`, the start of the value at this path. */
   whereIs(path: readonly (string | number)[]): string;
 }
@@ -49,14 +51,17 @@ export function jsonIn(
   const tree = parseTree(text, [], syntax);
   const value: unknown = tree === undefined ? undefined : getNodeValue(tree);
   if (tree?.type !== 'object' || !isRecord(value)) throw new FileError(`${path}: expected a JSON object of settings`);
-  const repeated = repeatedName(tree);
-  const repetition =
-    repeated &&
-    `${path}: ${placeText(placeIn(text, repeated.offset))}: ${JSON.stringify(repeated.value)} is there twice`;
+  const { children: properties = [] } = tree;
+  const repetitionAmong = (children: Node[]): string | undefined => {
+    const name = repeatedName({ ...tree, children });
+    return name && `${path}: ${placeText(placeIn(text, name.offset))}: ${JSON.stringify(name.value)} is there twice`;
+  };
+  const repetition = repetitionAmong(properties);
   if (isStrict && repetition !== undefined) throw new FileError(repetition);
   return {
     value,
     repetition,
+    repetitionIn: (name) => repetitionAmong(properties.filter(({ children }) => children?.[0]?.value === name)),
     whereIs: (at) => `${path}: ${placeText(placeIn(text, findNodeAtLocation(tree, [...at])?.offset ?? 0))}`,
   };
 }

@@ -83,10 +83,10 @@ export const cliMutants: readonly Mutant[] = [
   },
   {
     id: 'overridden-data-passed-over',
-    guard: 'serve begins no cluster while the directory that a variable overrides has the data of its node',
-    in: 'checkOverriddenDirectory',
-    find: 'if (finding === undefined) return',
-    plant: "if (finding !== '') return",
+    guard: 'serve begins no cluster while the directory that a flag or variable overrides has the data of its node',
+    in: 'warningOf',
+    find: 'if (finding === undefined) {',
+    plant: "if (finding !== '') {",
     killer: { tests: ['test/cli/overridden-directory.real.test.ts'] },
   },
   {

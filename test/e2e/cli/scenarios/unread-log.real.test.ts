@@ -22,7 +22,8 @@ async function serveIntoFullPipe(...flags: readonly string[]) {
   const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   const filledBytes = writeSync(pipe, Buffer.alloc(4 * 1024 * 1024));
   const log = openSync(path, 'w');
-  const args = [cli, ...serve, join(directory.path, 'data'), ...flags];
+  const own = flags[0] === '--data-dir' ? flags.slice(1) : [join(directory.path, 'data'), ...flags];
+  const args = [cli, ...serve, ...own];
   const node = new Subprocess(args, { stdio: ['ignore', log, log, 'ipc'] });
   onTestFinished(async () => {
     await node.kill();
