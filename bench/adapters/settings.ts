@@ -20,7 +20,10 @@ export interface HoldfastNodeSettings {
   readonly countsSnapshots?: boolean | undefined;
   /** Further options of `Holdfast.open`. */
   readonly options?:
-    | Pick<HoldfastOptions, 'tls' | 'auth' | 'healthListen' | 'waitForLeader' | 'sessionTtl' | ThreadOption>
+    | Pick<
+        HoldfastOptions,
+        'tls' | 'insecure' | 'auth' | 'healthListen' | 'waitForLeader' | 'sessionTtl' | ThreadOption
+      >
     | undefined;
 }
 

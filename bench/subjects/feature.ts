@@ -80,7 +80,7 @@ function rules({ nodeIds }: FeatureParts): FeatureOptions {
     { who: 'bench', acquire: ['invoices/*', 'ledger', '*'], inspect: ['*'] },
   ];
   const auth = { tokens: { bench: hash }, rules: list };
-  return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, { auth }])), client: { token } };
+  return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, { auth, insecure: true }])), client: { token } };
 }
 
 /** The setup that the README recommends, in which a client has no thread. */

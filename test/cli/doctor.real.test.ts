@@ -92,7 +92,7 @@ describe('a single node', () => {
   });
 
   it('hides its configuration, quotas and losses from a client without those permissions', async () => {
-    const { endpoint } = await single({ auth: { rules: [{ who: '*', acquire: ['*'] }] } });
+    const { endpoint } = await single({ auth: { rules: [{ who: '*', acquire: ['*'] }] }, insecure: true });
 
     const { code, short } = await doctor([endpoint]);
 
@@ -114,7 +114,7 @@ describe('a single node', () => {
     { rights: { inspect: ['*'] }, isShown: true },
     { rights: { inspect: ['app/*'] }, isShown: false },
   ])('shows its quotas to a client with $rights: $isShown', async ({ rights, isShown }) => {
-    const { endpoint } = await single({ auth: { rules: [{ who: '*', ...rights }] } });
+    const { endpoint } = await single({ auth: { rules: [{ who: '*', ...rights }] }, insecure: true });
 
     expect((await doctor([endpoint])).short.includes('unknown quota')).toBe(!isShown);
   });
@@ -125,7 +125,7 @@ describe('a single node', () => {
     const auth = join(directory.path, 'auth.json');
     const rules = JSON.stringify({ rules: [{ who: '*', admin: true }] });
     writeFileSync(auth, rules, { mode: 0o600 });
-    const { node, endpoint } = await single({ auth });
+    const { node, endpoint } = await single({ auth, insecure: true });
     const findingsWith = async (text: string): Promise<readonly string[]> => {
       writeFileSync(auth, text);
       await node.reload();
@@ -279,7 +279,7 @@ describe('a cluster of three', () => {
   it('with rules at one member is warned of that, and counts it as running if it refuses the client', async () => {
     const running = cluster.nodes.map((node) => node.status().nodeId);
     const id = cluster.ids.find((each) => !running.includes(each)) ?? '';
-    await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] } });
+    await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] }, insecure: true });
     await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'), polling);
 
     vi.stubEnv('HOLDFAST_TOKEN', 'unknown');

@@ -13,7 +13,7 @@ it('locks shows labels and metadata as text, to a client whose token has quotes'
   const token = 't'.repeat(43);
   const tokens = { ops: `sha256:${createHash('sha256').update(token).digest('hex')}` };
   const auth = { tokens, rules: [{ who: 'ops', inspect: ['*'] }] };
-  await using node = await Holdfast.open({ dataDir: directory.path, listen, auth, label: 'web-2' });
+  await using node = await Holdfast.open({ dataDir: directory.path, listen, auth, insecure: true, label: 'web-2' });
   await node.acquireLock('x', { metadata: 'job\n\u001b[2J7' });
   await new Promise((onQueued, reject) => node.acquireLock('x', { metadata: 'job 8', onQueued }).catch(reject));
   const environment = { HOLDFAST_ENDPOINTS: listen, HOLDFAST_TOKEN: `"${token}"\r` };

@@ -59,7 +59,7 @@ class Subject {
 
   async open(more: object = {}): Promise<AnyProvider> {
     const { listen, healthListen } = this;
-    const files = { dataDir: join(directory.path, this.#name), auth: this.#auth };
+    const files = { dataDir: join(directory.path, this.#name), auth: this.#auth, insecure: true };
     const own = { ...quick, ...common, ...files, nodeId: this.#name, listen, healthListen, limits: { freeDiskBytes } };
     const provider = await (this.#mode === 'client'
       ? Holdfast.connect({ endpoints: [], ...common, ...this.peers, ...more })

@@ -6,7 +6,7 @@ import { temporaryDirectory } from '../support/directory.ts';
 it('partitions and single flight need acquire and inspect for their prefix, and nothing else', async () => {
   using directory = temporaryDirectory();
   const auth = { rules: [{ who: '*', acquire: ['app/*', 'blind/*'], inspect: ['app/*', 'seen/*'] }] };
-  await using node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth });
+  await using node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth, insecure: true });
   await using client = await Holdfast.connect({ endpoints: node.status().members.map(({ address }) => address) });
   const never = (): never => expect.fail('the work runs');
 

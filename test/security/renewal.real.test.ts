@@ -158,7 +158,13 @@ it('A token is replaced without a gap by the steps of the manual', async () => {
     return issuer.write('tokens.json', JSON.stringify({ tokens, rules: [{ who: names, acquire: ['*'] }] }));
   };
   const connectAs = (name: string) => Holdfast.connect({ endpoints: [listen], token: `token-of-${name}` });
-  await using node = await Holdfast.open({ ...quick, dataDir: directory.path, listen, auth: allow('billing') });
+  await using node = await Holdfast.open({
+    ...quick,
+    dataDir: directory.path,
+    listen,
+    auth: allow('billing'),
+    insecure: true,
+  });
   await using former = await connectAs('billing');
 
   allow('billing', 'billing-2');

@@ -60,7 +60,7 @@ describe.each([false, true])('connect with waitForLeader: false, thread: %s', (t
   it('logs a refused token, and names it in its errors', async () => {
     const early = await connect({ token: 'w'.repeat(32) });
     const billing = `sha256:${createHash('sha256').update('r'.repeat(32)).digest('hex')}`;
-    await early.startNode({ auth: { tokens: { billing }, rules: [] } });
+    await early.startNode({ auth: { tokens: { billing }, rules: [] }, insecure: true });
 
     await expectRefusal(early, /\(.*token.*\)/);
   });

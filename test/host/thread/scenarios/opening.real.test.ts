@@ -36,7 +36,12 @@ const cases: Readonly<Record<string, Failing>> = {
   },
   'a wrong token': async () => {
     const listen = await freeAddress();
-    await openNode({ listen, auth: { tokens: { app: `sha256:${'0'.repeat(64)}` }, rules: [] }, thread: false });
+    await openNode({
+      listen,
+      auth: { tokens: { app: `sha256:${'0'.repeat(64)}` }, rules: [] },
+      insecure: true,
+      thread: false,
+    });
     return (thread) => Holdfast.connect({ endpoints: [listen], token: 'wrong', thread });
   },
   'a signal that aborts': async (dataDir) => {

@@ -53,7 +53,7 @@ it('a node and a client in threads enforce TLS and permissions, and reload reads
 
 it('a node in a thread enforces rules that are given as an object', async () => {
   const listen = await freeAddress();
-  await openNode({ listen, auth: rulesFor('own/*') });
+  await openNode({ listen, auth: rulesFor('own/*'), insecure: true });
   const client = await closedAfterTest(Holdfast.connect({ endpoints: [listen], token }));
 
   await client.createLock('own/x').use(() => undefined);
