@@ -1,13 +1,12 @@
 // An HTTP service with Fastify. Each order is shipped by one request at a time, whichever process gets it.
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// Each replica embeds a node. Its variables are in docs/production.md, and a single process lists only itself:
+//   HOLDFAST_MEMBERS=a=127.0.0.1:7400 HOLDFAST_DATA_DIR=.data/fastify node examples/fastify.mjs
 import Fastify from 'fastify';
+import { optionsFromEnv } from 'holdfast/env';
 import { holdfastPlugin } from 'holdfast/fastify';
 
-const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 const app = Fastify();
-await app.register(holdfastPlugin, { dataDir: join(directory, 'data') });
+await app.register(holdfastPlugin, { ...optionsFromEnv(), thread: true });
 
 app.addHook('onSend', async (_request, reply) => {
   if (reply.statusCode === 503) reply.header('retry-after', '1');
@@ -31,5 +30,4 @@ const shipped = await ship();
 console.log(shipped.statusCode); // 200
 console.log((await app.inject('/orders/7')).json()); // { isShipping: false }
 await app.close();
-await rm(directory, { recursive: true });
 if (refused.headers['retry-after'] !== '1' || shipped.statusCode !== 200) process.exitCode = 1;

@@ -1,9 +1,8 @@
 // A NestJS application that runs in many processes: one of them writes each report, one leads, and no invoice is paid twice.
 // Compile it with `experimentalDecorators` and `emitDecoratorMetadata`, as every Nest application.
+// Each replica embeds a node. Its variables are in docs/production.md, and a single process lists only itself:
+//   HOLDFAST_MEMBERS=a=127.0.0.1:7400 HOLDFAST_DATA_DIR=.data/nestjs
 import 'reflect-metadata';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import {
   type ArgumentsHost,
   Catch,
@@ -19,6 +18,7 @@ import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { Cron, ScheduleModule } from '@nestjs/schedule';
 import { type HoldfastNode, type Leadership, LockError } from 'holdfast';
+import { optionsFromEnv } from 'holdfast/env';
 import {
   currentLock,
   HOLDFAST,
@@ -28,8 +28,6 @@ import {
   OnLeader,
   WithLock,
 } from 'holdfast/nestjs';
-
-const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 
 @Injectable()
 class Jobs {
@@ -72,7 +70,7 @@ class RetryAfter extends BaseExceptionFilter {
 }
 
 @Module({
-  imports: [ScheduleModule.forRoot(), HoldfastModule.forRoot({ dataDir: join(directory, 'data') })],
+  imports: [ScheduleModule.forRoot(), HoldfastModule.forRoot({ ...optionsFromEnv(), thread: true })],
   controllers: [Invoices],
   providers: [Jobs],
 })
@@ -95,4 +93,3 @@ while (jobs.reports.length < 2 || jobs.leadership === undefined)
 console.log('leads', jobs.leadership.isHeld, 'and wrote', jobs.reports.length, 'reports');
 await app.close();
 console.log('closed', jobs.leadership.isHeld);
-await rm(directory, { recursive: true });

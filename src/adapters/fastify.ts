@@ -103,7 +103,7 @@ const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Prom
  * import { holdfastPlugin } from 'holdfast/fastify';
  *
  * const app = Fastify();
- * await app.register(holdfastPlugin, { dataDir: './.data' });
+ * await app.register(holdfastPlugin, { endpoints: ['127.0.0.1:7400'] });
  * const lock = { name: 'orders/:id', timeout: 2_000, cancelOnDisconnect: true };
  * app.post('/orders/:id/ship', { config: { lock } }, (request) => work(request.lock?.signal));
  * ```

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { expect, it } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -19,8 +20,11 @@ const { outputText } = ts.transpileModule(readFileSync(`${root}/examples/nestjs.
 });
 
 it.each(['express', 'fastify'])('the NestJS example works with %s', async (server) => {
+  using directory = temporaryDirectory();
+  const variables = { NODE_ENV: 'production', HOLDFAST_MEMBERS: 'a=127.0.0.1:7400', HOLDFAST_DATA_DIR: directory.path };
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--eval', outputText, 'nestjs', server], {
     cwd: root,
+    env: { ...process.env, ...variables },
   });
 
   // The package cron warns when a job starts just at one of its times.

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
 import { withoutSlowStarts } from '../slow-starts.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { type Ending, runToEnd } from '../support/subprocess.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -19,7 +20,10 @@ const elsewhere: readonly string[] = [
 const examples = readdirSync(`${root}/examples`).filter((file) => file.endsWith('.mjs') && !elsewhere.includes(file));
 
 async function run(file: string): Promise<{ readonly code: Ending; readonly errors: string }> {
-  const { code, stderr } = await runToEnd([`examples/${file}`], { cwd: root });
+  using directory = temporaryDirectory();
+  const ofReplica = { NODE_ENV: 'production', HOLDFAST_MEMBERS: 'a=127.0.0.1:7400', HOLDFAST_DATA_DIR: directory.path };
+  const env = { ...process.env, ...(file === 'fastify.mjs' ? ofReplica : {}) };
+  const { code, stderr } = await runToEnd([`examples/${file}`], { cwd: root, env });
   return { code, errors: withoutSlowStarts(withoutShownLosses(stderr)) };
 }
 

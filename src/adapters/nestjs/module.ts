@@ -37,7 +37,7 @@ export interface HoldfastModuleAsyncOptions extends Pick<ModuleMetadata, 'import
  * import { Module } from '@nestjs/common';
  * import { HoldfastModule } from 'holdfast/nestjs';
  *
- * @Module({ imports: [HoldfastModule.forRoot({ dataDir: './.data' })] })
+ * @Module({ imports: [HoldfastModule.forRoot({ endpoints: ['127.0.0.1:7400'] })] })
  * class AppModule {}
  * ```
  */
