@@ -4,8 +4,12 @@ import { pollMsMax } from './test/support/waiting.ts';
 
 const processors = Math.min(availableParallelism(), 4);
 
-/** With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second. */
-const env = { NODE_EXTRA_CA_CERTS: '' };
+const env = {
+  // With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second.
+  NODE_EXTRA_CA_CERTS: '',
+  // Vitest keeps the value of the shell, and in production a node without members is refused.
+  NODE_ENV: 'test',
+};
 
 /** The tests that run the benchmarks. They are a step of a release, and `.ci/run` leaves them out. */
 const benchTests = ['test/bench/**/*.{real,heavy}.test.ts'];

@@ -10,7 +10,8 @@ if (cluster.isPrimary) await lead();
 else await work();
 
 async function lead() {
-  const node = await Holdfast.open({ dataDir: DATA_DIR, listen: NODE_LISTEN });
+  // A single node lists itself. On several machines, list all of them, and give each its nodeId.
+  const node = await Holdfast.open({ dataDir: DATA_DIR, listen: NODE_LISTEN, members: { node: NODE_LISTEN } });
   let isStopping = false;
   for (let count = 0; count < Number(WORKERS); count += 1) cluster.fork();
   cluster.on('exit', () => {

@@ -31,7 +31,7 @@ it('node:cluster workers lock through the node of their primary, survive a worke
   const { PATH } = process.env;
   const variables = { DATA_DIR: join(folder, 'node'), NODE_LISTEN: `127.0.0.1:${listen}`, PORT: String(port) };
   await using primary = new Subprocess([app], {
-    env: { PATH, ...variables },
+    env: { PATH, NODE_ENV: 'production', ...variables },
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   const seen = new Set<number>();

@@ -10,6 +10,7 @@ export {
   realPathOf,
   WholeDataCheck,
 } from '../../../storage/index.ts';
+export { checkBlankStart, isBlankDirectory } from './blank-start.ts';
 export type { AutoJoinNode, ControlledNode } from './controlled-node.ts';
 export { type CheckedNode, type Health, healthOf } from './health.ts';
 export { dedicateProcess } from './host-checkup.ts';

@@ -27,8 +27,8 @@ export interface HostPlan {
    */
   readonly awaitsLogMove: boolean;
   /**
-   * Opens the host in this thread, so the settings must have no `thread`. After a rejection nothing stays open. Only an embedded
-   * node takes `reopening`.
+   * Opens the host in this thread, so the settings must have no `thread`. After a rejection nothing stays open. Only `holdfast serve`
+   * passes `reopening`, and only an embedded node uses it.
    */
   open(listener: HostListener, reopening?: Reopening): Promise<Host>;
 }
@@ -106,6 +106,8 @@ function planOfNode(
 ): HostPlan {
   const open: HostPlan['open'] = async (listener, reopening) => {
     await verifyTls(settings.tls?.certificates, settings.logger);
+    const { checkBlankStart } = await import('../embedded/index.ts').catch(notLoaded);
+    await checkBlankStart(settings, { isServer: reopening !== undefined });
     return await openHost(listener, reopening);
   };
   return { settings, label: settings.nodeId, awaitsLogMove, open };

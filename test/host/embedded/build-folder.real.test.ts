@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
@@ -34,11 +34,27 @@ describe.each<[string, () => Promise<object>]>([
   ['a node with a thread', async () => ({ thread: true })],
   ['a node that joins by itself', joining],
 ])('%s', (_mode, options) => {
-  it('warns once if its data lie in a folder that a build deletes', async () => {
+  it('creates nothing in a folder that a build deletes', async () => {
     using directory = temporaryDirectory();
-    const warnings = await warningsFor(join(directory.path, '.next/standalone/.data'), await options());
+    const opening = warningsFor(join(directory.path, '.next/standalone/.data'), await options());
 
-    expect(warnings).toEqual([expect.stringMatching(/inside \.next.*set dataDir to an absolute path/)]);
+    await expect(opening).rejects.toMatchObject({
+      name: 'TypeError',
+      code: 'INVALID_ARGUMENT',
+      message: expect.stringMatching(/^dataDir: .* inside \.next.*Give an absolute path/),
+    });
+    expect(readdirSync(directory.path)).toEqual([]);
+  });
+
+  it('opens the data that it has there, and warns once', async () => {
+    using directory = temporaryDirectory();
+    const given = await options();
+    await warningsFor(join(directory.path, 'before/data'), given);
+    renameSync(join(directory.path, 'before'), join(directory.path, '.output'));
+
+    expect(await warningsFor(join(directory.path, '.output/data'), given)).toEqual([
+      expect.stringMatching(/inside \.output.*move the directory/),
+    ]);
   });
 
   it('does not warn if a link leads out of that folder, to one with a similar name', async () => {

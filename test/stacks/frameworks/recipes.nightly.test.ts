@@ -1,4 +1,4 @@
-import { renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Holdfast, type HoldfastProvider } from 'holdfast';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -124,7 +124,7 @@ it('a built Next.js server with a client finishes its request and its batch at S
   await expectGracefulStop(server, port, node, 143);
 });
 
-it('a standalone Next.js server with a node stops in the same way, and warns only of a relative dataDir', async () => {
+it('a standalone Next.js server with a node stops in the same way, and refuses a relative dataDir', async () => {
   const cwd = nextApplication(filesOf(nextPage), { output: 'standalone' });
   await build([next, 'build'], cwd);
   const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
@@ -138,9 +138,11 @@ it('a standalone Next.js server with a node stops in the same way, and warns onl
     cwd,
     env: { ...listening(port), ...variables, HOLDFAST_DATA_DIR: './.data' },
   });
-  await whileRunning(relative, 'a warning', () =>
+  await whileRunning(relative, 'a refusal', () =>
     relative.stderr.includes('inside .next, which the next build deletes'),
   );
+  expect(await relative.end()).toBe(1);
+  expect(existsSync(join(cwd, '.next/standalone', basename(cwd), '.data'))).toBe(false);
 });
 
 it('a built Nitro server with a node finishes its request and its batch at SIGTERM, and exits', async () => {
@@ -151,7 +153,7 @@ it('a built Nitro server with a node finishes its request and its batch at SIGTE
   const output = join(temporaryDirectory({ removedBy: onTestFinished }).path, 'output');
   renameSync(join(cwd, '.output'), output);
   const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
-  const settings = { ...listening(port), ...variables, SERVER_SHUTDOWN_TIMEOUT: '20' };
+  const settings = { ...listening(port), ...variables, NODE_ENV: 'production', SERVER_SHUTDOWN_TIMEOUT: '20' };
   await using server = new Subprocess(['server/index.mjs'], { cwd: output, env: settings });
 
   await expectGracefulStop(server, port, node, 0);
