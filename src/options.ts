@@ -45,6 +45,7 @@ export interface HoldfastOptions {
   /**
    * The first members of the cluster, 1 to 9, as node id and address. This node must be among them. Used only while the
    * data directory is new; later the replicated log defines the members. Default: a cluster of this node alone.
+   * With `NODE_ENV=production`, a new node needs this option, `shared` or `sealed`. A single node lists itself.
    */
   readonly members?: Readonly<Record<string, string>> | undefined;
   /**
@@ -128,6 +129,7 @@ export interface HoldfastOptions {
   /**
    * What clients may do: rules, or the path of a JSON file with them, which is read again when it changes. All nodes need
    * the same rules. They do not restrict the code in a node's own process. Default: every client may do everything.
+   * With `listen`, it needs `tls`, or `insecure` in a trusted network.
    */
   readonly auth?: string | AccessRules | undefined;
   /** `host:port` of an HTTP server for `/livez`, `/readyz`, `/can-stop` and `/metrics`. Default: none. */

@@ -256,6 +256,7 @@ export const checkNodeOptions = (
   const self = { nodeId: given.nodeId, host: wildcards.has(host ?? '') ? undefined : host, isTlsOptional };
   const thread = threadSettingsOf(given);
   const { tls, auth } = thread === undefined ? given : withoutFiles(given);
+  checkAuthIsProtected(given);
   return {
     ...given,
     dataDirAsGiven: options.dataDir,
@@ -297,6 +298,15 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   const store = tls === undefined || thread !== undefined ? undefined : withOptionErrors('tls', () => clientTlsOf(tls));
   return { ...given, endpoints, clusterId, token, tls: store, thread };
 };
+
+/** This holds on loopback too, because rules are meant to restrict those who can connect. */
+function checkAuthIsProtected({ auth, listen, tls, insecure }: z.infer<typeof nodeOptions>): void {
+  if (auth === undefined || listen === undefined || tls !== undefined || insecure) return;
+  const risk = `without TLS, anyone who reaches ${listen} can pose as a node, to which no rules apply`;
+  throw wrongType(
+    `auth: ${risk}. Set up TLS (see docs/security.md), or trust the network with ${optionAdvice.insecure}`,
+  );
+}
 
 function checkLabel(label: string): void {
   const fault = validateText(label, labelBytesMax);

@@ -7,6 +7,7 @@ import {
   isMeantAsOptions,
   rethrow,
   warnOfBareValue,
+  warnOfSurplus,
   warnOfUnknownOptions,
   whenAborted,
   withoutStack,
@@ -22,6 +23,19 @@ export function checkKeys(options: unknown, known: readonly string[], call = 'th
       throw wrongType(`unknown option ${JSON.stringify(key)}${hint}; ${call} takes ${known.join(', ')}`);
     }
   }
+}
+
+/**
+ * For an acquire, whose last `declared` argument is its options. Throws a TypeError for a function, as in `acquire(options, fn)`:
+ * it would never run, and nothing would release the lock. Other surplus arguments get a warning.
+ */
+export function denyCallback(call: string, given: ArrayLike<unknown>, declared: number): void {
+  if (typeof given[declared - 1] === 'function' || typeof given[declared] === 'function') {
+    throw wrongType(
+      `${call} runs no function: await its handle and release it, or pass the function to use, useAll, run or runExclusive`,
+    );
+  }
+  warnOfSurplus(call, given, declared, 'pass all options in one object');
 }
 
 const ttlHint = ': a lock ends with its process, so it needs none. To limit how long it is held, use maxHold';

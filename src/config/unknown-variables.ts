@@ -5,8 +5,8 @@ import type { Environment } from './variables.ts';
 
 /** A variable that begins with `HOLDFAST_`, and that no command reads. */
 export interface UnknownVariable {
-  /** A setting or flag has this name, or almost. Otherwise it may belong to the user's own program. */
-  readonly isMisspelt: boolean;
+  /** The variable or flag that has this name, or almost. Without one, it may belong to the user's own program. */
+  readonly meant: string | undefined;
   /** It never contains the value, which may be a secret. */
   readonly warning: string;
 }
@@ -23,8 +23,7 @@ export function unknownVariables(environment: Environment, flags: readonly strin
     .filter(([name, value = '']) => /^HOLDFAST_/i.test(name) && !isServiceLink(name, value))
     .filter(([name]) => !settings.includes(name) && !exported.includes(name))
     .map(([name]) => unknownName(name, flags));
-  const faults = [...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
-  return [...unknown, ...faults.map((warning) => ({ isMisspelt: true, warning }))];
+  return [...unknown, ...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
 }
 
 function unknownName(name: string, flags: readonly string[]): UnknownVariable {
@@ -32,7 +31,7 @@ function unknownName(name: string, flags: readonly string[]): UnknownVariable {
   const meant = flag === undefined ? closestTo(firstWord(name).toUpperCase()) : flagName(flag);
   const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
   const shown = firstWord(name) === name ? name : `${firstWord(name)} with more text before its "="`;
-  return { isMisspelt: meant !== undefined, warning: `${shown} is not a setting, and is ignored: ${advice}` };
+  return { meant, warning: `${shown} is not a setting, and is ignored: ${advice}` };
 }
 
 /** What follows may be a secret, as in the line `HOLDFAST_TOKEN: c2VjcmV0=`. */

@@ -2,7 +2,7 @@
 
 /** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
 
-import { type SignalOptions, signalIn } from '../api/arguments.ts';
+import { denyCallback, type SignalOptions, signalIn } from '../api/arguments.ts';
 import {
   type AcquireOptions,
   checkAcquireOptions,
@@ -13,7 +13,7 @@ import {
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { NotHeldError, wrongType } from '../errors.ts';
-import { report, silentLogger, warnOfCallback, warnOfSurplus, whenAborted } from '../platform/index.ts';
+import { report, silentLogger, warnOfSurplus, whenAborted } from '../platform/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -78,7 +78,7 @@ export class Mutex {
    * {@link DistributedLock.acquire}.
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
-    warnOfCallback('acquire', arguments, 1);
+    denyCallback('acquire', arguments, 1);
     return this.#take(options, async (all, granted) => releaserOf(granted(await this.#lock.acquire(all))));
   }
 
@@ -87,7 +87,7 @@ export class Mutex {
    * requests wait for it.
    */
   async tryAcquire(options: AcquireOptions = {}): Promise<Releaser | null> {
-    warnOfCallback('tryAcquire', arguments, 1);
+    denyCallback('tryAcquire', arguments, 1);
     return this.#take(options, async (all, granted) => {
       const handle = await this.#lock.tryAcquire(all);
       return handle && releaserOf(granted(handle));

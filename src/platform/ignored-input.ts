@@ -36,15 +36,6 @@ export function warnOfSurplus(call: string, given: ArrayLike<unknown>, declared:
   warnOnce(`${call} ignores its argument ${declared + 1}: ${remedy}`);
 }
 
-/** For an acquire, as in `acquire(options, fn)`: the function would never run, and nothing would release the lock. */
-export const warnOfCallback = (call: string, given: ArrayLike<unknown>, declared: number): void =>
-  warnOfSurplus(
-    call,
-    given,
-    declared,
-    'it takes one object of options and no function; await its handle, and release it',
-  );
-
 /**
  * Whether a value looks like options, a signal or a time. A call that serves as a callback gets other values, which nobody
  * has written: an event, an error, the name of a process signal, or an exit code.

@@ -23,7 +23,6 @@ export { shareHeapFlags } from './heap-limit.ts';
 export {
   isMeantAsOptions,
   warnOfBareValue,
-  warnOfCallback,
   warnOfSurplus,
   warnOfUnknownOptions,
   warnOnce,

@@ -29,14 +29,7 @@ it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
   ['createLock ignores its argument 2: pass options to acquire', (node) => call(node, 'createLock', 'x', timeout)],
   ['createLock ignores', (node) => call(node, 'createLock', 'x', 30)],
   ['createLease ignores its argument 3', (node) => call(node, 'createLease', 'x', 'id', '30s')],
-  ['acquire ignores its argument 2', (node, name) => call(node.createLock(name), 'acquire', {}, () => 1)],
-  ['tryAcquire ignores', (node, name) => call(node.createSemaphore(name, 2), 'tryAcquire', {}, () => 1)],
   ['acquireWrite ignores', (node, name) => call(node.createReaderWriterLock(name), 'acquireWrite', {}, signal)],
-  ['acquireAll ignores its argument 3', (node, lock) => call(node, 'acquireAll', [{ lock }], {}, () => 1)],
-  ['tryAcquireAll ignores', (node, lock) => call(node, 'tryAcquireAll', [{ lock }], {}, () => 1)],
-  ['tryAcquireReadLock ignores', (node, name) => call(node, 'tryAcquireReadLock', name, {}, () => 1)],
-  ['tryAcquireSemaphore ignores', (node, name) => call(node, 'tryAcquireSemaphore', name, 2, {}, () => 1)],
-  ['campaign ignores its argument 3', (node, name) => call(node.createElection(name), 'campaign', 'v', {}, () => 1)],
   ['use and useAll ignore', (node, name) => call(node.createLock(name), 'use', {}, () => 1, timeout)],
   ['createReaderWriterLock ignores', (node) => call(node, 'createReaderWriterLock', 'x', timeout)],
   ['createSemaphore ignores its argument 3', (node) => call(node, 'createSemaphore', 'x', 1, timeout)],
@@ -44,7 +37,6 @@ it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
   ['createElection ignores', (node) => call(node, 'createElection', 'x', timeout)],
   ['createPartitions ignores', (node) => call(node, 'createPartitions', 'x', 2, timeout)],
   ['createRegister ignores', (node) => call(node, 'createRegister', 'x', timeout)],
-  ['call createLock(name).use', (node, name) => call(node, 'acquireLock', name, {}, () => undefined)],
   ['an acquire ignores a signal', (node, name) => call(node, 'acquireLock', name, signal)],
   ['an acquire ignores a date', (node, name) => call(node, 'acquireSemaphore', name, 1, new Date())],
   ['ignores permits beside lock', (node, lock) => call(node, 'acquireAll', [{ lock, permits: 2 }])],
@@ -65,6 +57,27 @@ it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
   for (const name of ['one', 'two']) await mistake(node, name);
 
   expect(warnings).toEqual([expect.stringContaining(text)]);
+});
+
+it.each<[string, (node: HoldfastNode, name: string) => unknown]>([
+  ['acquire', (node, name) => call(node.createLock(name), 'acquire', {}, () => 1)],
+  ['tryAcquire', (node, name) => call(node.createSemaphore(name, 2), 'tryAcquire', {}, () => 1)],
+  ['acquireAll', (node, lock) => call(node, 'acquireAll', [{ lock }], {}, () => 1)],
+  ['tryAcquireAll', (node, lock) => call(node, 'tryAcquireAll', [{ lock }], {}, () => 1)],
+  ['tryAcquireReadLock', (node, name) => call(node, 'tryAcquireReadLock', name, {}, () => 1)],
+  ['tryAcquireSemaphore', (node, name) => call(node, 'tryAcquireSemaphore', name, 2, {}, () => 1)],
+  ['campaign', (node, name) => call(node.createElection(name), 'campaign', 'v', {}, () => 1)],
+  ['acquireLock', (node, name) => call(node, 'acquireLock', name, {}, () => undefined)],
+  ['campaign', (node, name) => call(node.createElection(name), 'campaign', 'v', () => 1)],
+  ['acquire', (node, name) => call(new Mutex(node, name), 'acquire', {}, () => 1)],
+])('%s refuses a function that it would never run, and takes no lock', async (name, mistake) => {
+  const node = (await start({ nodes: 1 })).node('a');
+
+  await expect(async () => await mistake(node, 'x')).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    message: expect.stringContaining(`${name} runs no function`),
+  });
+  expect(await node.tryAcquireLock('x')).not.toBeNull();
 });
 
 it('what a call gets as a callback causes no warning', async () => {

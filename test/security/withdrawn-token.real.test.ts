@@ -13,7 +13,7 @@ it('a client whose token was withdrawn fails its calls with the next step, until
   const openAccepting = (accepted: string) => {
     const tokens = { billing: `sha256:${createHash('sha256').update(accepted).digest('hex')}` };
     const auth = { tokens, rules: [{ who: 'billing', acquire: ['*'] }] };
-    return Holdfast.open({ dataDir: directory.path, listen, auth, logger });
+    return Holdfast.open({ dataDir: directory.path, listen, auth, insecure: true, logger });
   };
   await using first = await openAccepting(token);
   const { clusterId } = await first.status();

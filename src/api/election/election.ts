@@ -1,14 +1,6 @@
 import { outOfRange, wrongType } from '../../errors.ts';
-import {
-  bindContext,
-  type Clock,
-  report,
-  rethrow,
-  warnOfBareValue,
-  warnOfCallback,
-  whenAborted,
-} from '../../platform/index.ts';
-import { cancellable, checkKeys, checkSignal, type SignalOptions, signalIn } from '../arguments.ts';
+import { bindContext, type Clock, report, rethrow, warnOfBareValue, whenAborted } from '../../platform/index.ts';
+import { cancellable, checkKeys, checkSignal, denyCallback, type SignalOptions, signalIn } from '../arguments.ts';
 import {
   type AcquireOptions,
   type AcquireTarget,
@@ -106,7 +98,7 @@ export class Election {
   campaign(value: string, options?: CampaignOptions): Promise<Leadership> {
     const checked = checkValue(value);
     // biome-ignore lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
-    warnOfCallback('campaign', arguments, 2);
+    denyCallback('campaign', arguments, 2);
     warnOfBareValue('campaign', options, ['timeout', 'signal']);
     const foreign = notOfCampaigns.find((key) => typeof options === 'object' && options !== null && key in options);
     if (foreign !== undefined) {

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
 
-import { warnOfCallback } from '../../platform/index.ts';
+import { denyCallback } from '../arguments.ts';
 import {
   type AcquireTarget,
   acquireHandle,
@@ -55,7 +55,7 @@ export class DistributedLock {
    * `maxQueueLength` describe.
    */
   acquire(options?: ReentrantOptions): Promise<LockHandle> {
-    warnOfCallback('acquire', arguments, 1);
+    denyCallback('acquire', arguments, 1);
     return acquireHandle(this.#context, this.#target, options);
   }
 
@@ -72,7 +72,7 @@ export class DistributedLock {
    * @throws Rejects like {@link DistributedLock.acquire}. A {@link TimeoutError} means that the cluster did not answer.
    */
   tryAcquire(options?: ReentrantOptions): Promise<LockHandle | null> {
-    warnOfCallback('tryAcquire', arguments, 1);
+    denyCallback('tryAcquire', arguments, 1);
     return tryAcquireHandle(this.#context, this.#target, options);
   }
 

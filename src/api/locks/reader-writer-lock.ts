@@ -1,6 +1,6 @@
 // biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
 
-import { warnOfCallback } from '../../platform/index.ts';
+import { denyCallback } from '../arguments.ts';
 import {
   type AcquireTarget,
   acquireHandle,
@@ -39,7 +39,7 @@ export class DistributedReaderWriterLock {
    * Like {@link DistributedLock.acquire}, for reading: together with other readers, one of which may be upgradeable.
    */
   acquireRead(options?: AcquireOptions): Promise<ReaderWriterHandle> {
-    warnOfCallback('acquireRead', arguments, 1);
+    denyCallback('acquireRead', arguments, 1);
     return acquireHandle(this.#context, this.#target('R'), options);
   }
 
@@ -48,7 +48,7 @@ export class DistributedReaderWriterLock {
    * requests wait for it.
    */
   tryAcquireRead(options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
-    warnOfCallback('tryAcquireRead', arguments, 1);
+    denyCallback('tryAcquireRead', arguments, 1);
     return tryAcquireHandle(this.#context, this.#target('R'), options);
   }
 
@@ -57,7 +57,7 @@ export class DistributedReaderWriterLock {
    * readers can hold the lock too, but no other upgradeable one.
    */
   acquireUpgradeableRead(options?: AcquireOptions): Promise<ReaderWriterHandle> {
-    warnOfCallback('acquireUpgradeableRead', arguments, 1);
+    denyCallback('acquireUpgradeableRead', arguments, 1);
     return acquireHandle(this.#context, this.#target('U'), options);
   }
 
@@ -66,19 +66,19 @@ export class DistributedReaderWriterLock {
    * reader holds the lock, or other requests wait for it.
    */
   tryAcquireUpgradeableRead(options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
-    warnOfCallback('tryAcquireUpgradeableRead', arguments, 1);
+    denyCallback('tryAcquireUpgradeableRead', arguments, 1);
     return tryAcquireHandle(this.#context, this.#target('U'), options);
   }
 
   /** Like {@link DistributedLock.acquire}, for writing: alone. */
   acquireWrite(options?: AcquireOptions): Promise<ReaderWriterHandle> {
-    warnOfCallback('acquireWrite', arguments, 1);
+    denyCallback('acquireWrite', arguments, 1);
     return acquireHandle(this.#context, this.#target('W'), options);
   }
 
   /** Like {@link DistributedLock.tryAcquire}, for writing. */
   tryAcquireWrite(options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
-    warnOfCallback('tryAcquireWrite', arguments, 1);
+    denyCallback('tryAcquireWrite', arguments, 1);
     return tryAcquireHandle(this.#context, this.#target('W'), options);
   }
 

@@ -2,9 +2,9 @@
 
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { warnOfBareValue, warnOfCallback, warnOfUnknownOptions, warnOnce } from '../../platform/index.ts';
+import { warnOfBareValue, warnOfUnknownOptions, warnOnce } from '../../platform/index.ts';
 import { errorForAnswer, type Hold, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
+import { checkKeys, checkSignal, denyCallback, type SignalOptions } from '../arguments.ts';
 import {
   type AcquireTarget,
   acquireHandle,
@@ -125,7 +125,7 @@ export class DistributedSemaphore {
    * different `maxCount`, or with `followLimit`, fewer permits in total than the call needs.
    */
   acquire(options?: SemaphoreOptions): Promise<SemaphoreHandle> {
-    warnOfCallback('acquire', arguments, 1);
+    denyCallback('acquire', arguments, 1);
     const { permits, rest } = this.#split(options);
     return acquireHandle(this.#context, this.#target(permits), rest);
   }
@@ -135,7 +135,7 @@ export class DistributedSemaphore {
    * other requests wait.
    */
   tryAcquire(options?: SemaphoreOptions): Promise<SemaphoreHandle | null> {
-    warnOfCallback('tryAcquire', arguments, 1);
+    denyCallback('tryAcquire', arguments, 1);
     const { permits, rest } = this.#split(options);
     return tryAcquireHandle(this.#context, this.#target(permits), rest);
   }

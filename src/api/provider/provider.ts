@@ -6,9 +6,9 @@ import { type LockError, wrongType } from '../../errors.ts';
 import { type Checkup, checkupIn, decodeStatus, errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { inspected, type Logger, warnOfCallback, warnOfSurplus } from '../../platform/index.ts';
+import { inspected, type Logger, warnOfSurplus } from '../../platform/index.ts';
 import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
-import { checkKeys, checkName, type SignalOptions, signalIn, warnOfAllButSignal } from '../arguments.ts';
+import { checkKeys, checkName, denyCallback, type SignalOptions, signalIn, warnOfAllButSignal } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import {
@@ -188,12 +188,12 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle> {
-    warnOfSurplus('acquireLock', arguments, 2, 'to run a function, call createLock(name).use(options, fn)');
+    denyCallback('acquireLock', arguments, 2);
     return acquireHandle(this.#context, exclusiveTarget(checkName(name), this.#context), options);
   }
 
   tryAcquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle | null> {
-    warnOfCallback('tryAcquireLock', arguments, 2);
+    denyCallback('tryAcquireLock', arguments, 2);
     return tryAcquireHandle(this.#context, exclusiveTarget(checkName(name), this.#context), options);
   }
 
@@ -203,32 +203,32 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle> {
-    warnOfCallback('acquireReadLock', arguments, 2);
+    denyCallback('acquireReadLock', arguments, 2);
     return this.createReaderWriterLock(name).acquireRead(options);
   }
 
   tryAcquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
-    warnOfCallback('tryAcquireReadLock', arguments, 2);
+    denyCallback('tryAcquireReadLock', arguments, 2);
     return this.createReaderWriterLock(name).tryAcquireRead(options);
   }
 
   acquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle> {
-    warnOfCallback('acquireUpgradeableReadLock', arguments, 2);
+    denyCallback('acquireUpgradeableReadLock', arguments, 2);
     return this.createReaderWriterLock(name).acquireUpgradeableRead(options);
   }
 
   tryAcquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
-    warnOfCallback('tryAcquireUpgradeableReadLock', arguments, 2);
+    denyCallback('tryAcquireUpgradeableReadLock', arguments, 2);
     return this.createReaderWriterLock(name).tryAcquireUpgradeableRead(options);
   }
 
   acquireWriteLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle> {
-    warnOfCallback('acquireWriteLock', arguments, 2);
+    denyCallback('acquireWriteLock', arguments, 2);
     return this.createReaderWriterLock(name).acquireWrite(options);
   }
 
   tryAcquireWriteLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
-    warnOfCallback('tryAcquireWriteLock', arguments, 2);
+    denyCallback('tryAcquireWriteLock', arguments, 2);
     return this.createReaderWriterLock(name).tryAcquireWrite(options);
   }
 
@@ -237,22 +237,22 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   acquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle> {
-    warnOfCallback('acquireSemaphore', arguments, 3);
+    denyCallback('acquireSemaphore', arguments, 3);
     return this.createSemaphore(name, maxCount).acquire(options);
   }
 
   tryAcquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle | null> {
-    warnOfCallback('tryAcquireSemaphore', arguments, 3);
+    denyCallback('tryAcquireSemaphore', arguments, 3);
     return this.createSemaphore(name, maxCount).tryAcquire(options);
   }
 
   acquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle> {
-    warnOfCallback('acquireAll', arguments, 2);
+    denyCallback('acquireAll', arguments, 2);
     return acquireHandle(this.#context, multiLockTarget(this.#context, requests), options);
   }
 
   tryAcquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle | null> {
-    warnOfCallback('tryAcquireAll', arguments, 2);
+    denyCallback('tryAcquireAll', arguments, 2);
     return tryAcquireHandle(this.#context, multiLockTarget(this.#context, requests), options);
   }
 

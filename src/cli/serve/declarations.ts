@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { flagName, logLevels, type SettingKey, settingKeys, settingOf } from '../../config/index.ts';
 import { durationOption, type End, examples } from '../common/flags.ts';
+import { repeatedFlags } from '../common/ignored-flags.ts';
 import { warnOfMisspeltVariables } from '../common/misspelt-variables.ts';
 import type { HealthFlags } from './health.ts';
 import type { ServeFlags, ServeSettings } from './settings.ts';
@@ -26,7 +27,7 @@ export function addServe(root: Command, end: End): void {
         ],
       ),
     )
-    .action(async (flags: ServeFlags) => end(await run(flags)));
+    .action(async (flags: ServeFlags, command: Command) => end(await run(flags, repeatedFlags(command))));
   serve.optionsGroup('This node:').option('--config <file>', 'JSON file with these settings in camel case');
   for (const key of settingKeys) {
     serve.optionsGroup(`${settingOf(key).group}:`).addOption(optionFor(key));
@@ -81,14 +82,17 @@ const serveHelp = `
 Every flag but --json has a variable, such as HOLDFAST_NODE_ID for --node-id. Flags override
 variables, and these override the file of --config.`;
 
-async function run(flags: ServeFlags): Promise<number> {
+async function run(flags: ServeFlags, repeated: readonly string[]): Promise<number> {
   const { configFileOf, serveSettings, serveWarnings, typedNames } = await import('./settings.ts');
   const file = configFileOf(flags, process.env);
   const settings = namingMisspeltVariables(() => serveSettings(flags, process.env, file));
-  const { checkOverriddenDirectory } = await import('./overridden-directory.ts');
+  const sources = { flags, environment: process.env, file };
+  const { refuseDoubtfulStart } = await import('./doubtful-start.ts');
+  await refuseDoubtfulStart(settings, sources, repeated);
+  const { overriddenDirectoryWarnings } = await import('./overridden-directory.ts');
   const warnings = [
     ...serveWarnings(settings, file, process.env, flags),
-    ...(await checkOverriddenDirectory(settings, { flags, environment: process.env, file })),
+    ...(await overriddenDirectoryWarnings(settings, sources)),
   ];
   const { serve } = await import('./serve.ts');
   return await serve(settings, { json: flags.json === true, nameOf: typedNames(flags, process.env, file), warnings });

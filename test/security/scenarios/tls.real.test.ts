@@ -263,7 +263,7 @@ describe('The access rules of a cluster', () => {
     const logger = { debug: log, info: log, warn: log, error: log };
     using directory = temporaryDirectory();
     const auth = { rules: [{ who: 'ops', admin: true }] };
-    const node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth, logger });
+    const node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth, insecure: true, logger });
     await node.close();
     expect(lines).toContain('the rules of the option auth can be evaded without encryption: set the option tls');
   });
