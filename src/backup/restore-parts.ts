@@ -35,9 +35,7 @@ export function restoreParts(
   for (const fact of facts) {
     const length = factText(fact).length;
     const group = groups.at(-1);
-    // A cluster that refuses the first part must not have raised its level for it.
-    const needsLevel = groups.length === 1 && 'limitMs' in fact;
-    if (group === undefined || needsLevel || group.length >= partFacts || chars + length > partCharsMax) {
+    if (group === undefined || group.length >= partFacts || chars + length > partCharsMax) {
       groups.push([fact]);
       chars = length;
     } else {

@@ -75,6 +75,7 @@ export class FleetConnection {
       endpoints: [],
       clusterId: undefined,
       requireLeader: true,
+      mayHost: true,
       dial: (call) => this.#dial(call),
     });
   }

@@ -1,5 +1,6 @@
-import type { LevelRange } from '../commands/index.ts';
+import { firstLevel, type LevelRange, servedLevel } from '../commands/index.ts';
 import type { EndpointFailure } from '../gateway/index.ts';
+import { tooOld } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {
   type ClientMessage,
@@ -141,7 +142,8 @@ export class Link {
       answerTimeoutMs: options.answerTimeoutMs,
       progressed: () => options.progressed?.(this),
       attempt: options.attempt,
-      opened: ({ clusterId, levels }) => {
+      opened: ({ clusterId, nodeId, levels }) => {
+        if ((levels?.max ?? firstLevel) < servedLevel) return this.#closeIncompatible(tooOld(`node ${nodeId}`));
         this.#clusterId = clusterId;
         this.#levels = levels;
         this.#ping = { id: statusId, sentAt: this.#clock.now() };
@@ -258,17 +260,17 @@ export class Link {
     this.#askedAt = undefined;
     this.#isAfterPause = false;
     const bodies = messagesOf(frame);
-    if (bodies === undefined) return this.#closeMalformed('a frame is a list of messages');
+    if (bodies === undefined) return this.#closeIncompatible('a frame is a list of messages');
     for (const body of bodies) {
       if (this.#isClosed) return;
       const message = parseServerMessage(body);
-      if (message.kind === 'bad') this.#closeMalformed(message.bad);
+      if (message.kind === 'bad') this.#closeIncompatible(message.bad);
       else this.#take(message);
     }
   }
 
-  /** Closes the link after a malformed message: the other side is an incompatible version, or not a node at all. */
-  #closeMalformed(bad: string): void {
+  /** The other side is an incompatible version, or not a node at all. */
+  #closeIncompatible(bad: string): void {
     this.#closed({ text: bad, code: 'PROTOCOL' });
     this.#channel.close();
   }

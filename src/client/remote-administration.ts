@@ -39,11 +39,7 @@ export class RemoteAdministration {
     const level = levelOfMessage('adminRequests', request.kind);
     if (!isConnected || (levels?.max ?? firstLevel) >= level) return this.#send(request, done);
     const node = `node ${view?.nodeId ?? ''}, which serves this client, runs an earlier version of holdfast`;
-    // A transfer works at any feature level.
-    const text =
-      request.kind === 'transfer'
-        ? `${node}, which does not know this request: upgrade it, or connect to another node`
-        : `this needs feature level ${level}, but ${node}: upgrade and start all nodes, then try again`;
+    const text = `this needs feature level ${level}, but ${node}: upgrade and start all nodes, then try again`;
     this.#failSoon(done, { code: 'UPGRADE_PENDING', text });
   }
 

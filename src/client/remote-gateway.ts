@@ -1,5 +1,4 @@
 import {
-  abandonLevel,
   ChurnMap,
   firstLevel,
   type HoldName,
@@ -29,12 +28,13 @@ import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
 import { LeaderInquiry } from './leader-inquiry.ts';
+import { LevelWait, type LevelWaitOptions } from './level-wait.ts';
 import { answerToMalformed } from './malformed.ts';
 import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { RepeatWatch } from './repeat-watch.ts';
 
-export interface RemoteGatewayOptions extends ConnectionOptions, Pick<Gateway, 'pages'> {
+export interface RemoteGatewayOptions extends ConnectionOptions, LevelWaitOptions, Pick<Gateway, 'pages'> {
   /** Called when a node begins to serve this client, and when none does any more. `failure` has the reason for the latter. */
   readonly served?: ((server: ServingNode | undefined, failure: Failure) => void) | undefined;
 }
@@ -51,6 +51,8 @@ interface Opening {
   readonly request: OpenRequest;
   readonly listener: SessionListener;
   readonly done: (outcome: OpenOutcome) => void;
+  /** Whether it waits for the feature level, and has not been sent to the present node. */
+  isHeld: boolean;
 }
 
 /**
@@ -80,6 +82,7 @@ const shuttingDown: Failure = { code: 'SHUTTING_DOWN', text: 'this client is clo
  */
 export class RemoteGateway implements Gateway {
   readonly pages: PageLimits | undefined;
+  readonly levelWait: LevelWait;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #connection: Connection;
@@ -121,7 +124,7 @@ export class RemoteGateway implements Gateway {
       {
         connected: (isOtherCluster, attaching) => this.#connected(isOtherCluster, attaching),
         received: (message) => this.#received(message),
-        viewed: () => this.#reviewRoute(),
+        viewed: () => this.#viewed(),
         dismissed: (failure) => this.#dismissed(failure),
         mayMove: () => this.#administration.isIdle,
         sessions: () => [...this.#sessions.values()].filter(({ closesWith }) => closesWith === undefined),
@@ -141,6 +144,11 @@ export class RemoteGateway implements Gateway {
       connection: this.#connection,
       send: (message) => this.#queries.sendChange(message),
       takeId,
+    });
+    this.levelWait = new LevelWait(options, {
+      connection: this.#connection,
+      administer: (request, done) => this.administer(request, done),
+      isOpening: () => this.#openings.size > 0,
     });
   }
 
@@ -234,15 +242,22 @@ export class RemoteGateway implements Gateway {
     return { code: 'NOT_READY', text: `${node} is not ready` };
   }
 
-  /** Like `outage`, but also if the node has just stopped answering, or the leader's disk is full. For the errors of calls. */
+  /** Like `outage`, but also if the node has just stopped answering, the leader's disk is full, or the level is too low. For the errors of calls. */
   get delay(): Failure | undefined {
-    return this.#repeats.failure ?? this.outage ?? this.#connection.silence ?? this.#reportedBlockage;
+    return (
+      this.#repeats.failure ??
+      this.outage ??
+      this.#connection.silence ??
+      this.#reportedBlockage ??
+      this.levelWait.failure
+    );
   }
 
   /** Closes the connection and fails everything that is open. End the sessions before. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.levelWait.close();
     this.#connection.close();
     for (const timer of this.#delayed) timer.cancel();
     const outcome = { ok: false, failure: shuttingDown } as const;
@@ -258,8 +273,10 @@ export class RemoteGateway implements Gateway {
     const failure = this.#isClosed ? shuttingDown : this.dismissal;
     if (failure !== undefined) return this.#clock.soon(() => done({ ok: false, failure }));
     const id = this.#nextId();
-    this.#openings.set(id, { request, listener, done });
-    this.#sendOpening(id, request);
+    const opening = { request, listener, done, isHeld: false };
+    this.#openings.set(id, opening);
+    this.#sendOpening(id, opening);
+    this.levelWait.review();
   }
 
   /** New acquires are refused before they are sent if the node has reported a full disk, or if they could not arrive. */
@@ -352,6 +369,12 @@ export class RemoteGateway implements Gateway {
     return blockage !== undefined && this.#clock.now() < blockage.until ? blockage.failure : undefined;
   }
 
+  #viewed(): void {
+    for (const [id, opening] of this.#openings) if (opening.isHeld) this.#sendOpening(id, opening);
+    this.levelWait.review();
+    this.#reviewRoute();
+  }
+
   #reviewRoute(): void {
     const former = this.#knownRoute;
     this.#knownRoute = `${this.route} ${this.view?.leader}`;
@@ -385,13 +408,14 @@ export class RemoteGateway implements Gateway {
     }
     // Readers of events start ahead of the openings, whose events they must see.
     this.#queries.connected();
-    for (const [id, { request }] of this.#openings) this.#sendOpening(id, request);
+    for (const [id, opening] of this.#openings) this.#sendOpening(id, opening);
     // At the end, because a listener may open a new session at once.
     for (const { listener } of ended) listener.ended('unknown');
     const whenConnected = this.#whenConnected;
     this.#whenConnected = undefined;
     whenConnected?.();
     this.#served?.(this.server, this.failure);
+    this.levelWait.review();
     this.#reviewRoute();
   }
 
@@ -535,24 +559,24 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
-    if (this.#isKnown(levelToSend(request))) this.#queries.sendChange({ kind: 'submit', request });
+    // A node of an earlier version would end the stream. The request then waits until another node serves this client.
+    const isKnown = (this.#connection.levels?.max ?? firstLevel) >= levelToSend(request);
+    if (isKnown) this.#queries.sendChange({ kind: 'submit', request });
   }
 
   #sendEnd(session: RemoteSession): void {
     const { id, closesWith: kind } = session;
-    if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel))) {
-      session.isEndSent ||= this.isConnected;
-      this.#queries.sendChange({ kind, session: id });
-    }
+    if (kind === undefined) return;
+    session.isEndSent ||= this.isConnected;
+    this.#queries.sendChange({ kind, session: id });
   }
 
-  /** A node of an earlier version would end the stream. The message then waits until another node serves this client. */
-  #isKnown(level: number): boolean {
-    return (this.#connection.levels?.max ?? firstLevel) >= level;
-  }
-
-  #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {
-    this.#queries.sendChange({ kind: 'open', id, nonce, ttlMs, label });
+  #sendOpening(id: number, opening: Opening): void {
+    const { nonce, ttlMs, label } = opening.request;
+    // A node that has ended opens no session, and its answer says why.
+    const hasEnded = this.view?.role === 'quarantined' || this.view?.role === 'failed';
+    opening.isHeld = !this.levelWait.isReached && !hasEnded;
+    if (!opening.isHeld) this.#queries.sendChange({ kind: 'open', id, nonce, ttlMs, label });
   }
 
   #nextId(): number {

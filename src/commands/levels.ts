@@ -159,12 +159,15 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
 };
 
 /**
- * From this level on, a cluster can have `sessionsMax` sessions, and lists them in pages. Clients that announce it are told how
- * long to wait, at any level of the cluster.
+ * Sessions are opened only from this level on, and peers and clients must know it. A cluster below it raises itself; see
+ * `LevelRise`. The lock table still replays each entry under the level at which it was written.
  */
+export const servedLevel = 7;
+
+/** From this level on, a cluster can have `sessionsMax` sessions. */
 export const manySessionsLevel = 5;
 
-/** From this level on, a holder can give up a hold or its session as lost. Doing so never raises the level. */
+/** From this level on, a holder can give up a hold or its session as lost. */
 export const abandonLevel = 4;
 
 /** Whether the command gives up a hold or a session as lost, and so needs `abandonLevel`. */
@@ -188,11 +191,8 @@ export const absenceLevel = 6;
 /** From this level on, there are leases, and time limits can be extended. */
 export const leasesLevel = 6;
 
-/** From this level on, the mark of a session can pass a request that waits. See `Confirm`. No call raises the level for it. */
+/** From this level on, the mark of a session can pass a request that waits. See `Confirm`. */
 export const confirmLevel = 7;
-
-/** From this level on, the table remembers the changes of administrators, so that each acts at most once. */
-export const adminChangesLevel = 7;
 
 /** The level that a node must know before a command of a session is sent to it. It is cheaper than `levelOfTuple`. */
 export function levelToSend(command: Command): number {
@@ -211,7 +211,10 @@ export function levelToSend(command: Command): number {
   }
 }
 
-/** The levels that this version knows. It can be a member of a cluster at any of them. */
+/**
+ * The levels that this version knows. It announces all of them, because a peer that has just restarted shows the level of its
+ * last checkpoint, and would refuse a node that does not know that one.
+ */
 export const knownLevels: LevelRange = { min: 1, max: Object.keys(formatsByLevel).length };
 
 /**
@@ -224,7 +227,7 @@ export const levelHold = { name: 'holdfast/level-hold', held: 1, free: 2 } as co
 export const isLevelHeld = (semaphore: { readonly limit?: number | null | undefined } | undefined): boolean =>
   semaphore?.limit === levelHold.held;
 
-/** The level of nodes and clients that do not announce any, and of a new cluster. */
+/** The level of a new lock table, and of nodes and clients that do not announce any. */
 export const firstLevel = 1;
 
 const levelsOfCommands: ReadonlyMap<unknown, number> = new Map(

@@ -22,7 +22,6 @@ export const checks = [
   'plaintext',
   'permissions',
   'second-cluster',
-  'stuck-holds',
   'losses',
 ] as const;
 

@@ -25,11 +25,6 @@ export interface Checkup {
     | undefined;
   /** The members to which this leader keeps failing to send its snapshot. */
   readonly failedSnapshots: readonly FailedSnapshots[];
-  /**
-   * How many locks have a sticky hold whose `maxHold` does not run, and the first of them. A client without the permission
-   * `admin` gets no names. Absent before 0.5.0.
-   */
-  readonly stuckHolds?: { readonly count: number; readonly names: readonly string[] } | undefined;
   /** Empty if the node has no lock table. `denied`: see {@link withoutQuotas}. Absent up to 0.5.0. */
   readonly quotas?: readonly QuotaUsage[] | 'denied' | undefined;
   /** Absent for a simulated node. */
@@ -95,9 +90,7 @@ export const checkupIn = (answer: unknown): Checkup | undefined => answerSchema.
 /** The answer to the query `status`, for a client without the permission `admin`. */
 export function withoutConfiguration(answer: unknown): unknown {
   if (!hasCheckup(answer)) return answer;
-  const stuck = checkupIn(answer)?.stuckHolds;
-  const stuckHolds = stuck && { count: stuck.count, names: [] };
-  return { ...answer, checkup: { ...answer.checkup, stuckHolds, configuration: undefined } };
+  return { ...answer, checkup: { ...answer.checkup, configuration: undefined } };
 }
 
 /** The same answer for a client that may not inspect all names either, because quotas count the locks of everyone. */
@@ -128,7 +121,6 @@ const answerSchema = z.object({
       .array(z.object({ nodeId: z.string(), advertised: z.string(), reachedAt: z.string() }))
       .optional(),
     failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
-    stuckHolds: z.object({ count: z.number(), names: z.array(z.string()) }).optional(),
     quotas: z.union([quotasSchema, z.literal('denied')]).optional(),
     process: z
       .object({

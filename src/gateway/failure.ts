@@ -81,8 +81,7 @@ export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'sessi
     code: 'LIMIT_EXCEEDED',
     text:
       'the cluster has as many sessions as its limit allows: each client that has used a lock has one. Find the ' +
-      'program whose label fills "holdfast sessions", and stop it or make it close its clients. Below feature level 5, ' +
-      'run "holdfast level --raise". See docs/limits.md',
+      'program whose label fills "holdfast sessions", and stop it or make it close its clients. See docs/limits.md',
   },
   superseded: { code: 'SHUTTING_DOWN', text: 'a newer process of this node has started' },
   ttl: {

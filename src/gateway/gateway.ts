@@ -33,11 +33,11 @@ export interface Gateway {
   readonly fleetTtlMs?: number | undefined;
   /** Whether the node has so many clients that more frequent heartbeats would only delay its answers. */
   readonly isCrowded?: boolean | undefined;
-  /** Whether the cluster is known to be sealed. Nodes before release 0.3.0 do not tell their clients. */
+  /** Whether the cluster is known to be sealed. */
   readonly isSealed?: boolean | undefined;
   /**
    * The feature level that the cluster is known to have reached. The true level may be higher. It falls only if a client
-   * moves to another cluster, which ends all its sessions. Submit an `abandon` only from `abandonLevel` on.
+   * moves to another cluster, which ends all its sessions.
    */
   readonly level: number;
   /** The log index of the latest change of an administrator that is known here. Absent or 0 if none is. See `CallIdentity`. */
@@ -54,7 +54,7 @@ export interface Gateway {
   heldBack?(): void;
   /**
    * Opens a session. Repeats the request with the same nonce until it is answered or the gateway is closed. `listener`
-   * receives all messages for the session.
+   * receives all messages for the session. The request waits while the cluster is below `servedLevel`.
    */
   open(request: OpenRequest, listener: SessionListener, done: (outcome: OpenOutcome) => void): void;
   /**
@@ -73,8 +73,7 @@ export interface Gateway {
   beat(session: SessionId, counter: number): void;
   /**
    * Closes a session. Repeats the request until the session has ended; then the listener's `ended` is called. Of several
-   * calls, the first counts. `isLost`: the holds leave their lock delays, as at an expiry. Below `abandonLevel` the
-   * cluster cannot be told that, so the session ends when it expires.
+   * calls, the first counts. `isLost`: the holds leave their lock delays, as at an expiry.
    */
   end(session: SessionId, isLost: boolean): void;
   /**
@@ -170,7 +169,7 @@ export type Query =
       readonly consistency: Consistency;
     }
   | { readonly kind: 'sessions'; readonly consistency: Consistency }
-  /** The next `PageLimits.sessions` sessions after this id. Only from `manySessionsLevel` on. */
+  /** The next `PageLimits.sessions` sessions after this id. */
   | { readonly kind: 'session-page'; readonly after: SessionId; readonly consistency: Consistency }
   | { readonly kind: 'register'; readonly name: string; readonly consistency: Consistency }
   /** The result of a single flight. `isUrgent`: it goes ahead of the reads that wait in a client, or at its node. */

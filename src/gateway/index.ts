@@ -114,6 +114,7 @@ export {
   neverLeft,
   type OutageSource,
   sealedCluster,
+  timeLimitError,
   timeoutError,
   unsentText,
   waitingFleet,
@@ -124,5 +125,5 @@ export { quotaShortageOf } from './quotas.ts';
 export { type Continuation, continuationOf, positionOfPages, type ReadPosition } from './read-position.ts';
 export { revokedHoldOf } from './revoked-hold.ts';
 export { sessionQuery, wholeSession } from './session-query.ts';
-export { type MemberBelow, upgradePending } from './upgrade-pending.ts';
+export { awaitsLevel, type MemberBelow, tooOld, upgradePending } from './upgrade-pending.ts';
 export { cannotBeSpared, silentMsMax } from './voters.ts';

@@ -227,6 +227,7 @@ export class NodeLifecycle {
       leader: () => this.#replica?.status.leader,
       isQuarantined: () => this.phase === 'quarantined',
       level: () => this.#replica?.applier.table.level ?? firstLevel,
+      servedLevel: this.#options.servedLevel,
       // The members of a lost cluster give up when they notice that.
       now: founders && (() => clock.now()),
       checkMemo: this.#options.checkMemo,

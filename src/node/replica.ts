@@ -9,7 +9,7 @@ import {
 } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { type Command, type Founders, knownLevels, type TableEvent } from '../commands/index.ts';
-import type { FailedSnapshots } from '../gateway/index.ts';
+import type { FailedSnapshots, Failure } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
 import type { Table, TableReader } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';
@@ -208,6 +208,11 @@ export class Replica {
     return this.#leaderServices.fitness;
   }
 
+  /** See `LevelRise.wait`. */
+  get levelWait(): Failure | undefined {
+    return this.#leaderServices.levelRise.wait;
+  }
+
   get voters(): WorkingVoters {
     return this.#leaderServices.voters;
   }
@@ -326,7 +331,10 @@ export class Replica {
 
   #executed(command: Command): void {
     this.#leaderServices.executed(command);
-    if (command.kind === 'raise-level') this.#recordLevel();
+    if (command.kind !== 'raise-level') return;
+    this.#recordLevel();
+    this.#deps.pendingRequests.sendHeldOpenings();
+    this.#deps.statusWatchers.notify();
   }
 
   #recordLevel(): void {

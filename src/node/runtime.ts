@@ -11,6 +11,7 @@ import {
   type SessionEnd,
   type SessionId,
   type SessionRequest,
+  servedLevel,
 } from '../commands/index.ts';
 import {
   type AdminOutcome,
@@ -111,6 +112,24 @@ export class Runtime implements Gateway {
     this.#lifecycle.whenReady(done);
   }
 
+  /** Like `whenReady`, but also waits for the feature level of sessions. */
+  whenServing(done: (outcome: StartOutcome) => void): void {
+    this.whenReady((outcome) => {
+      const isOver = (): boolean => this.#lifecycle.runningReplica?.levelWait === undefined;
+      if (isOver()) return done(outcome);
+      const endWatch = this.watchStatus(() => {
+        if (!isOver()) return;
+        endWatch();
+        this.whenReady(done);
+      });
+    });
+  }
+
+  /** Why the process of this node gets no session, although the node has caught up. Queries and administration work. */
+  get levelWait(): Failure | undefined {
+    return this.isConnected ? this.#replica?.levelWait : undefined;
+  }
+
   /** Whether this node can serve: it is a member, has caught up with the cluster once, and reaches a leader. */
   get isReady(): boolean {
     return this.#lifecycle.isReady;
@@ -126,10 +145,7 @@ export class Runtime implements Gateway {
     return this.#replica?.voters.isBehind === true;
   }
 
-  /**
-   * Succeeds if the other working voters are a majority without this node. Fails with `UPGRADE_PENDING` if the leader runs a
-   * release that cannot tell.
-   */
+  /** Succeeds if the other working voters are a majority without this node. */
   canStop(done: (outcome: AdminOutcome) => void): void {
     this.administer({ kind: 'can-stop', nodeId: this.#options.nodeId }, (outcome) => {
       const replica = this.#lifecycle.runningReplica;
@@ -187,7 +203,7 @@ export class Runtime implements Gateway {
     const { canServe, sickness } = replica.fitness;
     if (!canServe)
       return { code: 'CONNECTION', text: `node ${this.#options.nodeId} ${sickness && describeUnfitness(sickness)}` };
-    return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : undefined;
+    return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : this.levelWait;
   }
 
   /**
@@ -337,7 +353,9 @@ export class Runtime implements Gateway {
     if (isHome && identity === undefined) return this.#soon(() => done({ ok: false, failure: notYet }));
     const hasRow = this.#replica?.views.canRecordStartOf(this.#options.nodeId) !== false;
     const home = isHome && hasRow && identity !== undefined ? homeOf(identity) : undefined;
-    this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done);
+    // A client waits for the level by itself, unless it runs release 0.9.0, which needs none.
+    const level = isHome ? (this.#options.servedLevel ?? servedLevel) : undefined;
+    this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done, level);
     this.#replica?.driver.wake();
   }
 

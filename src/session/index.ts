@@ -11,7 +11,6 @@ export {
   type ImmediateOutcome,
   type OperatorRequestBody,
   operatorRequestOf,
-  outdated,
 } from './requests/immediate-request.ts';
 export type {
   AbandonReason,

@@ -70,6 +70,11 @@ export class OutageWatch {
     if (!isOpening()) this.#hasReportedFleet = false;
     if (found?.kind === 'full-leader') {
       this.#logChange({ text: `disk space: ${found.text}`, end: 'no request waits for disk space any more' });
+    } else if (found?.code === 'UPGRADE_PENDING') {
+      this.#logChange({
+        text: `a higher feature level: ${found.text}`,
+        end: 'no request waits for the level any more',
+      });
     } else if (found !== undefined) {
       this.#logChange({
         text: `a cluster that cannot be reached: ${found.text}`,

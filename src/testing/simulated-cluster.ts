@@ -111,6 +111,8 @@ export class SimulatedCluster {
   readonly limitsOf: Map<string, Partial<NodeLimits>> = new Map();
   /** The feature levels that nodes know from their next start, as if they ran another version. Default: all. */
   readonly levelsOf: Map<string, LevelRange> = new Map();
+  /** Returns `RuntimeOptions.servedLevel` for a node that starts. */
+  servedLevelOf: (nodeId: string) => number | undefined = () => undefined;
   /** How long a blank node waits before it forms a cluster alone, in milliseconds. */
   foundsAfterMs = 0;
   /** When nodes that start count as overloaded or crowded. Default: like real nodes. */
@@ -197,6 +199,7 @@ export class SimulatedCluster {
       timings: this.timings,
       limits: { ...this.#limits, ...this.limitsOf.get(nodeId) },
       levels: this.levelsOf.get(nodeId),
+      servedLevel: this.servedLevelOf(nodeId),
       logger,
       onFailed: (failure) => {
         failures.push(failure);

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isNodeId, knownLevels, ttlMsMax, ttlMsMin } from '../commands/index.ts';
+import { isNodeId, servedLevel, ttlMsMax, ttlMsMin } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { Host, HostListener } from '../host/contract/index.ts';
 import { guardedLogger, type Logger, testLogger } from '../platform/index.ts';
@@ -28,11 +28,8 @@ export interface TestClusterOptions {
    * time is advanced. Default 0.
    */
   readonly networkDelay?: number | undefined;
-  /**
-   * The feature level at which the cluster begins, from 1. A call that needs a higher one raises it, or fails after
-   * `holdLevel()`. Default: the highest.
-   */
-  readonly level?: number | undefined;
+  /** The feature level of the cluster. Sessions run only at level 7. */
+  readonly level?: 7 | undefined;
   /** A logger with the methods of pino, for all nodes and clients. Default: no log. */
   readonly logger?: Logger | undefined;
 }
@@ -44,7 +41,6 @@ export interface TestClusterSettings {
   readonly seed: number;
   readonly sessionTtl: number;
   readonly networkDelay: number;
-  readonly level: number;
   readonly logger: Logger;
   /**
    * Called before the nodes start. With it, tests of this repository control single messages.
@@ -91,7 +87,7 @@ const schema = z.strictObject({
   seed: z.int().min(0).max(0xffff_ffff).default(1),
   sessionTtl: z.int().min(ttlMsMin).max(ttlMsMax).default(10_000),
   networkDelay: z.int().min(0).max(1_000).default(0),
-  level: z.int().min(knownLevels.min).max(knownLevels.max).default(knownLevels.max),
+  level: z.literal(servedLevel, `sessions run only at feature level ${servedLevel}: leave this option out`).optional(),
   logger: z.unknown().optional(),
 });
 

@@ -20,9 +20,6 @@ const defaultTimeoutMs = 60_000;
 /** Time limit for a started node to become ready, as in `Holdfast.open`. */
 const readyTimeoutMs = 30_000;
 
-/** A request to raise the level is repeated after this time, because the leader may have changed. */
-const raiseAgainMs = 1_000;
-
 /**
  * The condition or promise that a test waited for did not complete within its time limit.
  *
@@ -92,7 +89,6 @@ export class TestCluster implements AsyncDisposable {
     const cluster = new TestCluster(settings);
     try {
       await Promise.all(settings.nodeIds.map((id) => cluster.#start(id)));
-      await cluster.#raiseLevel(settings.level);
     } catch (error) {
       await cluster.close();
       throw error;
@@ -357,20 +353,6 @@ export class TestCluster implements AsyncDisposable {
     const runtime = this.#cluster.runtime(nodeId);
     if (await this.#timeControl.until(() => runtime.isReady, readyTimeoutMs)) return node;
     throw new NotReadyError(`node ${nodeId} is not ready after ${readyTimeoutMs} ms: is there a majority?`);
-  }
-
-  /** A real cluster raises its level together with its first token. Here, tokens begin at 1. */
-  async #raiseLevel(level: number): Promise<void> {
-    const runtimes = this.nodeIds.map((id) => this.#cluster.runtime(id));
-    const isRaised = (): boolean => runtimes.every((runtime) => runtime.level >= level);
-    const deadline = this.now + readyTimeoutMs;
-    while (!isRaised()) {
-      if (this.now >= deadline) throw new NotReadyError(`the cluster has no lasting leader after ${readyTimeoutMs} ms`);
-      const { leader } = this;
-      if (leader !== undefined)
-        this.#cluster.runtime(leader).administer({ kind: 'need-level', level }, () => undefined);
-      await this.#timeControl.until(isRaised, raiseAgainMs);
-    }
   }
 
   #assertOpen(): void {

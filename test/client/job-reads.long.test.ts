@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { startAtLevel } from '../testing/start-at-level.ts';
+import { startSimulated } from '../testing/start-simulated.ts';
 
 const slot = Date.UTC(2030, 0);
 
 it('scheduled jobs run even if a client cannot send all their reads within the time limit of a read', async () => {
-  const { cluster } = await startAtLevel(5, { nodes: 1, networkDelay: 200 });
+  const { cluster } = await startSimulated({ nodes: 1, networkDelay: 200 });
   const client = cluster.client();
 
   const calls = Array.from({ length: 1_500 }, (_, job) =>
@@ -15,7 +15,7 @@ it('scheduled jobs run even if a client cannot send all their reads within the t
 }, 60_000);
 
 it('single flights send more reads at a time while those are answered quickly', async () => {
-  const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10 });
+  const { cluster, simulation } = await startSimulated({ nodes: 1, networkDelay: 10 });
   const client = cluster.client();
   const moments = new Set<number>();
   await cluster.settle(client.inspect('connected'));
@@ -37,7 +37,7 @@ describe('a scheduled job does not trust the local record', () => {
     ['of a node that lacks its hold', ['register', 'verify']],
     ['that is older than its hold', ['register']],
   ])('%s', async (_, staleKinds) => {
-    const { cluster, simulation } = await startAtLevel(6, { nodes: 1 });
+    const { cluster, simulation } = await startSimulated({ nodes: 1 });
     const client = cluster.client();
     const run = () => cluster.settle(client.oncePerTick('job', slot, () => 1, { at: 'start' }));
     await run();

@@ -2,12 +2,12 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupPages } from '../../src/node/state/backup-pages.ts';
 import { collected } from '../backup/collected.ts';
 import { codeOf } from '../testing/start.ts';
-import { startAtLevel } from '../testing/start-at-level.ts';
+import { startSimulated } from '../testing/start-simulated.ts';
 import { narrowLink } from './narrow-link.ts';
 
 /** A client with a lock that receives this many kB in a second. The rest waits in the network, where its node does not see it. */
 async function setUp(kBPerSecond = 250) {
-  const { cluster, simulation } = await startAtLevel(6, { nodes: 1, networkDelay: 10, sessionTtl: 4_000 });
+  const { cluster, simulation } = await startSimulated({ nodes: 1, networkDelay: 10, sessionTtl: 4_000 });
   const link = narrowLink(simulation, kBPerSecond);
   const client = cluster.client();
   const held = await cluster.settle(client.acquireLock('mine'));

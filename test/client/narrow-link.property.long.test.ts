@@ -6,7 +6,7 @@ import { defaultPageLimits } from '../../src/gateway/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import { runs } from '../linearizability/runs.ts';
 import { codeOf } from '../testing/start.ts';
-import { startAtLevel } from '../testing/start-at-level.ts';
+import { startSimulated } from '../testing/start-simulated.ts';
 import { narrowLink } from './narrow-link.ts';
 
 const conditions = fc.record({
@@ -45,7 +45,7 @@ function countAnswers() {
 /** Three nodes, a writer, and a reader behind a narrow link. Each of the two clients holds a lock. */
 async function start({ seed, networkDelay, kBPerSecond, bufferBytes }: Conditions) {
   vi.restoreAllMocks();
-  const { cluster, simulation } = await startAtLevel(6, { nodes: 3, seed, networkDelay });
+  const { cluster, simulation } = await startSimulated({ nodes: 3, seed, networkDelay });
   const writer = cluster.client('writer');
   const guard = await cluster.settle(writer.acquireLock('guard'));
   const link = narrowLink(simulation, kBPerSecond, bufferBytes);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { codeOf, start } from './start.ts';
-import { startAtLevel } from './start-at-level.ts';
+import { startSimulated } from './start-simulated.ts';
 
 const maxHold = 5_000;
 
@@ -67,7 +67,7 @@ it('an extension without a clear meaning is refused with the reason, and the loc
 });
 
 it.each([5, 6])('an extension that a release and a close overtake is no error at level %i', async (level) => {
-  const { cluster } = await startAtLevel(level, {});
+  const { cluster } = await startSimulated({});
   const holder = cluster.client();
   const one = await cluster.settle(holder.acquireLock('x', { maxHold }));
   const all = await cluster.settle(holder.acquireAll([{ lock: 'y' }, { lock: 'z' }], { maxHold }));

@@ -229,8 +229,8 @@ export class Election {
   }
 
   get #handles() {
-    const { logger, verify, pool, levels } = this.#context;
-    return { logger, verify, ttlMs: pool.ttlMs, pool, levels };
+    const { logger, verify, pool } = this.#context;
+    return { logger, verify, ttlMs: pool.ttlMs, pool };
   }
 }
 

@@ -163,10 +163,10 @@ export function multiLockTarget(
 
 /** Makes the handle for a hold of any kind of lock. */
 export function handleOf(hold: Hold, context: LockContext): PartHandle {
-  const { logger, verify, pool, levels } = context;
+  const { logger, verify, pool } = context;
   switch (hold.mode) {
     case 'X':
-      return new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool, levels });
+      return new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool });
     case 'S':
       return new SemaphoreHandle(hold, context);
     default:

@@ -260,7 +260,6 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * @throws Rejects with {@link LockLostError} if the lock is lost, and with {@link NotHeldError} if it was released before
    * the call. A release during the call makes it resolve.
    * @throws Rejects with {@link TimeoutError} if the cluster does not confirm within one session TTL.
-   * @throws Rejects with {@link UpgradePendingError} if the cluster cannot rise to feature level 6.
    */
   extend(ms: number, options: SignalOptions = {}): Promise<void> {
     return this.extendAll(this.holds, ms, options);
@@ -423,13 +422,10 @@ export interface HoldTicket {
 }
 
 /** The exclusive lock with this name, which the caller has checked. */
-export const exclusiveTarget = (
-  name: string,
-  { logger, pool, verify, levels }: LockContext,
-): AcquireTarget<LockHandle> => ({
+export const exclusiveTarget = (name: string, { logger, pool, verify }: LockContext): AcquireTarget<LockHandle> => ({
   name,
   shown: () => `lock ${JSON.stringify(name)}`,
-  handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool, levels }),
+  handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool }),
 });
 
 /** What further calls of `release` return once the first one has settled. */

@@ -33,7 +33,6 @@ export class ReaderWriterHandle extends LockHandle {
       verify: context.verify,
       ttlMs: context.pool.ttlMs,
       pool: context.pool,
-      levels: context.levels,
       delayClose: context.delayClose,
     });
     this.#hold = hold;

@@ -56,8 +56,8 @@ export class SemaphoreHandle extends LockHandle {
   readonly #hold: Hold;
 
   /** Internal: use `acquire` or `tryAcquire` to get a handle. */
-  constructor(hold: Hold, { logger, pool, verify, levels }: LockContext) {
-    super(hold, { logger, verify, ttlMs: pool.ttlMs, pool, levels });
+  constructor(hold: Hold, { logger, pool, verify }: LockContext) {
+    super(hold, { logger, verify, ttlMs: pool.ttlMs, pool });
     this.#hold = hold;
   }
 

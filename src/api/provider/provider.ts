@@ -270,7 +270,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return new DistributedLease(checkName(name), id, {
       ...this.#context,
       clock: this.#host.clock,
-      inspect: (signal) => this.inspect(name, { signal }),
     });
   }
 

@@ -1,4 +1,4 @@
-import { isLevelHeld, levelHold } from '../../commands/index.ts';
+import { firstLevel, isLevelHeld, levelHold } from '../../commands/index.ts';
 import type { NodeStatus } from '../../gateway/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { columns } from '../output/columns.ts';
@@ -13,9 +13,6 @@ export interface LevelFlags extends ClientFlags {
   readonly raise?: boolean;
 }
 
-/** A node of release 0.1.0 reports no level. It knows level 1 alone. */
-const firstLevel = 1;
-
 /** Prints the feature level of the cluster, and the levels that each member knows. */
 export async function showLevel(flags: LevelFlags): Promise<void> {
   await using client = await connectWith(flags);
@@ -23,12 +20,11 @@ export async function showLevel(flags: LevelFlags): Promise<void> {
   if (flags.hold === true) await client.holdLevel();
   if (flags.raise === true) await client.raiseLevel();
   const isHeld = isLevelHeld(await client.inspect(levelHold.name));
-  const { level = firstLevel, levels: own, nodeId, members } = await client.status();
+  const { level = firstLevel, members } = await client.status();
   if (flags.json === true)
     return printJson({ level, isHeld, members: members.map(({ id, levels }) => ({ id, levels })) });
   print(`the cluster is at feature level ${level}${isHeld ? ', and the level is frozen' : ''}`);
-  if (own === undefined) print(`node ${nodeId}, which was asked, runs release 0.1 and supports only this level`);
-  else print(columns(['NODE', 'KNOWS LEVELS'], members.map(rowOf)));
+  print(columns(['NODE', 'KNOWS LEVELS'], members.map(rowOf)));
 }
 
 const rowOf = ({ id, levels }: NodeStatus['members'][number]): readonly string[] => [

@@ -1,6 +1,5 @@
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import type { ExplainedLoss, LossList } from '../../api/queries/index.ts';
-import { abandonLevel } from '../../commands/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
 import { columns } from '../output/columns.ts';
 import { holderText } from '../output/holder-text.ts';
@@ -53,15 +52,7 @@ export function mergeLosses(answers: readonly (LossList | null)[]): LockLosses {
   };
 }
 
-/** `level`: the feature level of the cluster, if it is known. */
-export function lossesText(losses: LockLosses, level?: number): string {
-  const text = rememberedText(losses);
-  if (losses.lossesSince === null || level === undefined || level >= abandonLevel) return text;
-  const hidden = 'a loss that the holder notices first looks like a normal release or a closed session';
-  return `${text}\nat feature level ${level}, ${hidden}: run "holdfast level --raise" once no node needs to roll back`;
-}
-
-function rememberedText({ losses, lossCount, lossesSince }: LockLosses): string {
+export function lossesText({ losses, lossCount, lossesSince }: LockLosses): string {
   if (lossesSince === null) return 'this node does not remember losses: it runs a release before 0.4.0';
   const since = `${shownTime(lossesSince)} (${ago(lossesSince)})`;
   if (losses.length === 0) return `no loss of this lock since ${since}; earlier ones are not remembered`;

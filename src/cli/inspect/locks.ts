@@ -39,8 +39,7 @@ export async function showLocks(name: string | undefined, flags: LocksFlags): Pr
     const losses = await lossesOfLock(client, name, flags);
     if (flags.json === true) return printJson({ ...lock, ...losses });
     const present = isFree(lock) ? `nobody holds ${visible(JSON.stringify(name))}` : lockText(lock);
-    const { level } = await client.status();
-    return print(`${present}\n\n${lossesText(losses, level)}`);
+    return print(`${present}\n\n${lossesText(losses)}`);
   }
   if (flags.waiting === true) return await showWaits(client, flags);
   const { prefix = '', limit, after } = flags;

@@ -51,7 +51,7 @@ export async function closeSession(session: number, flags: OperatorFlags): Promi
 }
 
 const furtherSessions =
-  'its process may have other sessions, especially if it has waited for a lock below feature level 7, and those keep their locks. ' +
+  'its process may have other sessions, and those keep their locks. ' +
   'In "holdfast locks --json", the holders of its later sessions name the first one as "firstSession"';
 
 const operatorOf = ({ actor = defaultActor(), reason = '' }: OperatorFlags): OperatorOptions => ({ actor, reason });

@@ -176,7 +176,7 @@ export class JoiningHost extends SwitchingHost {
         timer.cancel();
         resolve(failure && errorFor(failure));
       };
-      this.gateway.start(() => finish());
+      this.gateway.start(() => this.gateway.levelWait.whenReached(() => finish()));
       // Later, the process goes on as a client.
       this.#joining.start(finish);
     });

@@ -23,15 +23,6 @@ export interface AdminRoutesDeps {
 
 const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
 
-/** These requests work at any feature level, and whatever the other members run. */
-function unknownToLeader(leader: string): Failure {
-  const text = `the leader ${leader} runs an earlier version of holdfast, which does not know this request`;
-  return {
-    code: 'UPGRADE_PENDING',
-    text: `${text}: upgrade that node, which hands over leadership when it is stopped`,
-  };
-}
-
 /** Requests after which nobody reads the table of this node. One that has left could not even catch up. */
 const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer', 'can-stop']);
 
@@ -76,11 +67,9 @@ export class AdminRoutes implements RequestSource {
     const { core, members } = this.#deps;
     const hello = members.introductionOf(leader);
     if (hello === undefined) return { code: 'CONNECTION', text: 'the leader is not connected' };
-    if (levelsOf(hello).max < level) {
-      if (kind === 'transfer' || kind === 'can-stop') return unknownToLeader(hello.nodeId);
-      return upgradePending(level, membersBelow(level, core.configuration, members));
-    }
-    return undefined;
+    return levelsOf(hello).max < level
+      ? upgradePending(level, membersBelow(level, core.configuration, members))
+      : undefined;
   }
 
   #whenCaughtUp(done: Done): Done {

@@ -1,11 +1,5 @@
 import type { MemberId } from '../../../raft/index.ts';
-import {
-  type AdminChange,
-  adminChangesLevel,
-  type BeginChange,
-  type Command,
-  type CompleteChange,
-} from '../../commands/index.ts';
+import type { AdminChange, BeginChange, Command, CompleteChange } from '../../commands/index.ts';
 import {
   type AdminRequest,
   adminCells,
@@ -15,7 +9,7 @@ import {
   type Failure,
   isChangeRequest,
 } from '../../gateway/index.ts';
-import { AdminChanges, type RecordedChange } from '../../table/index.ts';
+import type { RecordedChange } from '../../table/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
 import { isReached, isTransferred, subjectsOf } from './change-goals.ts';
 import { isSettled } from './member-view.ts';
@@ -48,13 +42,10 @@ const forgotten: Failure = {
  * So the leader records each call before its first step, and again when it is complete. No log entry can hold both the last step
  * and that record, and a leader can fail in between. So the next leader looks which unfinished changes have reached their goals,
  * and makes no other change until it has recorded them.
- *
- * Below feature level 7 the lock table has no such records, so the leader keeps them in memory for its term.
  */
 export class ChangeRecords implements Duty {
   readonly #deps: DutyDeps;
   readonly #hasMoreToDo: (id: string) => boolean;
-  readonly #ofTerm = new AdminChanges();
   /** The ids of the commands that are on their way through the log. */
   readonly #proposed = { 'begin-change': new Set<string>(), 'complete-change': new Set<string>() };
   /** The core has refused a record. It is asked again after the next sweep. */
@@ -67,7 +58,7 @@ export class ChangeRecords implements Duty {
     this.#hasMoreToDo = hasMoreToDo;
   }
 
-  /** For the request of an earlier release. It does not prevent a repetition, but stops earlier changes like any other. */
+  /** For a request without one. It does not prevent a repetition, but stops earlier changes like any other. */
   newIdentity(): CallIdentity {
     this.#unidentified += 1;
     const id = [this.#deps.status().term, this.#unidentified]
@@ -78,7 +69,7 @@ export class ChangeRecords implements Duty {
 
   /** Undefined if the call has not begun. That is certain only once the leader has caught up. */
   recordOf({ id }: CallIdentity): RecordedChange | undefined {
-    return this.#deps.table().adminChanges.get(id) ?? this.#ofTerm.get(id);
+    return this.#deps.table().adminChanges.get(id);
   }
 
   /** Why the call must not go on; undefined if it may, or is complete. */
@@ -88,7 +79,7 @@ export class ChangeRecords implements Duty {
     return call.since < this.#deps.table().adminChanges.forgottenUpTo ? forgotten : undefined;
   }
 
-  /** Asks for the record of a call, which `recordOf` then has, at once or soon. Call it until then, while `settle` is true. */
+  /** Asks for the record of a call, which `recordOf` soon has. Call it until then, while `settle` is true. */
   begin({ id }: CallIdentity, request: ChangeRequest, members: readonly MemberId[]): void {
     if (this.#isPaused) return;
     this.#write({ kind: 'begin-change', id, subjects: subjectsOf(request), request: textOf(request), members });
@@ -116,7 +107,7 @@ export class ChangeRecords implements Duty {
   /** Records the changes that have reached their goals. Returns whether all have been, so that the next change may be made. */
   settle(): boolean {
     const { table, status: statusOf } = this.#deps;
-    const unfinished = [...table().adminChanges.unfinished, ...this.#ofTerm.unfinished];
+    const unfinished = [...table().adminChanges.unfinished];
     if (unfinished.length === 0) return true;
     const status = statusOf();
     if (!status.leads || !isSettled(status)) return false;
@@ -128,7 +119,7 @@ export class ChangeRecords implements Duty {
       return isReached(request, change.members, membership) && !this.#hasMoreToDo(change.id);
     });
     for (const { id } of this.#isPaused ? [] : reached) this.#write({ kind: 'complete-change', id });
-    return reached.every(({ id }) => this.#ofTerm.get(id)?.state === 'complete');
+    return reached.length === 0;
   }
 
   /** The leader knows that the call has nothing left to do, even if a member that it was to replace has come back. */
@@ -152,10 +143,7 @@ export class ChangeRecords implements Duty {
   }
 
   #write(command: BeginChange | CompleteChange): void {
-    const { table, propose, wake } = this.#deps;
-    if (table().level < adminChangesLevel || this.#ofTerm.get(command.id) !== undefined) {
-      return this.#ofTerm.apply(command, table().appliedIndex);
-    }
+    const { propose, wake } = this.#deps;
     const proposed = this.#proposed[command.kind];
     if (proposed.has(command.id)) return;
     proposed.add(command.id);

@@ -1,13 +1,10 @@
 import { BoundedMap } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
-import { levelsOf } from '../levels/level-support.ts';
 
 /** A blank node that tried to connect, and that is not a member. It can be admitted. */
 export interface JoinRequest {
   readonly incarnation: string;
   readonly address: string;
-  /** The highest feature level that the node knows. */
-  readonly levelMax: number;
 }
 
 /** The most blank nodes that are remembered. The oldest is dropped first. */
@@ -23,6 +20,6 @@ export class JoinRequests {
 
   add(hello: Hello): void {
     const { nodeId, incarnation, address } = hello;
-    this.#byNode.set(nodeId, { incarnation, address, levelMax: levelsOf(hello).max });
+    this.#byNode.set(nodeId, { incarnation, address });
   }
 }

@@ -10,9 +10,10 @@ import {
 } from '../../../raft/index.ts';
 import type { Genesis, Identity } from '../../../storage/index.ts';
 import type { Started } from '../../commands/index.ts';
-import { admissionNeedsLeader, type NodeSummary } from '../../gateway/index.ts';
+import { servedLevel } from '../../commands/index.ts';
+import { admissionNeedsLeader, type NodeSummary, tooOld } from '../../gateway/index.ts';
 import type { Hello, NamedLeader, PeerAddress, Refused } from '../../transport/index.ts';
-import { refusalOfLevels } from '../levels/level-support.ts';
+import { levelsOf, refusalOfLevels } from '../levels/level-support.ts';
 import { Memo, type MemoCheck } from '../memo.ts';
 import { Claims } from './claims.ts';
 import { clusterIdOf, genesisOf, genesisRow } from './first-members.ts';
@@ -33,6 +34,8 @@ export interface PeerRegistryDeps {
   isQuarantined(): boolean;
   /** The feature level of the cluster. */
   level(): number;
+  /** See `RuntimeOptions`. */
+  readonly servedLevel?: number | undefined;
   /**
    * Set for founders of a fleet: claims on this blank node end, and nothing is founded before members of a cluster that
    * exists had the time to connect.
@@ -325,6 +328,10 @@ export class PeerRegistry {
     }
     if (hello.nodeId === nodeId) {
       return { code: 'WRONG_NODE', text: `both sides are called ${nodeId}: every node needs an id of its own` };
+    }
+    // Also while this node is blank, so that it founds and joins no cluster with such a peer.
+    if (levelsOf(hello).max < (this.#deps.servedLevel ?? servedLevel)) {
+      return { code: 'PROTOCOL', text: tooOld(`node ${hello.nodeId}`) };
     }
     if (this.isBlank) return this.#refusalOfBlank(hello, weDialled);
     if (hello.clusterId !== undefined && hello.clusterId !== this.#identity.clusterId) {

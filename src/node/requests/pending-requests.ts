@@ -32,6 +32,8 @@ export interface PendingRequest {
   command: Command;
   /** Higher for a request that came to this node later. */
   readonly number: number;
+  /** It is not sent while this node's table is below this feature level. Default: the level of the command. */
+  readonly level?: number | undefined;
   /**
    * When to send it again. `Infinity` while it waits in its lane, and once the table has the request in a queue, so that
    * only the final answer is missing.
@@ -213,14 +215,20 @@ export class PendingRequests {
     this.#started = { pending: this.#issue(command), done };
   }
 
-  open(command: OpenSession, listener: SessionListener, done: (outcome: OpenOutcome) => void): void {
+  /** `level`: the request is not sent while this node's table is below that feature level. */
+  open(command: OpenSession, listener: SessionListener, done: (outcome: OpenOutcome) => void, level?: number): void {
     const before = this.#openings.get(command.nonce)?.openers ?? [];
     const beganAt = this.#openings.get(command.nonce)?.beganAt ?? this.#clock.now();
     this.#openings.set(command.nonce, {
-      pending: this.#issue(command),
+      pending: this.#issue(command, level),
       beganAt,
       openers: [...before, { listener, done }],
     });
+  }
+
+  /** Sends the requests for sessions that have waited for the start of this process, or for a feature level. */
+  sendHeldOpenings(): void {
+    for (const { pending } of this.#openings.values()) if (pending.firstSentAt === undefined) this.#resend(pending);
   }
 
   /** `sender`: the same object for all requests of one connection. A repeated request keeps its place in the lane. */
@@ -356,7 +364,7 @@ export class PendingRequests {
   resendBeats(): void {
     const since = this.#clock.now() - beatRepeatMs;
     for (const [session, { beat, beatAt, closeRequest }] of this.#attached) {
-      // Below `abandonLevel`, a session that its holder has given up can only expire, and a heartbeat would delay that.
+      // If the close is lost, the session can only expire, and a heartbeat would delay that.
       if (closeRequest !== undefined) continue;
       if (beat !== undefined && beatAt >= since) this.#beats.push({ session, counter: beat });
     }
@@ -440,8 +448,8 @@ export class PendingRequests {
     this.#outbox = [];
   }
 
-  #issue(command: Command): PendingRequest {
-    const pending = pendingOf(command, ++this.#arrivals, false);
+  #issue(command: Command, level?: number): PendingRequest {
+    const pending = pendingOf(command, ++this.#arrivals, false, level);
     this.#resend(pending);
     return pending;
   }
@@ -466,7 +474,7 @@ export class PendingRequests {
     pending.due = now + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
     // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
-    if (levelToSend(pending.command) > this.#level()) return;
+    if ((pending.level ?? levelToSend(pending.command)) > this.#level()) return;
     // The table would take this process for an outdated one, and refuse its session.
     if (isHomeOpening(pending.command) && !this.#hasStarted) return;
     pending.firstSentAt ??= now;
@@ -563,14 +571,15 @@ export class PendingRequests {
     const started = this.#started;
     this.#started = undefined;
     this.#hasStarted = true;
-    for (const { pending } of this.#openings.values()) if (isHomeOpening(pending.command)) this.#resend(pending);
+    this.sendHeldOpenings();
     started?.done(isCurrent);
   }
 }
 
-const pendingOf = (command: Command, number: number, mayBeRepeated: boolean): PendingRequest => ({
+const pendingOf = (command: Command, number: number, mayBeRepeated: boolean, level?: number): PendingRequest => ({
   command,
   number,
+  level,
   due: Number.POSITIVE_INFINITY,
   attempts: 0,
   slowDowns: undefined,

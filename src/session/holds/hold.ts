@@ -73,7 +73,7 @@ export interface Hold {
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall;
   /** Why `extend` would be refused, if it would. Compares clocks, like `isHeld`. */
   extensionRefusal(): Error | undefined;
-  /** Moves the maximum hold time to `ms` from now, unless it ends later; `done` is called once. Needs `leasesLevel`. */
+  /** Moves the maximum hold time to `ms` from now, unless it ends later; `done` is called once. */
   extend(ms: number, done: ExtendCallback): void;
   /** Replaces the metadata of the hold; `done` is called once. Values are applied in the order of the calls. */
   proclaim(params: ProclaimParams, done: ProclaimCallback): WithdrawValue;

@@ -1,6 +1,6 @@
 import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
-import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
+import { type Failure, neverLeft, timeLimitError, timeoutError } from '../../gateway/index.ts';
 import { type Timer, withoutStack } from '../../platform/index.ts';
 import type { KeptPlace, Sendable } from '../sending/send-queue.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
@@ -18,12 +18,9 @@ export interface ImmediateRequestParams {
   /** See `Outgoing`. */
   readonly isPatient?: boolean | undefined;
   readonly place?: KeptPlace | undefined;
-  /** Is asked when the request is about to leave this process. If it is true, the request gets `outdated` instead. */
-  readonly isOutdated?: (() => boolean) | undefined;
+  /** Called when the request leaves this process. */
+  readonly leaving?: (() => void) | undefined;
 }
-
-/** Stands for the answer to a request that was not sent. Compare it by identity. */
-export const outdated: Answer = { kind: 'stale' };
 
 /** The requests of administrators, such as a forced release. */
 export type OperatorRequestBody = Extract<RequestBody, { readonly kind: OperatorRequest['kind'] }>;
@@ -53,13 +50,13 @@ export class ImmediateRequest implements ReplyHandler {
   inFlight: Sendable['inFlight'];
   readonly #deps: SessionDeps;
   readonly #timer: Timer;
-  readonly #isOutdated: ImmediateRequestParams['isOutdated'];
+  readonly #leaving: ImmediateRequestParams['leaving'];
   #done: ((outcome: ImmediateOutcome) => void) | undefined;
   #isSent = false;
 
   /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
-    { body, undone, limitMs, timeoutMs, isPatient, place, isOutdated }: ImmediateRequestParams,
+    { body, undone, limitMs, timeoutMs, isPatient, place, leaving }: ImmediateRequestParams,
     deps: SessionDeps,
     done: (outcome: ImmediateOutcome) => void,
   ) {
@@ -69,16 +66,13 @@ export class ImmediateRequest implements ReplyHandler {
     this.place = place;
     this.deadline = deps.clock.now() + waitMs;
     this.#deps = deps;
-    this.#isOutdated = isOutdated;
+    this.#leaving = leaving;
     this.#done = done;
     this.#timer = deps.changes.after(waitMs, () => this.#timeOut(`${undone} within ${timeoutMs ?? waitMs} ms`));
   }
 
   begin(session: RequestSession): void {
-    if (this.#isOutdated?.() === true) {
-      this.#deps.sends.remove(this);
-      return this.answered(outdated);
-    }
+    this.#leaving?.();
     this.#isSent = true;
     session.send(this.body, this);
   }
@@ -110,7 +104,7 @@ export class ImmediateRequest implements ReplyHandler {
     const error = withoutStack(() =>
       unsent === undefined
         ? timeoutError(text, 'unknown', this.#deps.outage?.())
-        : timeoutError(`${text} (${neverLeft})`, 'not-applied', unsent),
+        : timeLimitError(`${text} (${neverLeft})`, 'not-applied', unsent),
     );
     this.#settle({ ok: false, error });
   }

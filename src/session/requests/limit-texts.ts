@@ -23,8 +23,7 @@ const explanations: Readonly<Record<ExplainedLimit, (bound: string, max: number)
     'maxQueueLength, or spread them over several clients',
   'answers per session': () =>
     'the limit of answers per session is reached. Releases still work. The cluster keeps the answers to all calls after an ' +
-    'unanswered one, so make fewer calls at once. Below feature level 7, it also keeps all after a call that waits for a lock: ' +
-    'run "holdfast level --raise", or give long waits a client of their own',
+    'unanswered one, so make fewer calls at once.',
   locks: (bound) =>
     `${bound} in the cluster, and too many are in use. Find those that pile up with "holdfast locks" and ` +
     '"holdfast sessions", and release them. A semaphore whose limit was changed counts even while it is free',

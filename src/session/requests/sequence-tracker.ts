@@ -16,7 +16,7 @@ const charactersPerAnswer = 256;
  * the process has all answers, and the cluster deletes those. So if request 1 waits for a lock while 2 to 200 are answered, the
  * mark stays at 0, and the wait *pins* 199 answers.
  *
- * From feature level 7 on, a `Confirm` lets the mark pass such waits. The cluster then keeps their answers one by one, until a
+ * A `Confirm` lets the mark pass such waits. The cluster then keeps their answers one by one, until a
  * later `Confirm` says that they have arrived.
  */
 export class SequenceTracker {

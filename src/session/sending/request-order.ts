@@ -69,9 +69,8 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
 
   addPlaceholder(waiting: T, body: LeaseBody): Position<T> {
     const follows = this.#keysFollowedBy(body, keysOfBody(body));
-    const key = body.kind === 'take-lease' ? body.name : leaseKey(body.name);
     this.#placeholders += 1;
-    return this.#add(waiting, [key, leaseIdKey(body)], follows, 'push');
+    return this.#add(waiting, [leaseKey(body.name), leaseIdKey(body)], follows, 'push');
   }
 
   /** The position of a request that leaves from a placeholder. Later requests wait for that, so it needs no places. */
@@ -82,12 +81,6 @@ export class RequestOrder<T extends { readonly position: Position<T> }> {
   /** Whether a request waits that one at this position must not overtake. */
   isAnyAheadOf(position: Position<T>): boolean {
     return this.#aheadOf({ position }) !== undefined;
-  }
-
-  /** Whether no request about the same lease waits ahead of this placeholder. */
-  isFirstOfLease({ position: { places } }: T): boolean {
-    const place = places.at(-1);
-    return place?.queue.head === place;
   }
 
   removePlaceholder(): void {

@@ -43,8 +43,6 @@ export interface Outgoing<Session> extends Sendable, OrderedRequest {
 
 /** The place of a call in the order of requests. See `SendQueue.keepPlace`. */
 export interface KeptPlace {
-  /** Resolves when the earlier requests about the same lease have left. */
-  readonly turn: Promise<void>;
   /** Lets later requests go on. Only the first call counts. */
   free(): void;
 }
@@ -53,7 +51,6 @@ export interface KeptPlace {
 interface Placeholder<Session> {
   /** The requests that have had their turn and wait for it, with the classes to which they return. */
   readonly blocked: Map<Waiting<Session>, PriorityClass<Session>>;
-  readonly reachedFront: () => void;
 }
 
 type ErrorOf = (outcome: LockOutcome) => LockError | RangeError;
@@ -196,15 +193,10 @@ export class SendQueue<Session> {
    * on it wait.
    */
   keepPlace(body: LeaseBody): KeptPlace {
-    let reachedFront = (): void => undefined;
-    const turn = new Promise<void>((resolve) => {
-      reachedFront = resolve;
-    });
-    const placeholder: Placeholder<Session> = { blocked: new Map(), reachedFront };
+    const placeholder: Placeholder<Session> = { blocked: new Map() };
     const waiting = this.#entryOf({ body, begin: () => undefined }, placeholder);
     waiting.position = this.#order.addPlaceholder(waiting, body);
     move(waiting, this.#blocked);
-    if (this.#order.isFirstOfLease(waiting)) reachedFront();
     const free = (): void => {
       if (!this.#places.delete(place)) return;
       for (const [each, priorityClass] of [...placeholder.blocked].reverse()) {
@@ -214,7 +206,7 @@ export class SendQueue<Session> {
       this.#order.removePlaceholder();
       this.wake();
     };
-    const place = { turn, free };
+    const place = { free };
     this.#places.set(place, waiting);
     return place;
   }
@@ -436,7 +428,6 @@ export class SendQueue<Session> {
     if (waiting.priorityClass === undefined) return;
     leave(waiting);
     for (const next of this.#order.remove(waiting)) {
-      if (next.placeholder !== undefined && this.#order.isFirstOfLease(next)) next.placeholder.reachedFront();
       if (next.priorityClass !== this.#dependent || this.#order.firstFor(next) !== next) continue;
       if (next.request.isCleanUp === true) this.#freed.add(next);
       else move(next, this.#classOf(next.request));

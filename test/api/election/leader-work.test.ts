@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import { type Lead, LeaderWork } from '../../../src/api/election/leader-work.ts';
 import { Leadership } from '../../../src/api/election/leadership.ts';
 import { simulatedProcesses, ttlMs } from '../../session/process.ts';
-import { allLevels } from '../all-levels.ts';
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -17,7 +16,7 @@ const setUp = (lead: Lead) => {
   const term = new LeaderWork(
     new Leadership(
       asked.hold,
-      { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined }, levels: allLevels },
+      { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined } },
       'v',
     ),
     lead,

@@ -8,7 +8,6 @@ import { type Logger, silentLogger as silent } from '../../../src/platform/logge
 import type { AcquireOutcome } from '../../../src/session/acquire/acquisition.ts';
 import { acquireParams } from '../../acquire-params.ts';
 import { type Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
-import { allLevels } from '../all-levels.ts';
 import { outcomeOf } from '../pair.ts';
 import { manualProvider } from '../provider/manual-provider.ts';
 
@@ -33,7 +32,6 @@ const acquireBoth = (process: Process) => {
             ttlMs,
             verify: async () => true,
             pool: { outage: undefined },
-            levels: allLevels,
           }),
       ),
       silent,

@@ -3,7 +3,6 @@ import { LockHandle } from '../../../src/api/locks/handle.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
 import { acquireParams } from '../../acquire-params.ts';
 import { type Process, simulatedProcesses } from '../../session/process.ts';
-import { allLevels } from '../all-levels.ts';
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -13,7 +12,6 @@ const handleOf = (hold: Hold): LockHandle =>
     ttlMs: 10_000,
     verify: async () => true,
     pool: { outage: undefined },
-    levels: allLevels,
   });
 
 /** A process that holds `x`, and another one. */

@@ -4,7 +4,6 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import type { Logger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
-import { allLevels } from '../all-levels.ts';
 
 /** A lock of one process in virtual time. */
 const setUp = () => {
@@ -21,7 +20,6 @@ const setUp = () => {
     now: () => clock.now(),
     scope: new OwnerScope(),
     delayClose: <T>(release: Promise<T>) => release,
-    levels: allLevels,
     verify: async () => true,
   });
   const acquired = async (): Promise<LockHandle> => {
@@ -205,7 +203,6 @@ describe('an acquire that is aborted by the signal of a lost lock', () => {
         now: () => clock.now(),
         scope: new OwnerScope(),
         delayClose: <T>(release: Promise<T>) => release,
-        levels: allLevels,
         verify: async () => true,
       });
     const held = [lockOf(rival, 'inner').acquire(), lockOf(owner, 'outer').acquire()] as const;

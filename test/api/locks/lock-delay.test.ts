@@ -5,7 +5,6 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
-import { allLevels } from '../all-levels.ts';
 
 const lockDelay = 60_000;
 const maxHold = 20_000;
@@ -22,7 +21,6 @@ const setUp = () => {
     now: () => clock.now(),
     scope: new OwnerScope(),
     delayClose: <T>(release: Promise<T>) => release,
-    levels: allLevels,
     verify,
   };
   const lock = new DistributedLock('x', context);

@@ -6,7 +6,6 @@ import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
 import { boundsOf } from '../../table/table-harness.ts';
-import { allLevels } from '../all-levels.ts';
 
 /** 10 % of the bound, or of the TTL if that is more. */
 const marginMs = 2_000;
@@ -24,7 +23,6 @@ const setUp = () => {
     now: () => clock.now(),
     scope: new OwnerScope(),
     delayClose: <T>(release: Promise<T>) => release,
-    levels: allLevels,
     verify,
   };
   const lock = new DistributedLock('x', context);

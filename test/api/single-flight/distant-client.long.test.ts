@@ -4,12 +4,12 @@ import { LockService } from '../../../src/server/index.ts';
 import type { VirtualTime } from '../../../src/testing/index.ts';
 import type { Value } from '../../../src/transport/index.ts';
 import { codeOf } from '../../testing/start.ts';
-import { startAtLevel } from '../../testing/start-at-level.ts';
+import { startSimulated } from '../../testing/start-simulated.ts';
 
 /** At level 5, all but 32 reads wait in the client. At level 6, they wait at the node. */
 const levels = [5, 6];
 
-const start = (level: number) => startAtLevel(level, { nodes: 1, networkDelay: 100 });
+const start = (level: number) => startSimulated({ nodes: 1, networkDelay: 100 });
 
 /** New clients receive 500 kB in a second. Their node notices that when 50 kB are under way. */
 function slowDownReaders(time: VirtualTime): void {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { knownLevels } from '../../../src/commands/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { acquireParams } from '../../acquire-params.ts';
-import { startAtLevel } from '../../testing/start-at-level.ts';
+import { startSimulated } from '../../testing/start-simulated.ts';
 import { grantedTo, TestClient, three } from '../client.ts';
 import { Holder } from '../holder.ts';
 import { QueueScene } from '../presence/queue-scene.ts';
@@ -11,7 +11,7 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Clients and the process of the leader hold locks. Then the disks of the leader and of `count - 1` others pause for `ms`. */
 async function paused(nodes: number, count: number, ms: number) {
-  const { cluster, simulation } = await startAtLevel(knownLevels.max, { nodes, seed: 1, logger });
+  const { cluster, simulation } = await startSimulated({ nodes, seed: 1, logger });
   const leader = cluster.leader ?? '';
   const others = cluster.nodeIds.filter((id) => id !== leader);
   const providers = [cluster.client(), cluster.client(), cluster.client(), cluster.node(leader)];
@@ -32,7 +32,7 @@ async function paused(nodes: number, count: number, ms: number) {
  * at a node with a good disk each ask for a lock, 400 ms apart.
  */
 async function callsBeside(nodes: number, writeMs: (sinceMs: number) => number) {
-  const { cluster, simulation } = await startAtLevel(knownLevels.max, { nodes, seed: 1, logger });
+  const { cluster, simulation } = await startSimulated({ nodes, seed: 1, logger });
   const { time } = simulation;
   const healthy = cluster.nodeIds.filter((id) => id !== cluster.leader).slice(0, (nodes - 1) / 2);
   const holders = Array.from({ length: 40 }, (_, at) => new Holder(simulation, healthy[0] ?? '').get(`first/${at}`));

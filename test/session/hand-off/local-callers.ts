@@ -4,7 +4,6 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
-import { allLevels } from '../../api/all-levels.ts';
 import { outcomeOf } from '../../api/pair.ts';
 import { Process, simulatedProcesses, ttlMs } from '../process.ts';
 
@@ -19,7 +18,6 @@ export const callers = (outage?: Failure) => {
       now: () => clock.now(),
       scope: new OwnerScope(),
       delayClose: <T>(release: Promise<T>) => release,
-      levels: allLevels,
       verify: async () => true,
     });
   const [lock, other] = [lockOf(here), lockOf(there)];
