@@ -28,6 +28,8 @@ export class LevelWait {
   #state: 'idle' | 'asking' | 'closed' = 'idle';
   #timer: Timer | undefined;
   #refusal: string | undefined;
+  /** This process lacks the permission to override a freeze. */
+  #isDenied = false;
 
   constructor(options: LevelWaitOptions, deps: LevelWaitDeps) {
     this.#options = options;
@@ -56,11 +58,12 @@ export class LevelWait {
     const { clock, random, logger, mayHost = false } = this.#options;
     if (this.#state !== 'idle' || this.failure === undefined || !(mayHost || this.#deps.isOpening())) return;
     // The request `level` goes as far as all members can, so it is safe only if one of them knows no higher level.
-    const isExact = mayHost && this.#deps.connection.levels?.max === servedLevel;
+    const isExact = mayHost && !this.#isDenied && this.#deps.connection.levels?.max === servedLevel;
     const request: AdminRequest = isExact ? { kind: 'level' } : { kind: 'need-level', level: servedLevel };
     this.#state = 'asking';
     this.#deps.administer(request, (outcome) => {
       if (this.#state === 'closed') return;
+      this.#isDenied ||= !outcome.ok && outcome.failure.code === 'PERMISSION_DENIED';
       if (!outcome.ok && outcome.failure.code === 'UPGRADE_PENDING') {
         this.#refusal = outcome.failure.text;
         const text = this.failure?.text;

@@ -142,8 +142,7 @@ function memberState(
 ): MemberState {
   const best = source.status;
   const { id, address, voter: isVoter } = member;
-  // Release 0.1.0 does not say whom it reaches.
-  const hasLeaderView = best.role === 'leader' && best.members.some(({ levels }) => levels !== undefined);
+  const hasLeaderView = best.role === 'leader';
   const isHeard = isHeardBy(source, member);
   const witness = hasLeaderView ? (isHeard ? best.nodeId : undefined) : connectedTo(id, replies);
   const named = replies.filter(({ status }) => status.nodeId === id);
@@ -166,7 +165,7 @@ function stateWithoutReply({ id, silence, witness }: Omit<MemberState, 'state'>,
   // Connections to a process that hangs stay open for a while.
   if (best.leader === undefined && silence?.cause === 'timeout') return 'down';
   // A follower names its leader for a moment after that has died.
-  const isFollowed = id === best.leader && (silence?.cause !== 'refused' || best.levels === undefined);
+  const isFollowed = id === best.leader && silence?.cause !== 'refused';
   return witness !== undefined || isFollowed ? 'running' : 'down';
 }
 

@@ -70,6 +70,8 @@ describe('a cluster whose nodes start with the sealed option', () => {
     const logged: string[] = [];
     cluster.logged = (_node, text) => logged.push(text);
     cluster.isSealed = true;
+    // So the seal needs a higher level than sessions do.
+    cluster.servedLevelOf = () => 1;
     cluster.levelsOf.set('c', { min: 1, max: 1 });
     cluster.startAll();
     cluster.untilReady();

@@ -1,4 +1,3 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { builtRelease, commitOf, entryUrlOf } from '../e2e/released-build.ts';
 import { within } from '../support/waiting.ts';
 import type { Hosts } from './hosts.ts';
@@ -6,23 +5,15 @@ import type { Hosts } from './hosts.ts';
 const stepMs = 30_000;
 
 /** Asks one node after the other to raise the feature level. Returns whether one has. */
-export async function raiseLevel({ nodes }: Hosts): Promise<boolean> {
+async function raiseLevel({ nodes }: Hosts): Promise<boolean> {
   for (const host of nodes) {
     if ((await within(stepMs, host.ask({ kind: 'raise-level' })))?.kind === 'done') return true;
   }
   return false;
 }
 
-/** Begins after `afterMs`, and asks again while faults keep a member away. Returns whether it has succeeded before `signal`. */
-export async function raiseLevelLater(cluster: Hosts, afterMs: number, signal: AbortSignal): Promise<boolean> {
-  for (let ms = afterMs; await pause(ms, true, { signal }).catch(() => false); ms = 500) {
-    if (await raiseLevel(cluster)) return true;
-  }
-  return false;
-}
-
 /**
- * Lets release 0.4.0 found the cluster, and stops its nodes again. Only so does a real cluster stay below the highest level.
+ * Lets release 0.4.0 found the cluster, and stops its nodes again. The first leader of this release must then raise the level.
  * Returns a line for the output.
  */
 export async function foundAtLevel5(cluster: Hosts): Promise<string> {

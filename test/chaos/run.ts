@@ -5,12 +5,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
 import { checkHistory, describeVerdict, parseHistory } from '../linearizability/index.ts';
-import { levelPlanOf } from '../sim/level-plan.ts';
 import { within } from '../support/waiting.ts';
 import { ContentionTracker } from './contention-tracker.ts';
 import { countDisconnectedWaiters } from './disconnected-waiters.ts';
 import type { FaultKind } from './faults/fault.ts';
-import { foundAtLevel5, raiseLevel, raiseLevelLater } from './feature-level.ts';
+import { foundAtLevel5 } from './feature-level.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
 import { closeHosts, type Hosts, homeOf, prepareHosts, repository, ttls } from './hosts.ts';
@@ -177,21 +176,13 @@ class RunPhases {
 
   async run(): Promise<void> {
     const { cluster, history, problems } = this.#parts;
-    const plan = levelPlanOf(this.#options.seed);
-    if (plan !== 'at the start') this.#options.say(await foundAtLevel5(cluster));
+    if (new RandomStream(this.#options.seed, 'feature level').chance(0.35))
+      this.#options.say(await foundAtLevel5(cluster));
     for (const host of cluster.hosts) host.start();
     if (!(await this.#allJoin('at the start'))) return;
-    // A new cluster is at the highest level only if all nodes were connected at its first election.
-    if (plan === 'at the start' && !(await raiseLevel(cluster))) {
-      problems.add('an operation never ended', 'no node raised the feature level');
-    }
-    const isRaised = plan === 'during the run' ? this.#raiseLevelLater() : Promise.resolve(plan === 'at the start');
     const { signal } = this.#stopping;
     setMaxListeners(this.#workers.length + 2, signal);
-    // A lease would raise the level itself.
-    const leasing = cluster.hosts.map(async (host) => {
-      if (await isRaised) await this.leases.work(host, this.#options.seed, signal);
-    });
+    const leasing = cluster.hosts.map((host) => this.leases.work(host, this.#options.seed, signal));
     this.#work = Promise.all([...this.#workers.map((worker) => worker.work(signal)), ...leasing]);
     this.sharedWork.start();
     void countDisconnectedWaiters(cluster.hosts, this.#context, signal);
@@ -210,14 +201,6 @@ class RunPhases {
   async stopped(): Promise<void> {
     this.#stopping.abort();
     await this.#work;
-  }
-
-  async #raiseLevelLater(): Promise<boolean> {
-    const { seed, minutes, say } = this.#options;
-    const afterMs = new RandomStream(seed, 'time of the raise').between(0, (minutes * 60_000) / 2);
-    const isRaised = await raiseLevelLater(this.#parts.cluster, afterMs, this.#stopping.signal);
-    if (isRaised) say('the feature level is raised');
-    return isRaised;
   }
 
   async #injectFaults(): Promise<void> {

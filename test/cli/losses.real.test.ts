@@ -29,13 +29,6 @@ describe('the losses in holdfast locks NAME', () => {
     expect(lossesText(mergeLosses([list(1)]))).toMatch(/^no loss of this lock since 1970-/);
   });
 
-  it('come with the step that completes them, if the feature level hides some', () => {
-    const losses = mergeLosses([list(1)]);
-
-    expect(lossesText(losses, 3)).toMatch(/\nat feature level 3, .*"holdfast level --raise"/);
-    expect(lossesText(losses, 4)).not.toContain('level');
-  });
-
   it('come from the members that answer if the connected node has just started, unless --local is given', async () => {
     const cluster = await InProcessCluster.start();
     onTestFinished(() => cluster.stop());

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
+import { knownLevels } from '../../src/commands/index.ts';
 import { type Query, type QueryOutcome, wholeEntry } from '../../src/gateway/index.ts';
 import type { ClientMessage } from '../../src/protocol/index.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
@@ -10,12 +11,11 @@ type Sent = ClientMessage & { readonly kind: 'query' };
 const setUp = () => {
   const clock = new VirtualClock();
   const sent: Sent[] = [];
-  const levels = { min: 1, max: 5 };
   let ids = 0;
   const connection = {
     send: (message: ClientMessage) => message.kind === 'query' && sent.push(message) > 0,
     isConnected: true,
-    levels,
+    levels: knownLevels,
     clusterId: 'first',
     failure: { code: 'CONNECTION', text: 'nobody' } as const,
   };
@@ -29,7 +29,7 @@ const setUp = () => {
   });
   const answer = (id: number, value: unknown, appliedIndex = 1): void =>
     questions.answered({ kind: 'result', id, json: JSON.stringify(value), appliedIndex });
-  return { clock, sent, questions, answer, levels, connection };
+  return { clock, sent, questions, answer, connection };
 };
 
 const inspect = (at: number): Query => ({ kind: 'inspect', name: `n${at}`, consistency: 'linearizable' });
@@ -39,26 +39,13 @@ const list: Query = { kind: 'list', prefix: '', limit: 2_500, after: undefined, 
 const rows = (from: number, count: number) => Array.from({ length: count }, (_, at) => ({ name: `l${from + at}` }));
 
 describe('queries of a client', () => {
-  it('are sent to a node of an earlier release 32 at a time, and more follow as answers arrive', () => {
-    const { sent, questions, answer } = setUp();
-    const outcomes: QueryOutcome[] = [];
-
-    for (let at = 1; at <= 100; at += 1) questions.ask(inspect(at), (outcome) => outcomes.push(outcome));
-    const atFirst = sent.length;
-    for (let id = 1; id <= 100; id += 1) answer(id, null);
-
-    expect([atFirst, sent.length]).toEqual([32, 100]);
-    expect(outcomes.filter(({ ok }) => ok)).toHaveLength(100);
-  });
-
   it.each([
     ['grow in number with the answers', 'nothing', 128],
     ['are counted by the bytes of their names', 'long names', 44],
     ['start at 32 again after a pause', 'pause', 32],
     ['start at 32 again at the next node', 'move', 32],
   ])('%s', (_, change, expected) => {
-    const { clock, sent, questions, answer, levels } = setUp();
-    levels.max = 6;
+    const { clock, sent, questions, answer } = setUp();
     const read = (count: number, name: string): void => {
       for (let at = 0; at < count; at += 1)
         questions.ask({ kind: 'register', name, consistency: 'linearizable' }, () => undefined);
@@ -169,18 +156,11 @@ describe('behind 24 polls for events', () => {
   });
 
   it.each([
-    ['polls after a full page are sent one at a time', 6, { ...poll, followsPage: true }, [25, 26]],
-    ['a node of an earlier release gets no further one', 5, { ...poll, followsPage: true }, []],
-    ['a reader that resumes after an event waits', 6, poll, []],
-    [
-      'a reader that has caught up waits',
-      6,
-      { ...poll, followsPage: true, after: { index: 1, place: wholeEntry } },
-      [],
-    ],
-  ])('%s', (_, level, further, expected) => {
-    const { sent, questions, answer, levels } = setUp();
-    levels.max = level;
+    ['polls after a full page are sent one at a time', { ...poll, followsPage: true }, [25, 26]],
+    ['a reader that resumes after an event waits', poll, []],
+    ['a reader that has caught up waits', { ...poll, followsPage: true, after: { index: 1, place: wholeEntry } }, []],
+  ])('%s', (_, further, expected) => {
+    const { sent, questions, answer } = setUp();
     for (let at = 1; at <= 30; at += 1) questions.ask(at <= 24 ? poll : further, () => undefined);
 
     for (const { id } of sent.slice(24)) answer(id, null);
@@ -189,8 +169,7 @@ describe('behind 24 polls for events', () => {
   });
 
   it('the pages of a reader with a backlog grow', () => {
-    const { sent, questions, answer, levels } = setUp();
-    levels.max = 6;
+    const { sent, questions, answer } = setUp();
     for (let at = 1; at <= 25; at += 1)
       questions.ask(at <= 24 ? poll : { ...poll, followsPage: true }, () => undefined);
     answer(25, 'x'.repeat(100));
@@ -201,8 +180,7 @@ describe('behind 24 polls for events', () => {
   });
 
   it('they also grow if two such readers take turns', () => {
-    const { sent, questions, answer, levels } = setUp();
-    levels.max = 6;
+    const { sent, questions, answer } = setUp();
     for (let at = 1; at <= 24; at += 1) questions.ask(poll, () => undefined);
     for (const prefix of 'ab') questions.ask({ ...poll, prefix, followsPage: true }, () => undefined);
 
@@ -212,8 +190,7 @@ describe('behind 24 polls for events', () => {
   });
 
   it('they also grow if a reader without events has its turn in between', () => {
-    const { sent, questions, answer, levels } = setUp();
-    levels.max = 6;
+    const { sent, questions, answer } = setUp();
     for (let at = 1; at <= 30; at += 1) questions.ask({ ...poll, prefix: `idle/${at}` }, () => undefined);
     questions.ask({ ...poll, followsPage: true }, () => undefined);
     answer(31, 'x'.repeat(100));
@@ -228,8 +205,7 @@ describe('behind 24 polls for events', () => {
   });
 
   it('polls after a full page take no turn from the others, also at the next node', () => {
-    const { sent, questions, answer, levels } = setUp();
-    levels.max = 6;
+    const { sent, questions, answer } = setUp();
     for (let at = 1; at <= 30; at += 1)
       questions.ask(at <= 25 ? poll : { ...poll, followsPage: true }, () => undefined);
 
@@ -319,13 +295,11 @@ describe('a backup that its node is slow to copy', () => {
 });
 
 it.each([
-  { level: 6, tookMs: 20, pauseMs: 0, size: 204 },
-  { level: 5, tookMs: 20, pauseMs: 0, size: undefined },
-  { level: 6, tookMs: 300, pauseMs: 0, size: undefined },
-  { level: 6, tookMs: 20, pauseMs: 300, size: undefined },
-])('at level $level, $pauseMs ms after a page that took $tookMs ms, one poll asks for the size $size', (given) => {
-  const { clock, sent, questions, answer, levels } = setUp();
-  levels.max = given.level;
+  { tookMs: 20, pauseMs: 0, size: 204 },
+  { tookMs: 300, pauseMs: 0, size: undefined },
+  { tookMs: 20, pauseMs: 300, size: undefined },
+])('$pauseMs ms after a page that took $tookMs ms, one poll asks for the size $size', (given) => {
+  const { clock, sent, questions, answer } = setUp();
   const poll = () => questions.ask({ kind: 'events', prefix: '', after: { index: 1, place: 0 } }, () => undefined);
 
   poll();

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { decodeEvents } from '../../src/api/queries/events.ts';
 import { RemoteQueries } from '../../src/client/remote-queries.ts';
+import { knownLevels } from '../../src/commands/index.ts';
 import { type EventPosition, wholeEntry } from '../../src/gateway/index.ts';
 import { EventBuffer } from '../../src/node/events/event-buffer.ts';
 import { EventPolls } from '../../src/node/events/event-polls.ts';
@@ -28,13 +29,13 @@ class Client {
   readonly #roundTripMs: number;
   #link = { open: 0 };
 
-  constructor(roundTripMs: number, level = 6) {
+  constructor(roundTripMs: number) {
     this.#roundTripMs = roundTripMs;
     let ids = 0;
     const connection = {
       send: (message: ClientMessage) => this.#send(message),
       isConnected: true,
-      levels: { min: 1, max: level },
+      levels: knownLevels,
       failure: { code: 'CONNECTION', text: 'nobody' },
     } as const;
     this.#queries = new RemoteQueries({ clock: this.clock, connection, takeId: () => ++ids });
@@ -126,12 +127,9 @@ it.each([24, 25, 240, 1_000])('each of %i readers without events polls about eve
   expect(client.counts.polls / count / 30).toBeCloseTo(1, 0.5);
 });
 
-it.each([
-  { readers: 24, level: 6 },
-  { readers: 240, level: 5 },
-])('$readers readers at a node of level $level ask for no shorter wait', ({ readers, level }) => {
-  const client = new Client(2, level);
-  readAll(client, readers);
+it('24 readers ask for no shorter wait', () => {
+  const client = new Client(2);
+  readAll(client, 24);
 
   client.clock.pass(10_000);
 

@@ -80,9 +80,9 @@ it('a spare link goes to a balancer first, and to an avoided or failed node only
   expect(endpoints()).toEqual([undefined, undefined, 'a:1']);
 });
 
-it('an idle client belongs at the leader only if its node is a legacy one or full', () => {
-  const views = [{}, { isLegacy: true }, { isDiskLow: true }].map((changes) => viewAt('b', changes));
-  expect(views.map((view) => client().placement.destination(view)?.id)).toEqual([undefined, 'c', 'c']);
+it('an idle client belongs at the leader only if its node is full', () => {
+  const views = [{}, { isDiskLow: true }].map((changes) => viewAt('b', changes));
+  expect(views.map((view) => client().placement.destination(view)?.id)).toEqual([undefined, 'c']);
 });
 
 it('the round trip to a single node, which may be sick, does not count as the distance', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { RemoteGateway } from '../../src/client/remote-gateway.ts';
+import { knownLevels } from '../../src/commands/index.ts';
 import type { SessionListener } from '../../src/gateway/index.ts';
 import {
   type ClientMessage,
@@ -27,7 +28,15 @@ const listener: SessionListener = {
 
 const view: ServerMessage & { readonly kind: 'cluster' } = {
   kind: 'cluster',
-  view: { nodeId: 'a', role: 'leader', isReady: true, isDiskLow: false, leader: 'a', members: [] },
+  view: {
+    nodeId: 'a',
+    role: 'leader',
+    isReady: true,
+    isDiskLow: false,
+    leader: 'a',
+    members: [],
+    level: knownLevels.max,
+  },
 };
 
 /** A client with its connections, and the messages that it sent on the latest one. */
@@ -70,7 +79,7 @@ const setUp = ({ requireLeader = true } = {}) => {
   };
   /** The last node accepts the client. */
   const accept = (nodeId = 'a'): void => {
-    dialled.at(-1)?.opened?.({ clusterId: 'c', nodeId });
+    dialled.at(-1)?.opened?.({ clusterId: 'c', nodeId, levels: knownLevels });
     hear({ ...view, view: { ...view.view, nodeId, leader: nodeId } });
   };
   const lose = (waitMs = 5_000): void => {
@@ -202,15 +211,21 @@ it('a client registers its watches on each new stream, once its session is attac
 it.each([
   [true, ['l:1']],
   [false, []],
-])('a client with requireLeader %s, served by a follower, then dials %j', (requireLeader, expected) => {
-  const { endpoints, hear, accept } = setUp({ requireLeader });
-  accept();
-  const before = endpoints().length;
+])(
+  'a client with requireLeader %s, served by a follower with a full disk, then dials %j',
+  (requireLeader, expected) => {
+    const { endpoints, hear, accept } = setUp({ requireLeader });
+    accept();
+    const before = endpoints().length;
 
-  hear({ kind: 'cluster', view: { ...view.view, leader: 'l', members: [{ id: 'l', address: 'l:1' }] } });
+    hear({
+      kind: 'cluster',
+      view: { ...view.view, isDiskLow: true, leader: 'l', members: [{ id: 'l', address: 'l:1' }] },
+    });
 
-  expect(endpoints().slice(before)).toEqual(expected);
-});
+    expect(endpoints().slice(before)).toEqual(expected);
+  },
+);
 
 it('a client dials a second endpoint in parallel if the first is silent, but not if it answers', () => {
   const { endpoints, hear, pass } = setUp();

@@ -78,7 +78,6 @@ it('late results cause four dials, and four more at the next node', () => {
 it.each([
   ['pings a node that seems distant, as it may only have been overloaded', 200, {}, 1],
   ['does not ping a near node', 20, {}, 0],
-  ['does not ping if the client belongs at the leader anyway', 200, { isLegacy: true }, 0],
 ])('a review %s', (_, roundTripMs, changes, pings) => {
   const { clock, placement, seen } = client(changes);
   placement.measured('a', roundTripMs);

@@ -40,10 +40,10 @@ it('the limits for a silent or stalled node are reached within the default TTL',
 });
 
 it.each([
-  [undefined, { spreadMs: 0, isCrowded: false, isLegacy: true }],
-  [0, { spreadMs: 0, isCrowded: false, isLegacy: false }],
-  [2_000, { spreadMs: 2_000, isCrowded: false, isLegacy: false }],
-  [2_001, { spreadMs: 2_001, isCrowded: true, isLegacy: false }],
+  [undefined, { spreadMs: 0, isCrowded: false }],
+  [0, { spreadMs: 0, isCrowded: false }],
+  [2_000, { spreadMs: 2_000, isCrowded: false }],
+  [2_001, { spreadMs: 2_001, isCrowded: true }],
 ])('a spread of %s on the wire means %j', (spreadMs, decoded) => {
   expect(decodeView({ ...viewAt('a'), spreadMs })).toMatchObject(decoded);
 });

@@ -1,4 +1,3 @@
-import { knownLevels } from '../../src/commands/index.ts';
 import { ReaderWriterHandle } from '../../src/index.ts';
 import { type Call, slackMs } from './call.ts';
 import { abortCall, makeCall } from './call-rules.ts';
@@ -66,8 +65,6 @@ export function act(world: ScenarioWorld, step: Action): void {
       return closeSession(world, process, world.processAt(step.of));
     case 'close':
       return close(world, process, step.gracePeriod);
-    case 'raise level':
-      return raiseLevel(world, process);
     default:
       step satisfies never;
   }
@@ -180,21 +177,5 @@ function closeSession(world: ScenarioWorld, process: Process, victim: Process): 
         resolved: () => world.journal.count('session closed by an operator'),
       });
     },
-  });
-}
-
-function raiseLevel(world: ScenarioWorld, process: Process): void {
-  // A client makes one request of an administrator at a time.
-  if (
-    [3, knownLevels.max].includes(world.scenario.level) ||
-    world.calls.some(({ kind, isPending }) => kind === 'raise level' && isPending)
-  )
-    return;
-  makeCall(world, process, {
-    kind: 'raise level',
-    names: [],
-    text: 'raises the feature level',
-    start: () => process.provider.raiseLevel(),
-    resolved: () => world.journal.count('level raised between steps'),
   });
 }

@@ -77,8 +77,6 @@ export function actionsOf(kind: Theme['actions'][number], { targets }: Theme): f
         ttl: oneOf(100, 1_000, 3_000),
         timeout: oneOf(0, 0, 0, 1, 600),
       });
-    case 'raise level':
-      return fc.record({ kind: oneOf(kind), role: rival });
     default:
       return fc.record({ kind: oneOf(kind), role, pick });
   }

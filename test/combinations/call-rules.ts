@@ -26,7 +26,6 @@ export function makeCall<T>(world: ScenarioWorld, process: Process, script: Call
   const { limitMs } = script;
   const dueAt = world.now + (script.terms?.timeout ?? limitMs ?? Number.POSITIVE_INFINITY);
   world.calls.push(call);
-  world.sessions.callBegins(call);
   journal.note(`${call.name}: ${process.name} ${script.text}`);
   if (limitMs !== undefined) call.dueIn(limitMs + graceOf(world, call), 'late-timeout');
   if (process.closingSince !== undefined) expectRefusal(world, call);
@@ -199,10 +198,7 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
       return world.mayLoseSession(call.process) && !needsLoss;
     case 'CONNECTION':
     case 'NOT_READY':
-    case 'UPGRADE_PENDING':
-      if (call.kind === 'flight' || call.kind === 'lease' || call.kind === 'extend')
-        return code === 'UPGRADE_PENDING' && (world.wasDisturbed || world.scenario.level === 3);
-      return world.wasDisturbed && ['tick', 'query', 'read events', 'raise level', 'close session'].includes(call.kind);
+      return world.wasDisturbed && ['tick', 'query', 'read events', 'close session'].includes(call.kind);
     case 'LOCK_LOST':
       return hasHold || ['use', 'tick', 'lead'].includes(call.kind);
     case 'AbortError':

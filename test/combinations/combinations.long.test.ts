@@ -29,13 +29,6 @@ describe('random combinations of features and faults', () => {
     expect(new Map(counts).get('reentry that misses its hold')).toBeGreaterThan(0);
   });
 
-  it('include a close below level 4 that owes a lock delay, and so leaves a waiting request to expire', async () => {
-    const { failure, counts } = await simulateScenario(923_729_215);
-
-    expect(failure?.report).toBeUndefined();
-    expect(new Map(counts).get('close leaves a request to expire')).toBeGreaterThan(0);
-  });
-
   it('run identically for the same seed', async () => {
     const [first, second] = [await simulateScenario(2), await simulateScenario(2)];
 

@@ -1,7 +1,6 @@
 import type { Coverage } from '../sim/coverage.ts';
 import { absenceEvents } from '../sim/disconnects/absence-checker.ts';
 import { withLocalOwner } from './grace-steps.ts';
-import { levels } from './scenario.ts';
 
 const each = (prefix: string, ...names: readonly (string | number)[]): string[] =>
   names.map((name) => `${prefix} ${name}`);
@@ -11,7 +10,6 @@ export const coverage: Coverage = {
   seedsMin: 500,
   seedsMinOf: { 'lost session is still there': 2_000 },
   frequent: [
-    ...each('level', ...levels),
     ...each('first process:', 'client', 'follower', 'leader'),
     ...each('fault:', 'hold back', 'isolate', 'split nodes', 'pause', 'suspend', 'jump clock', 'kill'),
     ...each('grant:', 'acquire', 'try', 'use'),
@@ -86,7 +84,6 @@ export const coverage: Coverage = {
     'release that its session leaves unconfirmed',
     'close at once',
     'close with a grace period',
-    'level raised between steps',
     'clock jumps under a hold',
     'grant that is lost on arrival',
     'grant after a lock delay',
@@ -102,7 +99,7 @@ export const coverage: Coverage = {
     ...each('lost session is', 'still there', 'gone'),
     'extension fails: LIMIT_EXCEEDED',
     'clean-up is postponed for room',
-    ...each('further session', 'before a limit', 'below level 7'),
+    'further session before a limit',
     ...each(
       'missed grant:',
       'before the mark has passed',
@@ -111,7 +108,6 @@ export const coverage: Coverage = {
     ),
     ...each('missed refusal:', 'before the mark has passed', 'after the mark has passed'),
     'grant commits before the confirm that passes it',
-    'level rises during a wait',
     'use rejects because its sticky hold stays',
   ],
 };

@@ -1,4 +1,3 @@
-import { absenceLevel } from '../../src/commands/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import type { Role, Scenario, Step } from './steps.ts';
 
@@ -8,7 +7,7 @@ import type { Role, Scenario, Step } from './steps.ts';
  */
 export function withDisconnects(scenario: Scenario): Scenario {
   const stream = new RandomStream(scenario.seed, 'disconnects');
-  if (scenario.level < absenceLevel || scenario.places[0] !== 'client' || !stream.chance(0.6)) return scenario;
+  if (scenario.places[0] !== 'client' || !stream.chance(0.6)) return scenario;
   const disconnect: Step = { kind: 'disconnect', host: 0 };
   const steps = scenario.steps.map((step) =>
     step.kind === 'isolate' && step.host === 0 && stream.chance(0.5) ? disconnect : step,

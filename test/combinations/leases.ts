@@ -58,6 +58,5 @@ export function extend(world: ScenarioWorld, hold: Hold, ms: number): void {
         world.journal.violate('wrong-error', `${hold.name} has a maxHold of its own, but cannot be extended`);
     },
   });
-  // It may have to raise the level first.
-  call.dueIn(2 * world.ttlMs + slackMs, 'late-timeout');
+  call.dueIn(world.ttlMs + slackMs, 'late-timeout');
 }

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { abandonLevel } from '../../src/commands/index.ts';
 import { Call } from './call.ts';
 import { Hold } from './hold.ts';
 import { allLeftovers, checkSettled } from './leftovers.ts';
@@ -110,39 +109,4 @@ it('a lost reentry still explains its hold after a further call that could have 
   checkSettled(world, pending);
 
   expect([...journal.violations.keys()]).toEqual([]);
-});
-
-const owingClose = { level: abandonLevel - 1, kind: 'close', lockDelay: 700, lostMsAgo: 0, isGranted: false } as const;
-
-it.each([
-  { process: 'has closed and owes a lock delay', rules: [] },
-  { process: 'has closed and owes a lock delay, and is granted the lock', isGranted: true, rules: [] },
-  { process: 'has not closed', kind: 'acquire', rules: ['left-by-call'] },
-  { process: 'has lost a hold without a lock delay', lockDelay: 0, rules: ['left-by-call'] },
-  { process: 'has lost that hold long ago', lostMsAgo: 5_000, rules: ['left-by-call'] },
-  { process: 'can tell the cluster of its loss', level: abandonLevel, rules: ['left-by-call'] },
-] as const)('a waiting request of a process that $process violates $rules, and counts in the ending', async (row) => {
-  const { rules, level, kind, lockDelay, lostMsAgo, isGranted } = { ...owingClose, ...row };
-  const world = await beginSmallWorld({ level });
-  const { journal } = world;
-  const process = world.processAt(0);
-  const ahead = await world.settle(world.processAt(1).provider.acquireLock('left'));
-  const handle = await world.settle(process.provider.acquireLock('lost', { maxHold: 1_000, lockDelay: 700 }));
-  process.provider.acquireLock('left').catch(() => {});
-  await world.until(() => handle.signal.aborted, 2_000);
-  const acquire = new Call(journal, process, 'acquire', { kind: 'acquire', names: ['lost'], terms: { lockDelay } });
-  const hold = new Hold('hold', acquire, handle, { nowMs: world.now, moment: journal.moment() });
-  hold.lostAtMs = world.now - lostMsAgo;
-  world.holds.push(hold);
-  const closing = process.provider.close();
-  if (isGranted) await world.settle(ahead.release());
-  const call = new Call(journal, process, 'call', { kind, names: [] });
-  call.ended = journal.moment();
-  world.calls.push(call);
-
-  checkSettled(world, call);
-
-  expect([...journal.violations.keys()]).toEqual(rules);
-  expect(allLeftovers(world)).toContain(`${process.name} has 1 holds or requests of left for 0 calls`);
-  await world.settle(closing);
 });

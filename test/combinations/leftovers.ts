@@ -66,7 +66,7 @@ function mayAsk(call: Call, query: Query): boolean {
     case 'events':
       return call.kind === 'partitions' ? concerns(call, query.prefix) : call.names[0] === `events of ${query.prefix}`;
     case 'inspect':
-      return concerns(call, query.name) || call.kind === 'raise level';
+      return concerns(call, query.name);
     default:
       return true;
   }
@@ -95,8 +95,6 @@ function leftoversOf(
   const isClosing = pendingCalls(world, process).some(({ kind }) => kind === 'close');
   if (views === undefined || process.end === 'killed' || isClosing) return [];
   const pending = pendingRequests(world, process);
-  const isSpared = ({ session }: { readonly session: number }): boolean =>
-    options.sparesLostHolds && waitsOutLockDelay(world, process, session);
   return views.list().flatMap(({ name, holders, waiting }) => {
     const calls = pending.filter((call) => concerns(call, name));
     const holds = world.holds.filter((hold) => hold.process === process && hold.lock === name);
@@ -109,36 +107,19 @@ function leftoversOf(
     for (const holder of holders.filter((each) => each.label === process.host && !outlivesCalls(world, each))) {
       const entries = holds.filter(({ token }) => token === holder.token);
       const isGivenBack = lostReentries.some(({ enters, mayEnter }) => (enters ?? mayEnter)?.token === holder.token);
-      if (entries.length === 0) unknown += Number(!holds.some(mayBeUpgraded) && !isSpared(holder));
+      if (entries.length === 0) unknown += Number(!holds.some(mayBeUpgraded));
       else if (isNeeded(entries, calls, options)) continue;
       else if (isGivenBack) givenBack += 1;
       else left.push(`the cluster still has ${entries[0]?.name}`);
     }
     const queue = waiting === 0 ? [] : (views.inspect(name)?.queue ?? []);
-    const claims = unknown + queue.filter((waiter) => waiter.label === process.host && !isSpared(waiter)).length;
+    const claims = unknown + queue.filter((waiter) => waiter.label === process.host).length;
     // An upgrade fails with the loss of its hold, and leaves the queue when that hold is given back.
     const lostUpgrades = holds.filter(({ signal, upgrades }) => signal.aborted && upgrades.length > 0).length;
     if (claims + givenBack > calls.length + lostReentries.length + (options.sparesLostHolds ? lostUpgrades : 0))
       left.push(`${process.name} has ${claims + givenBack} holds or requests of ${name} for ${calls.length} calls`);
     return left;
   });
-}
-
-/**
- * Below level 4, a close would skip the lock delay of a hold that was just lost. So the process lets that session expire, with
- * its waiting requests and what they are granted meanwhile. It owes the delay for less than that delay and one TTL, and the
- * expiry takes one more TTL.
- */
-function waitsOutLockDelay(world: ScenarioWorld, process: Process, session: number): boolean {
-  const hasClosed = world.calls.some((call) => call.process === process && call.kind === 'close');
-  const owesDelay = ({ call, lossReason, lostAtMs = 0 }: Hold): boolean => {
-    const { lockDelay = 0 } = call.terms;
-    const isRecent = world.now < lostAtMs + lockDelay + 2 * world.ttlMs;
-    return call.process === process && lossReason === 'overdue' && lockDelay > 0 && isRecent;
-  };
-  if (!hasClosed || !world.sessions.isLeftToExpire(session) || !world.holds.some(owesDelay)) return false;
-  world.journal.count('close leaves a request to expire');
-  return true;
 }
 
 /** `entries`: the handles of one hold. A further entry or turn may be on its way to its caller. */

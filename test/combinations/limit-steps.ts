@@ -1,12 +1,10 @@
-import { confirmLevel, leasesLevel } from '../../src/commands/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import type { Direction, Extras, Request, Role, Scenario, Step, Target, TinyLimits } from './steps.ts';
 
-/** Gives a quarter of the scenarios tiny limits of sessions. Half of those begin below level 7, most where holds can be extended. */
+/** Gives a quarter of the scenarios tiny limits of sessions. */
 export function withTinyLimits(scenario: Scenario): Scenario {
   const stream = new RandomStream(scenario.seed, 'limits');
   if (!stream.chance(0.25)) return scenario;
-  const level = stream.chance(0.5) ? confirmLevel : stream.pick([1, 3, 5, leasesLevel, leasesLevel, leasesLevel]);
   const answersMax = stream.pick([8, 12, 24]);
   // A process that keeps to the limits of the table changes its session before the table refuses a waiter.
   const keepsToLimits = stream.chance(0.5);
@@ -22,15 +20,15 @@ export function withTinyLimits(scenario: Scenario): Scenario {
     refusalsMax: table.lossesPerSessionMax * (keepsToLimits ? 0.5 : 2),
     pinnedMax: stream.int(1, 3),
   };
-  return { ...scenario, level, tinyLimits: { table, process } };
+  return { ...scenario, tinyLimits: { table, process } };
 }
 
 /**
  * Adds episodes that reach those limits, or lose the answer to a wait. Most come first, where the session of the long wait is
- * still in use. Below level 7, the level often rises at some step.
+ * still in use.
  */
 export function withLimitEpisodes(scenario: Scenario): Scenario {
-  const { tinyLimits: limits, level, places, sessionTtl: ttlMs } = scenario;
+  const { tinyLimits: limits, places, sessionTtl: ttlMs } = scenario;
   if (limits === undefined) return scenario;
   const stream = new RandomStream(scenario.seed, 'episodes of limits');
   const setting = { stream, limits, ttlMs };
@@ -41,12 +39,12 @@ export function withLimitEpisodes(scenario: Scenario): Scenario {
     stickyUse,
     missedAnswer,
     ...(places[0] === 'client' ? [missedAnswer, missedAnswer, missedAnswer] : [manyEntries]),
-    ...(level === leasesLevel ? [manyExtensions, manyExtensions, manyExtensions] : []),
+    manyExtensions,
     manyExtensions,
   ];
   const some = (count: number): Step[] => Array.from({ length: count }, () => stream.pick(episodes)(setting)).flat();
-  // Only a client misses answers, and only at level 7 does the mark pass its waits.
-  const opening = places[0] === 'client' && level >= confirmLevel ? missedAnswer(setting) : [];
+  // Only a client misses answers.
+  const opening = places[0] === 'client' ? missedAnswer(setting) : [];
   const steps: Step[] = [
     ...opening,
     ...some(stream.int(0, 3)),
@@ -55,7 +53,6 @@ export function withLimitEpisodes(scenario: Scenario): Scenario {
     wait(500),
     ...some(1),
   ];
-  if (level < confirmLevel && stream.chance(0.4)) steps.splice(stream.int(0, steps.length), 0, raiseLevel);
   return { ...scenario, steps };
 }
 
@@ -187,4 +184,3 @@ const deliver = (what: 'one' | 'all' | 'lose'): Step => ({ kind: 'deliver', what
 const abort: Step = { kind: 'abort', role: 0, pick: 0 };
 const disconnect: Step = { kind: 'disconnect', host: 0 };
 const heal: Step = { kind: 'heal' };
-const raiseLevel: Step = { kind: 'raise level', role: 2 };

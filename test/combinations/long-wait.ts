@@ -1,4 +1,3 @@
-import { confirmLevel } from '../../src/commands/index.ts';
 import type { Call } from './call.ts';
 import { request } from './requests.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
@@ -28,12 +27,11 @@ export function renewLongWait(world: ScenarioWorld): void {
   request(world, process, { kind: 'request', role: 0, way: 'acquire', target: longWaitLock });
 }
 
-/** Call it when only the long wait is left. A process learns of a new level with its next heartbeat at the latest. */
+/** Call it when only the long wait is left. */
 export async function checkPinnedAnswers(world: ScenarioWorld): Promise<void> {
   const { journal, sessions, scenario, ttlMs } = world;
   if (!world.calls.some((call) => isLongWait(call) && call.isPending)) return;
   journal.count('work ends beside the long wait');
-  if (sessions.level < confirmLevel) return;
   const pinnedMax = scenario.tinyLimits?.process.pinnedMax ?? 0;
   if (await world.until(() => sessions.mostPinned < pinnedMax, ttlMs)) return;
   journal.violate('pinned-answers', `waits make the table keep ${sessions.mostPinned} answers of a quiet session`);

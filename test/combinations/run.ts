@@ -44,7 +44,6 @@ async function play(world: ScenarioWorld): Promise<void> {
   const { journal, scenario } = world;
   await world.begin();
   world.probe.onQuery = (host, query) => checkQuery(world, host, query);
-  journal.count(`level ${scenario.level}`);
   journal.count(`first process: ${scenario.places[0]}`);
   await beginLongWait(world);
 

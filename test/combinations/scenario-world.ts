@@ -69,7 +69,7 @@ export class ScenarioWorld extends ProviderWorld {
   #started = 0;
 
   constructor(scenario: Scenario) {
-    const { seed, sessionTtl: ttlMs, networkDelay, level, isCrowded, hasSmallBounds, tinyLimits } = scenario;
+    const { seed, sessionTtl: ttlMs, networkDelay, isCrowded, hasSmallBounds, tinyLimits } = scenario;
     const threads = new Threads(scenario);
     const sessions = new SessionWatch(tinyLimits?.process, () => this.journal);
     const probe = new ClusterProbe(threads, sessions);
@@ -105,8 +105,6 @@ export class ScenarioWorld extends ProviderWorld {
     new AbsenceChecker(cluster, { count, starves: (text) => journal.violate('starving-waiter', text) });
     if (isCrowded === true) makeCrowded(cluster, count);
     if (hasSmallBounds === true) lowerBounds(cluster, this.backlogs, count);
-    // The other seeds can raise the level between their steps.
-    if (level === 3) for (const id of this.nodeIds) cluster.levelsOf.set(id, { min: 1, max: level });
   }
 
   #watchMoves(): void {
@@ -128,7 +126,7 @@ export class ScenarioWorld extends ProviderWorld {
   /** Starts the cluster, and the process of each role. */
   async begin(): Promise<void> {
     const { scenario } = this;
-    await this.found(scenario.level);
+    await this.found();
     for (const id of this.nodeIds) this.#add(id, id);
     const free = this.#nodesByPart();
     const hostAt = (place: Place, role: number): string => {

@@ -1,5 +1,4 @@
 import * as fc from 'fast-check';
-import { knownLevels } from '../../src/commands/index.ts';
 import { hasSmallBounds } from '../sim/backlogs.ts';
 import { isCrowdedSeed } from '../sim/crowd.ts';
 import { oneOf } from './arbitraries.ts';
@@ -52,16 +51,12 @@ function withClosingLeader(scenario: Scenario): Scenario {
   return { ...scenario, steps: [...steps, ...closing] };
 }
 
-/** The highest level of each release. */
-export const levels: readonly number[] = [...new Set([1, 3, 5, 6, knownLevels.max])];
-
 const scenarios: fc.Arbitrary<Omit<Scenario, 'seed'>> = fc
   .tuple(mixedThemes, oneOf(2_000, 2_000, 2_000, 4_000))
   .chain(([theme, sessionTtl]) =>
     fc.record({
       sessionTtl: fc.constant(sessionTtl),
       networkDelay: oneOf(0, 1, 1, 1),
-      level: oneOf(...levels, ...levels.map(() => knownLevels.max)),
       places: fc.tuple(
         oneOf<Place>('client', 'client', 'client', 'follower', 'follower', 'leader'),
         oneOf<Place>('client', 'follower', 'leader'),

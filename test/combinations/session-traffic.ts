@@ -1,5 +1,4 @@
 import { type Answer, type Sequence, type SessionRequest, withoutGuard } from '../../src/commands/index.ts';
-import { answersToEndHold } from '../../src/session/requests/session-limits.ts';
 
 /** What a process has sent and received in one session, as seen at its gateway. */
 export class SessionTraffic {
@@ -12,13 +11,9 @@ export class SessionTraffic {
   isOver = false;
   /** Its end was reported as `unknown` or `closed`, and no query has shown since that the cluster has ended it. */
   mayLinger = false;
-  /** Its process has ended it as lost below `abandonLevel`, so the cluster could not be told. */
-  isLeftToExpire = false;
   #mark: Sequence = 0;
   /** The waits that a confirm has named, and whether that confirm is answered. */
   readonly #named = new Map<Sequence, boolean>();
-  /** At least as many as the holds and entries that it has. */
-  #entries = 0;
 
   constructor(host: string) {
     this.host = host;
@@ -27,12 +22,6 @@ export class SessionTraffic {
   /** At least as many as the answers that the process must count as stored. */
   get stored(): number {
     return this.last - this.#mark + this.#named.size;
-  }
-
-  /** At least as many as the answers that it takes to give up all holds and requests, and one further request for two locks. */
-  get reserved(): number {
-    const asked = [...this.open.values()].reduce((sum, request) => sum + locksOf(request), 0);
-    return (answersToEndHold + 1) * (this.#entries + asked + 2);
   }
 
   /** An open request whose answer this mark would let the table delete. */
@@ -59,12 +48,8 @@ export class SessionTraffic {
     const request = this.open.get(sequence);
     if (request === undefined) return;
     this.open.delete(sequence);
-    if (answer === undefined || answer.kind === 'granted') this.#entries += locksOf(request);
-    else if (answer.kind === 'released') this.#entries -= 1;
     if (request.kind !== 'confirm' || answer?.kind !== 'confirmed') return;
     for (const each of request.waiting) this.#named.set(each, true);
     for (const each of request.received) this.#named.delete(each);
   }
 }
-
-const locksOf = (request: SessionRequest): number => (request.kind === 'acquire-all' ? request.parts.length : 1);

@@ -1,11 +1,8 @@
 import type { Entry } from '../../raft/index.ts';
 import {
   type Answer,
-  abandonLevel,
   answers,
   type Command,
-  confirmLevel,
-  firstLevel,
   type Sequence,
   type SessionId,
   type SessionRequest,
@@ -33,12 +30,9 @@ interface Wait {
 
 /** Compares what each process knows of its requests with what the newest table keeps, and counts the limits that they reach. */
 export class SessionWatch {
-  level: number = firstLevel;
   readonly #limits: SessionLimits;
   readonly #journalOf: () => Journal;
   readonly #traffic = new Map<SessionId, SessionTraffic>();
-  /** That of the newest process of each host. */
-  readonly #gateways = new Map<string, Gateway>();
   readonly #waits = new Map<string, Wait>();
   readonly #disconnected = new Set<string>();
   /** By host and name of a limit: the last `Journal.moment` at which the table refused a request for it. */
@@ -47,8 +41,6 @@ export class SessionWatch {
   readonly #acquireRefusedAt = new Map<string, number>();
   /** By host: the last moment at which one of its sessions may have been too full for a further call. */
   readonly #fullAt = new Map<string, number>();
-  /** The calls that began before their process knew of level 7. A process refuses a call at once, but tells its caller later. */
-  readonly #belowConfirmLevel = new WeakSet<Call>();
   #views: Table['views'] | undefined;
 
   constructor(limits: SessionLimits | undefined, journalOf: () => Journal) {
@@ -69,10 +61,6 @@ export class SessionWatch {
     return Math.max(0, ...counts);
   }
 
-  callBegins(call: Call): void {
-    if (this.#levelOf(call.process.host) < confirmLevel) this.#belowConfirmLevel.add(call);
-  }
-
   /** Whether the table has refused the call's process the call's lock since the call began, for the limit that the message names. */
   hasRefusedLockOf({ process: { host }, names: [lock], began }: Call, message: string): boolean {
     return (this.#acquireRefusedAt.get(`${host} ${limitIn(message)} ${lock}`) ?? 0) > began;
@@ -84,8 +72,7 @@ export class SessionWatch {
     const limit = limitIn(message);
     if (limit !== undefined && this.hasRefused(host, limit, call.began)) return true;
     const wasFull = (this.#fullAt.get(host) ?? 0) > call.began;
-    if (limit !== 'answers per session' || !(wasFull || this.#isFull(host, this.#belowConfirmLevel.has(call))))
-      return false;
+    if (limit !== 'answers per session' || !(wasFull || this.#isFull(host))) return false;
     this.#journal.count('process refuses: answers per session');
     return true;
   }
@@ -101,11 +88,6 @@ export class SessionWatch {
     return traffic?.host === host && traffic.mayLinger;
   }
 
-  /** See `SessionTraffic.isLeftToExpire`. */
-  isLeftToExpire(session: SessionId): boolean {
-    return this.#traffic.get(session)?.isLeftToExpire === true;
-  }
-
   /** The client on this host has lost its connections, and the answers that were on their way. */
   disconnect(host: string): void {
     this.#disconnected.add(host);
@@ -118,7 +100,6 @@ export class SessionWatch {
 
   /** Returns the gateway for the provider of this host. */
   watched(host: string, gateway: Gateway): Gateway {
-    this.#gateways.set(host, gateway);
     for (const traffic of this.#sessionsOf(host)) traffic.isOver = true;
     const overrides: Pick<Gateway, 'open' | 'submit' | 'forget' | 'end' | 'query'> = {
       open: (request, listener, done) => {
@@ -150,8 +131,6 @@ export class SessionWatch {
         gateway.forget(session, sequence);
       },
       end: (session, isLost) => {
-        const traffic = this.#traffic.get(session);
-        if (traffic?.isOver === false) traffic.isLeftToExpire = isLost && this.level < abandonLevel;
         this.#ended(session);
         gateway.end(session, isLost);
       },
@@ -173,12 +152,9 @@ export class SessionWatch {
   }
 
   /** The first node has executed this entry. Its own process has the answers already. */
-  applied(entry: Entry, events: readonly TableEvent[], { views, level }: Table): void {
+  applied(entry: Entry, events: readonly TableEvent[], { views }: Table): void {
     this.#views = views;
     if (entry.kind !== 'commands') return;
-    const isRaised = this.level < confirmLevel && level >= confirmLevel;
-    if (isRaised && views.counts().waiters > 0) this.#journal.count('level rises during a wait');
-    this.level = level;
     for (const event of events) {
       if (event.kind !== 'answered') continue;
       if (event.answer.kind === 'confirmed') this.#confirmed(event, decodeBatch(entry.payload).commands);
@@ -200,8 +176,6 @@ export class SessionWatch {
       if (sequence > mark || views.answerOf(session, sequence)?.kind !== 'stale') continue;
       this.#journal.violate('forgotten-answer', `${host} lacks answer ${sequence}, which the table has deleted`);
     }
-    if (this.level >= confirmLevel || ![...views.waitsOf(session)].some(({ sequence }) => sequence <= mark)) return;
-    this.#journal.violate('early-mark', `at level ${this.level}, the mark ${mark} has passed a wait of ${host}`);
   }
 
   #executed({ session, sequence, answer }: Extract<TableEvent, { kind: 'answered' }>): void {
@@ -287,27 +261,13 @@ export class SessionWatch {
     if (this.#isFull(host)) this.#fullAt.set(host, this.#journal.moment());
   }
 
-  #isFull(host: string, wasBelowLevel = false): boolean {
-    const { answersMax } = this.#limits;
-    const reserves = wasBelowLevel || this.#levelOf(host) < confirmLevel;
-    const isFull = ({ stored, reserved }: SessionTraffic): boolean =>
-      stored >= answersMax || (reserves && stored + reserved >= 2 * answersMax);
-    return this.#sessionsOf(host).some(isFull);
+  #isFull(host: string): boolean {
+    return this.#sessionsOf(host).some(({ stored }) => stored >= this.#limits.answersMax);
   }
 
-  /** Below level 7, a process also leaves a session early, so only the others show that it does so before a limit. */
   #countFurtherSession(host: string): void {
-    const sessions = this.#sessionsOf(host);
-    if (this.#levelOf(host) < confirmLevel) {
-      if (sessions.length > 0) this.#journal.count('further session below level 7');
-    } else if (sessions.some(({ stored }) => stored >= this.#limits.storedMax)) {
-      this.#journal.count('further session before a limit');
-    }
-  }
-
-  /** The level as far as the process knows it. */
-  #levelOf(host: string): number {
-    return this.#gateways.get(host)?.level ?? firstLevel;
+    const isNearLimit = this.#sessionsOf(host).some(({ stored }) => stored >= this.#limits.storedMax);
+    if (isNearLimit) this.#journal.count('further session before a limit');
   }
 
   #sessionsOf(host: string): readonly SessionTraffic[] {

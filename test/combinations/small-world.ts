@@ -2,12 +2,11 @@ import { onTestFinished } from 'vitest';
 import { ScenarioWorld } from './scenario-world.ts';
 
 /** Starts two clients and a leader without any steps, for a test of the rules themselves. The end of the test closes them. */
-export async function beginSmallWorld({ hasSmallBounds = false, level = 1 } = {}): Promise<ScenarioWorld> {
+export async function beginSmallWorld({ hasSmallBounds = false } = {}): Promise<ScenarioWorld> {
   const world = new ScenarioWorld({
     seed: 1,
     sessionTtl: 2_000,
     networkDelay: 1,
-    level,
     places: ['client', 'client', 'leader'],
     polls: false,
     hasSmallBounds,

@@ -12,8 +12,6 @@ export interface Scenario {
   readonly seed: number;
   readonly sessionTtl: number;
   readonly networkDelay: number;
-  /** The level at the start. A step can raise it, except that nodes at level 3 know no higher one. */
-  readonly level: number;
   readonly places: readonly [Place, Place, Place];
   /** Whether `isHeld` is read after each wait. Reading it can end a hold, which hides what happens otherwise. */
   readonly polls: boolean;
@@ -121,8 +119,7 @@ export type Action =
       readonly target: Target;
     } & Scoped)
   | { readonly kind: 'close session'; readonly role: Role; readonly of: Role }
-  | { readonly kind: 'close'; readonly role: Role; readonly gracePeriod: number }
-  | { readonly kind: 'raise level'; readonly role: Role };
+  | { readonly kind: 'close'; readonly role: Role; readonly gracePeriod: number };
 
 /** The host of a role, or a node by its present part in the cluster. */
 export type Host = Role | 'leader' | 'follower' | 'other follower';

@@ -156,7 +156,7 @@ const themes: readonly Theme[] = [
 ];
 
 const extras = ['owner', 'isScoped', 'maxHold', 'lockDelay', 'transfer', 'timeout', 'endsWithHold'] as const;
-const actions = ['force release', 'steal', 'request revoke', 'close session', 'raise level', 'raise level'] as const;
+const actions = ['force release', 'steal', 'request revoke', 'close session'] as const;
 
 /** One of the themes, with a few further features. */
 export const mixedThemes: fc.Arbitrary<Theme> = fc

@@ -24,26 +24,17 @@ it('a node whose container is almost full is told to raise that limit', () => {
   ]);
 });
 
-it('nodes of release 0.1, which do not say whom they reach, are told to upgrade and count as running', () => {
-  const findings = findingsWith(({ status }) => {
-    const members = status.members.map(({ id, address, voter, matchIndex }) => ({ id, address, voter, matchIndex }));
-    return { status: { ...status, members, levels: undefined }, checkup: 'unsupported' };
-  });
-
-  expect(findings.map(({ message }) => message)).toEqual(three.map((id) => `${id} runs release 0.1`));
-});
-
 it.each([
-  { c: 'knows it', levels: { min: 1, max: 2 }, levelHold: 'free', found: [expect.stringContaining('support level 2')] },
-  { c: 'knows it', levels: { min: 1, max: 2 }, levelHold: 'unknown', found: [] },
-  { c: 'is too old', levels: { min: 1, max: 1 }, levelHold: 'free', found: [] },
+  { c: 'knows it', levels: { min: 1, max: 7 }, levelHold: 'free', found: [expect.stringContaining('support level 7')] },
+  { c: 'knows it', levels: { min: 1, max: 7 }, levelHold: 'unknown', found: [] },
+  { c: 'is too old', levels: { min: 1, max: 5 }, levelHold: 'free', found: [] },
   { c: 'is not connected', levels: undefined, levelHold: 'free', found: [] },
 ] as const)(
   'an unused level is a warning only if it can be raised: c $c, hold $levelHold',
   ({ levels, levelHold, found }) => {
     const findings = findingsWith(({ status }) => {
       const members = status.members.map((member) => (member.id === 'c' ? { ...member, levels } : member));
-      return { status: { ...status, members }, levelHold };
+      return { status: { ...status, members, level: 5 }, levelHold };
     });
 
     expect(findings.filter(({ check }) => check === 'level').map(({ message }) => message)).toEqual(found);

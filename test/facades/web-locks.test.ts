@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { WebLocks, type WebLocksSnapshot } from '../../src/facades/web-locks.ts';
 import { createTestCluster } from '../../src/testing/public.ts';
+import { changeSession } from '../testing/further-session.ts';
 import { errorOf, freshName, heldElsewhere, modesOf, unreached, useHarness, whenPending } from './facade-harness.ts';
 
 const harness = useHarness();
@@ -208,14 +209,14 @@ describe('query', () => {
     expect(pending.find(({ name }) => name === one)?.clientId).not.toBe(holders[0]?.clientId);
   });
 
-  it('shows one client id although a long wait below level 7 has made the client open another session', async () => {
+  it('shows one client id although the client has opened another session during a long wait', async () => {
     const prefix = `${freshName()}/`;
-    await using cluster = await createTestCluster({ level: 6 });
+    await using cluster = await createTestCluster();
     const [client, other] = [cluster.client('web'), cluster.client()];
     const locks = new WebLocks(client, { prefix });
     const leading = await other.acquireLock(`${prefix}leader`);
     const standby = client.createLock(`${prefix}leader`).use(() => undefined);
-    for (let call = 0; call < 200; call += 1) await locks.request('work', () => undefined);
+    await changeSession(client);
 
     await using _work = await client.acquireLock(`${prefix}work`);
     const sessions = async () => (await client.sessions()).sessions.filter(({ label }) => label === 'web').length;

@@ -17,8 +17,7 @@ const remedies: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Each period begins with a fault, and ends shortly after the cluster has decided a request that was made after its end. */
-export function disconnectPeriodsOf({ meta, nemeses, operations }: History): readonly DisconnectPeriod[] {
-  if (!meta.marksWaiters) return [];
+export function disconnectPeriodsOf({ nemeses, operations }: History): readonly DisconnectPeriod[] {
   const decided = operations.filter(isDecidedRequest);
   return nemeses.map((fault) => {
     const end = endOf(fault, nemeses);

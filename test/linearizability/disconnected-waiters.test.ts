@@ -103,7 +103,6 @@ describe('the refusal of a free lock', () => {
 
   it.each<Case>([
     ['there was no fault yet', endlessHolds, [waiter, refusal, faultAt(6)]],
-    ['the feature level is too low', { ...endlessHolds, marks_waiters: false }, [waiter, fault, refusal]],
     [
       'the cluster has worked for seconds since a kill',
       endlessHolds,

@@ -33,8 +33,6 @@ export interface Meta {
   readonly ttlMs: number;
   /** How much earlier a session may end because of different clock rates. */
   readonly ttlSlackMs: number;
-  /** False if the feature level is too low for marks of disconnected waiters. */
-  readonly marksWaiters: boolean;
   readonly tokens: 'per-lock' | 'global';
   readonly default: LockSettings;
   readonly locks: ReadonlyMap<string, LockSettings>;

@@ -28,7 +28,6 @@ const meta = z.strictObject({
   version: z.literal(1),
   sessions: z.enum(['strict', 'any', 'none']),
   ttl_ms: milliseconds,
-  marks_waiters: z.boolean().optional(),
   ttl_slack_ms: milliseconds.optional(),
   tokens: z.enum(['per-lock', 'global']).optional(),
   default: settings,

@@ -171,7 +171,6 @@ function metaOf(line: MetaLine): Meta {
   return {
     sessions: line.sessions,
     ttlMs: line.ttl_ms,
-    marksWaiters: line.marks_waiters ?? true,
     ttlSlackMs: line.ttl_slack_ms ?? 0,
     tokens: line.tokens ?? 'per-lock',
     default: base,

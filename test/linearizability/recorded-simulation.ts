@@ -1,9 +1,8 @@
-import { knownLevels, type Part } from '../../src/commands/index.ts';
+import type { Part } from '../../src/commands/index.ts';
 import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
-import { ask } from '../node/member-cluster.ts';
 import { linksOf } from '../sim/world/faults.ts';
 import { World } from '../sim/world/world.ts';
 import type { Command, Scenario } from './commands.ts';
@@ -46,7 +45,7 @@ export class RecordedSimulation {
     for (const [at, id] of this.#world.nodeIds.entries())
       this.#cluster.clockRates.set(id, 1 + simulationLocks.rateSpread * ((at % 3) - 1));
     const recorder = new Recorder({
-      meta: { ...simulationLocks.metaOf(scenario, simulationLocks.rateSpread), marks_waiters: this.#raisesLevel },
+      meta: simulationLocks.metaOf(scenario, simulationLocks.rateSpread),
       now: () => this.#now(),
       sink: (line) => this.lines.push(line),
     });
@@ -64,18 +63,11 @@ export class RecordedSimulation {
   runCommands(): readonly string[] {
     for (const id of this.#world.nodeIds) this.#start(id);
     this.#cluster.untilReady();
-    if (this.#scenario.hasLeases === true) this.#raiseLevel();
-    if (this.#raisesLevel) ask(this.#cluster, { kind: 'need-level', level: knownLevels.max });
     for (const command of this.#scenario.commands) {
       this.#take(command);
       this.#recordHolds();
     }
     return this.lines;
-  }
-
-  /** A quarter of the runs stays at the first level, like a cluster that was upgraded and never raised. */
-  get #raisesLevel(): boolean {
-    return this.#scenario.seed % 4 !== 0 || this.#scenario.hasLeases === true;
   }
 
   /** Strictly rising, so that consecutive events of the simulation do not seem simultaneous. */
@@ -185,11 +177,6 @@ export class RecordedSimulation {
       how,
     );
     this.#ask(nodeId, { name: parts?.[0]?.name ?? '', parts, owner: simulationLocks.ownerOf(owner), waits, limitMs });
-  }
-
-  #raiseLevel(): void {
-    this.#cluster.runtime('n1').administer({ kind: 'level' }, () => {});
-    this.#pass(1_000);
   }
 
   #lease(nodeId: string, { call, id, ms }: Extract<Command, { readonly kind: 'lease' }>): void {

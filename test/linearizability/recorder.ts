@@ -5,7 +5,6 @@ export interface MetaToWrite {
   readonly sessions: 'strict' | 'any' | 'none';
   readonly ttl_ms: number;
   readonly ttl_slack_ms?: number;
-  readonly marks_waiters?: boolean;
   readonly tokens?: 'per-lock' | 'global';
   readonly default: SettingsToWrite;
   readonly locks?: Readonly<Record<string, SettingsToWrite>>;

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { knownLevels } from '../../src/commands/index.ts';
 import { type ClusterView, messagesOf, parseServerMessage } from '../../src/protocol/index.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import type { Value } from '../../src/transport/index.ts';
@@ -13,7 +14,7 @@ function watch(cluster: SimulatedCluster, nodeId: string) {
     }
     return true;
   };
-  const hello = { clusterId: undefined, label: 'client', requireLeader: true };
+  const hello = { clusterId: undefined, label: 'client', requireLeader: true, levels: knownLevels };
   const accepted = cluster.processes.get(nodeId)?.service.accept(hello, { send, close: () => {} });
   if (accepted === undefined || !('handlers' in accepted)) throw new Error('the client was refused');
   cluster.time.until(() => views.length === 1, 1, 'the first view');

@@ -96,7 +96,7 @@ export class TestClient implements SessionListener {
   }
 }
 
-const nonce = (n: number): string => n.toString(16).padStart(32, '0');
+export const nonce = (n: number): string => n.toString(16).padStart(32, '0');
 
 /** Opens a session of a new client at a node. */
 export function openOn(
@@ -123,6 +123,7 @@ export const three = ['a', 'b', 'c'];
 
 interface ReadyOptions extends SimulatedClusterOptions {
   readonly wrapStore?: SimulatedCluster['wrapStore'];
+  readonly servedLevel?: number | undefined;
 }
 
 /** Returns the property `key`. Methods stay bound to `of`, for proxies. */
@@ -132,13 +133,14 @@ export function bound(of: object, key: string | symbol): unknown {
 }
 
 /** A cluster of three nodes that is ready. */
-export function readyCluster({ wrapStore, ...options }: ReadyOptions = {}): {
+export function readyCluster({ wrapStore, servedLevel, ...options }: ReadyOptions = {}): {
   readonly cluster: SimulatedCluster;
   readonly leader: string;
   readonly followers: readonly [string, string];
 } {
   const cluster = new SimulatedCluster(three, options);
   if (wrapStore !== undefined) cluster.wrapStore = wrapStore;
+  cluster.servedLevelOf = () => servedLevel;
   cluster.startAll();
   const leader = cluster.untilReady();
   const [first = '', second = ''] = cluster.followers();

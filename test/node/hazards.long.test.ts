@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encodeConfiguration } from '../../raft/index.ts';
+import { knownLevels } from '../../src/commands/index.ts';
 import type { AdminOutcome, QueryOutcome } from '../../src/gateway/index.ts';
 import type { Runtime } from '../../src/node/index.ts';
 import { PeerRegistry } from '../../src/node/peers/peer-registry.ts';
@@ -106,7 +107,7 @@ describe('founding with two processes of one name', () => {
   const node = (nodeId: 'a' | 'b' | 'c', digit: string): PeerRegistry =>
     new PeerRegistry(
       { clusterId: undefined, nodeId, incarnation: digit.repeat(32), run: 1 },
-      { boot: digit.repeat(32), address: first[nodeId], first },
+      { boot: digit.repeat(32), address: first[nodeId], first, levels: knownLevels },
       {
         configuration: () => undefined,
         runOf: () => undefined,

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { knownLevels } from '../../src/commands/index.ts';
 import { Holdfast } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import {
@@ -78,7 +79,7 @@ const dial = (endpoint: string, options: Partial<ConnectOptions> = {}): Promise<
   new Promise((resolve) => {
     const channel = connectClient({
       endpoint,
-      hello: { clusterId: undefined, label: 'client', requireLeader: true },
+      hello: { clusterId: undefined, label: 'client', requireLeader: true, levels: knownLevels },
       handlers: { receive: ignore, drained: ignore, closed: resolve },
       opened: () => resolve('opened'),
       clock: systemClock,

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { knownLevels } from '../../src/commands/index.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import {
@@ -47,7 +48,7 @@ class RawClient {
   constructor() {
     this.#channel = connectClient({
       endpoint: node.status().members[0]?.address ?? '',
-      hello: { clusterId: undefined, label: 'raw', requireLeader: true },
+      hello: { clusterId: undefined, label: 'raw', requireLeader: true, levels: knownLevels },
       clock: systemClock,
       insecure: false,
       handlers: {

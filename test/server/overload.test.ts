@@ -7,8 +7,8 @@ import { StreamHarness } from './stream-harness.ts';
 const acquire = { kind: 'acquire', session: 1, mark: 0, mode: 'X', waits: true } as const;
 
 /** An overloaded node, with a client whose session 1 holds `x` under token 1. */
-function overloaded(levelMax?: number): StreamHarness {
-  const harness = new StreamHarness(levelMax);
+function overloaded(): StreamHarness {
+  const harness = new StreamHarness();
   harness.open(1);
   harness.say({ kind: 'submit', request: { ...acquire, sequence: 1, name: 'x' } });
   harness.sent.length = 0;
@@ -17,15 +17,12 @@ function overloaded(levelMax?: number): StreamHarness {
 }
 
 describe('an overloaded node', () => {
-  it.each([
-    [5, ['later', 1, 2, 500]],
-    [4, ['later', 1, 2]],
-  ])('sheds a new acquire of a client of level %i as %j', (level, message) => {
-    const harness = overloaded(level);
+  it('sheds a new acquire, and says when to repeat it', () => {
+    const harness = overloaded();
 
     harness.say({ kind: 'submit', request: { ...acquire, sequence: 2, name: 'y' } });
 
-    expect(harness.sent).toEqual([message]);
+    expect(harness.sent).toEqual([['later', 1, 2, 500]]);
   });
 
   it('sheds no heartbeat', () => {

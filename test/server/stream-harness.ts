@@ -1,5 +1,4 @@
 import { AccessControl } from '../../src/access/index.ts';
-import { knownLevels } from '../../src/commands/index.ts';
 import type { Query, QueryOutcome } from '../../src/gateway/index.ts';
 import { type ClientMessage, clientTuple, messagesOf } from '../../src/protocol/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
@@ -31,8 +30,7 @@ export class StreamHarness {
   isRead = true;
   readonly stream: ClientStream;
 
-  /** `levelMax`: the highest feature level that the client knows. */
-  constructor(levelMax: number = knownLevels.max) {
+  constructor() {
     this.stream = new ClientStream({
       turnEnd: this.clock,
       node: new Proxy(this.cluster.node, {
@@ -54,7 +52,6 @@ export class StreamHarness {
       heartbeats: new HeartbeatBatcher(this.clock, (session, counter) => this.cluster.node.beat(session, counter)),
       load: this.load,
       views: { current: undefined },
-      levelMax,
       disconnect: (why) => {
         throw new Error(`expelled: ${why}`);
       },

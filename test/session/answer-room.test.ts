@@ -1,7 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { SessionRequest } from '../../src/commands/index.ts';
 import type { ReleaseOutcome } from '../../src/session/index.ts';
-import { PendingAcquire } from './process.ts';
 import { exclusive, standby } from './standby.ts';
 
 const reentry = {
@@ -24,83 +23,24 @@ function delayNext({ a }: ReturnType<typeof standby>, kind: SessionRequest['kind
   return () => delayed && submit(delayed);
 }
 
-describe('below feature level 7, a session whose wait pins all its room', () => {
-  it('refuses extensions with the cause and the remedy, and only when they would use the room of releases', () => {
-    const { ask, extend } = standby(6);
-    ask('long');
-
-    const errors = extend(80);
-
-    // Of 80 answers, the wait has one and reserves six, and the hold reserves five.
-    expect(80 - errors.length).toBe(68);
-    expect(errors[0]).toMatchObject({ code: 'LIMIT_EXCEEDED', outcome: 'not-applied' });
-    expect(errors[0]?.message).toMatch(/waits for a lock.*holdfast level --raise/);
-  });
-
-  it('still releases, downgrades and cancels, and loses no other hold', () => {
-    const { a, cluster, job, ask, extend, pass, holders } = standby(6);
-    const writer = ask('file', { parts: [{ name: 'file', mode: 'W', permits: 1, limit: 0 }] });
-    const [kept, cancelled] = [ask('kept'), ask('long')];
-    ask('long');
-    extend(80);
-    const outcomes: string[] = [];
-
-    for (const to of ['U', 'R'] as const)
-      writer.hold.convert({ to, limitMs: 1_000 }, ({ kind }) => outcomes.push(kind));
-    for (const { hold } of [job, writer]) hold.release(({ kind }) => outcomes.push(kind));
-    pass();
-    cancelled.acquisition.giveUp({ kind: 'abort', reason: 'enough' });
-    pass();
-
-    expect(outcomes.sort()).toEqual(['granted', 'granted', 'released', 'released']);
-    expect([holders('job'), holders('file'), cancelled.summary]).toEqual([[], [], 'given-up:abort:not-applied']);
-    expect([cluster.table.views.inspect('long')?.waiting, kept.hold.isHeld, a.events]).toEqual([1, true, []]);
-  });
-
-  it('takes new work in another session before its requests have reserved all room', () => {
-    const { ask, pass, holders, sessions } = standby(6, { pinnedMax: 40 });
-    ask('long');
-
-    const held = Array.from({ length: 30 }, (_, at) => ask(`${at}`));
-    const opened = sessions();
-    for (const { hold } of held) hold.release(() => undefined);
-    pass();
-
-    expect(opened).toBeGreaterThan(1);
-    expect(held.flatMap((_, at) => holders(`${at}`))).toEqual([]);
-  });
-
-  it('lets each of its holds wait for an upgrade', () => {
-    const { a, rival, ask, pass, cluster } = standby(6, { answersMax: 400, pinnedMax: 400 });
-    const held = Array.from({ length: 100 }, (_, at) => {
-      const part = { name: `${at}`, permits: 1, limit: 0 };
-      new PendingAcquire(rival, { name: part.name, parts: [{ ...part, mode: 'R' }], waits: true, limitMs: undefined });
-      return ask(part.name, { parts: [{ ...part, mode: 'U' }] });
-    });
-
-    for (const { hold } of held) hold.convert({ to: 'W', waits: true, limitMs: undefined }, () => undefined);
-    pass(100);
-
-    expect([a.pool.unsentRequests, cluster.table.views.counts().waiters]).toEqual([0, 100]);
-  });
-
+describe('a session whose room is used up', () => {
   it('lets the event loop turn between a refusal and the retry of its caller', () => {
-    const { job, ask, extend, pass } = standby(6);
-    ask('long');
-    extend(80);
+    const world = standby();
+    delayNext(world, 'acquire-all');
+    world.ask('late');
+    const errors = world.extend(85);
     const refused = vi.fn();
 
-    job.hold.extend(600_000, refused);
+    world.job.hold.extend(600_000, refused);
     expect(refused).not.toHaveBeenCalled();
-    pass(0);
+    world.pass(0);
 
     expect(refused).toHaveBeenCalledOnce();
+    expect(errors[0]).toMatchObject({ code: 'LIMIT_EXCEEDED', outcome: 'not-applied' });
   });
-});
 
-describe.each([6, 7])('at feature level %i', (level) => {
   it('a release that the table refuses for its limit is repeated under its number, until there is room', () => {
-    const { a, ask, extend, pass, releaseLong, holders } = standby(level, { pinnedMax: 40 }, 5);
+    const { a, ask, extend, pass, releaseLong, holders } = standby({ pinnedMax: 40 }, 5);
     const [outer, inner] = [ask('mine', reentry), ask('mine', reentry)];
     ask('long');
     extend(9);
@@ -120,7 +60,7 @@ describe.each([6, 7])('at feature level %i', (level) => {
   });
 
   it('a cancel that the table refuses for its limit is repeated too', () => {
-    const { cluster, ask, extend, pass, releaseLong } = standby(level, { pinnedMax: 40 }, 5);
+    const { cluster, ask, extend, pass, releaseLong } = standby({ pinnedMax: 40 }, 5);
     ask('long');
     const second = ask('long');
     extend(8);
@@ -136,7 +76,7 @@ describe.each([6, 7])('at feature level %i', (level) => {
 
   describe('an acquire that later requests overtake until the table has no room', () => {
     const overtaken = (calls: number) => {
-      const world = standby(level);
+      const world = standby();
       const deliver = delayNext(world, 'acquire-all');
       const late = world.ask('late');
       world.extend(calls);
@@ -157,7 +97,7 @@ describe.each([6, 7])('at feature level %i', (level) => {
     });
 
     it.each(['arrives', 'is lost'])('gets its grant if a copy finds room in time, and the answer %s', (answer) => {
-      const world = standby(level);
+      const world = standby();
       const deliverEarlier = delayNext(world, 'extend');
       world.job.hold.extend(600_000, () => undefined);
       world.extend(20);
@@ -185,7 +125,7 @@ describe.each([6, 7])('at feature level %i', (level) => {
 });
 
 it('more releases than the table has room for wait in the process, so that a delayed one is not refused for ever', () => {
-  const world = standby(7, { answersMax: 5, pinnedMax: 2 });
+  const world = standby({ answersMax: 5, pinnedMax: 2 });
   const { ask, pass, holders } = world;
   const entries = Array.from({ length: 30 }, () => ask('mine', reentry));
   const deliver = delayNext(world, 'release');
@@ -199,7 +139,7 @@ it('more releases than the table has room for wait in the process, so that a del
 });
 
 it('an acquire that is refused while releases wait for room does not wait behind them', () => {
-  const world = standby(7, { answersMax: 5, pinnedMax: 2 });
+  const world = standby({ answersMax: 5, pinnedMax: 2 });
   const { ask, pass, holders } = world;
   const entries = Array.from({ length: 30 }, () => ask('mine', reentry));
   const deliver = delayNext(world, 'acquire-all');
@@ -211,20 +151,4 @@ it('an acquire that is refused while releases wait for room does not wait behind
   pass(100);
 
   expect([late.summary, holders('mine')]).toEqual(['failed:LIMIT_EXCEEDED', []]);
-});
-
-it('below feature level 4, asking whether the leader has ended a lost hold leaves room for releases', () => {
-  const { a, job, ask, extend, pass, holders } = standby(3, { answersMax: 20, pinnedMax: 20 });
-  const lost = ask('lost', { options: { holdMsMax: 100_000, delayMs: 1_000 } });
-  ask('long');
-  extend(40);
-  const sent = a.gateway.submitted.length;
-
-  pass(99_500);
-  const questions = a.gateway.submitted.slice(sent);
-  job.hold.release(() => undefined);
-  pass();
-
-  expect([lost.hold.isHeld, questions]).toEqual([false, []]);
-  expect([holders('lost').length, holders('job')]).toEqual([1, []]);
 });

@@ -30,3 +30,18 @@ it.each(starts)('does not blame an election at %i ms that lasts less than a quar
 it.each(starts)('blames a long election at %i ms', (fromMs) => {
   expect(causeAfterElection(fromMs, 2_000)).toBe('leaderless');
 });
+
+it('keeps the finding of a tick that arrives just after the timer has read that of the previous one', () => {
+  const cutOff = { code: 'NOT_READY', kind: 'unreachable', text: 'it hears from no other node' };
+  let [now, found] = [7_000, leaderless];
+  const deps = { clock: { now: () => now }, gateway: { thread: { tickMs: 500 } }, outage: () => found };
+  const liveness = { confirmedAt: 0, deadline: 13_500, intervalMs: 3_000, measureSuspendMs: () => 0 };
+  const record = new EvidenceRecord(deps as never, liveness as never);
+  record.onBeatScheduled(10_000);
+
+  [now, found] = [7_001, cutOff];
+  record.onThreadTick();
+
+  now = 60_000;
+  expect(record.read().samples).toEqual([{ at: 7_000, outage: cutOff }]);
+});

@@ -5,9 +5,9 @@ import { exclusive, standby } from './standby.ts';
 const by = { actor: 'ann', reason: '' };
 const sticky = { options: { sticky: true, secret: 'a'.repeat(32) } } as const;
 
-describe('at feature level 7, a wait', () => {
+describe('a wait', () => {
   it('pins only a few answers, and its process keeps one session', () => {
-    const { ask, extend, answers, sessions } = standby(7);
+    const { ask, extend, answers, sessions } = standby();
     ask('long');
 
     const errors = extend(100);
@@ -18,7 +18,7 @@ describe('at feature level 7, a wait', () => {
   });
 
   it('costs no further request if it is short, and only one if it is long', () => {
-    const { a, ask, extend } = standby(7);
+    const { a, ask, extend } = standby();
     const confirms = () => a.gateway.submitted.filter(({ kind }) => kind === 'confirm').length;
     ask('long');
 
@@ -28,7 +28,7 @@ describe('at feature level 7, a wait', () => {
   });
 
   it('leaves no answer behind, however many end after the mark has passed them', () => {
-    const { ask, extend, answers } = standby(7);
+    const { ask, extend, answers } = standby();
     ask('long');
 
     for (let round = 0; round < 30; round += 1) {
@@ -42,7 +42,7 @@ describe('at feature level 7, a wait', () => {
 
   describe.each(['before', 'after'])('that ends unnoticed just %s the mark passes it', (when) => {
     const missed = (more: object, end: (world: ReturnType<typeof standby>) => void, name = 'long') => {
-      const world = standby(7);
+      const world = standby();
       if (name !== 'long') world.ask(name, more);
       const waiting = world.ask(name, more);
       const sequence = world.lastAcquire();
@@ -97,7 +97,7 @@ describe('at feature level 7, a wait', () => {
   });
 
   it('is not passed by another request while the confirm is on its way', () => {
-    const { a, ask, extend, releaseLong, lastAcquire, repeat } = standby(7);
+    const { a, ask, extend, releaseLong, lastAcquire, repeat } = standby();
     const waiting = ask('long');
     const sequence = lastAcquire();
     a.gateway.losesAnswersTo = sequence;
@@ -112,7 +112,7 @@ describe('at feature level 7, a wait', () => {
   });
 
   it('gets its grant although the refusal of an earlier copy arrives after the mark has passed it', () => {
-    const { a, ask, extend, releaseLong, lastAcquire, pass, job } = standby(7);
+    const { a, ask, extend, releaseLong, lastAcquire, pass, job } = standby();
     const waiting = ask('long');
     const sequence = lastAcquire();
     extend(10);
@@ -127,7 +127,7 @@ describe('at feature level 7, a wait', () => {
   });
 
   it('is passed only up to a request that has no answer yet', () => {
-    const { a, ask, extend, repeat } = standby(7);
+    const { a, ask, extend, repeat } = standby();
     ask('long');
     const sequence = (a.gateway.submitted.at(-1)?.sequence ?? 0) + 1;
     a.gateway.losesAnswersTo = sequence;
@@ -140,7 +140,7 @@ describe('at feature level 7, a wait', () => {
   });
 
   it('keeps no ended hold of its process in memory, not even one of its own lock', () => {
-    const { ask, extend, operate, job } = standby(7);
+    const { ask, extend, operate, job } = standby();
     ask('long');
     extend(10);
 
@@ -152,33 +152,5 @@ describe('at feature level 7, a wait', () => {
     extend(2);
 
     expect(Object(job.hold).grant.session.grants.all).toHaveLength(1);
-  });
-});
-
-describe('below feature level 7, a wait', () => {
-  it('is never passed, and raises no level', () => {
-    const { cluster, ask, extend, mark, lastAcquire } = standby(6);
-    ask('long');
-
-    extend(30);
-
-    expect([mark(), cluster.table.level]).toEqual([lastAcquire() - 1, 6]);
-  });
-
-  it('is passed when the level has risen, also if its grant was lost before', () => {
-    const { a, ask, extend, releaseLong, lastAcquire, raise, pass, repeat, answers } = standby(6);
-    const waiting = ask('long');
-    const sequence = lastAcquire();
-    a.gateway.losesAnswersTo = sequence;
-    releaseLong();
-    expect(extend(80)).not.toEqual([]);
-
-    raise(7);
-    pass(2_000);
-    const errors = extend(3);
-    repeat(sequence);
-
-    expect([errors, waiting.summary]).toEqual([[], 'granted']);
-    expect(answers()).toBeLessThan(8);
   });
 });

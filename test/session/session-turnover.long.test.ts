@@ -8,9 +8,12 @@ import { acquireParams } from '../acquire-params.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { runs } from '../linearizability/runs.ts';
 import { InstantCluster } from './instant-cluster.ts';
-import { Process, simulatedProcesses } from './process.ts';
+import { Process, simulatedProcesses, ttlMs } from './process.ts';
 
 const longWait = { kind: 'acquire', name: 'long', mode: 'X', waits: true } as const;
+
+/** Without confirms, a wait pins all later answers, and so fills its session soon. */
+const filling = { ...defaultSessionLimits, storedMax: 256, pinnedMax: Number.POSITIVE_INFINITY };
 
 const busyNames = Array.from({ length: 50 }, (_, at) => `busy/${at}`);
 
@@ -24,41 +27,14 @@ function work(clock: VirtualClock, process: Process, count: number): void {
   }
 }
 
-describe('below feature level 7, a session with a request that stays open', () => {
-  it('keeps its mark below an acquire that waits, whatever is settled after it', () => {
-    const { clock, cluster, process } = simulatedProcesses();
-    const holder = process().acquire('long');
-    const a = process();
-    clock.pass(10);
-    a.acquire('before');
-    clock.pass(10);
-    const waiting = a.acquire('long');
-    clock.pass(10);
-    const session = cluster.table.views.sessions()[1]?.session ?? 0;
-    for (let round = 0; round < 10; round += 1) {
-      const asked = a.acquire('busy');
-      clock.pass(10);
-      asked.hold.release(() => undefined);
-      clock.pass(10);
-    }
-    const whileItWaits = cluster.table.views.session(session)?.mark;
-
-    holder.hold.release(() => undefined);
-    clock.pass(10);
-    waiting.hold.release(() => undefined);
-    clock.pass(10);
-
-    expect(whileItWaits).toBe(1);
-    expect(cluster.table.views.session(session)?.mark).toBeGreaterThan(20);
-  });
-
+describe('a session with a request that stays open', () => {
   it('is rotated out when a long wait keeps the cluster from forgetting answers', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const holder = process().acquire('long');
-    const a = process();
+    const a = new Process(cluster, clock, ttlMs, undefined, filling);
     clock.pass(10);
     const waiting = a.acquire('long');
-    work(clock, a, 4_200);
+    work(clock, a, 400);
     const sessionsBefore = cluster.table.views.sessions().length;
 
     holder.hold.release(() => undefined);
@@ -75,7 +51,7 @@ describe('below feature level 7, a session with a request that stays open', () =
   it('that was rotated out still handles re-entries of its holds', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const holder = process().acquire('long');
-    const a = process();
+    const a = new Process(cluster, clock, ttlMs, undefined, filling);
     clock.pass(10);
     a.acquire('long');
     const events: string[] = [];
@@ -92,7 +68,7 @@ describe('below feature level 7, a session with a request that stays open', () =
         (outcome) => events.push(outcome.kind),
       );
     enter();
-    work(clock, a, 4_200);
+    work(clock, a, 400);
 
     enter();
     clock.pass(10);
@@ -106,7 +82,7 @@ describe('below feature level 7, a session with a request that stays open', () =
   it('that was rotated out is reused once its waiting request is granted, instead of opening another', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [first, second, third] = ['first', 'second', 'third'].map((name) => process().acquire(name));
-    const a = process();
+    const a = new Process(cluster, clock, ttlMs, undefined, filling);
     clock.pass(10);
     const early = a.acquire('first');
     a.acquire('second');
@@ -116,7 +92,7 @@ describe('below feature level 7, a session with a request that stays open', () =
 
     for (const each of [first, second]) each?.hold.release(() => undefined);
     clock.pass(10);
-    work(clock, a, 4_200);
+    work(clock, a, 400);
     const later = cluster.table.views.sessions().length - 3;
 
     expect([own, later]).toEqual([2, 2]);
@@ -143,30 +119,17 @@ describe('below feature level 7, a session with a request that stays open', () =
 });
 
 /** A process beside another one that holds the lock `long`. */
-function besideHolder(sessionsMax = 1_000) {
+function besideHolder() {
   const clock = new VirtualClock();
-  const limits = { table: { ...defaultTableLimits, sessionsMax } };
-  const cluster = new InstantCluster(['a'], { time: clock.time, limits });
+  const cluster = new InstantCluster(['a'], { time: clock.time });
   const holder = new Process(cluster, clock).acquire('long');
   clock.pass(10);
-  const answers = (): number => [...cluster.table.canonicalRows()].filter(({ key }) => key.startsWith('x')).length;
   /** How many sessions the process has had, if its newest still exists. */
   const opened = (): number => Math.max(...cluster.table.views.sessionIds()) - 1;
-  return { clock, cluster, holder, answers, opened, a: new Process(cluster, clock) };
+  return { clock, cluster, holder, opened, a: new Process(cluster, clock, ttlMs, undefined, filling) };
 }
 
-describe('below feature level 7, a long wait', () => {
-  it('keeps few answers of later calls in the table', () => {
-    const { clock, a, answers, opened } = besideHolder();
-    a.acquire('long');
-
-    work(clock, a, 1_000);
-
-    // This includes the 100 calls of the round in which the next session is opened.
-    expect(answers()).toBeLessThan(400);
-    expect(opened()).toBe(2);
-  });
-
+describe('a long wait in a session that fills up', () => {
   it('counts the values of later calls by their size', () => {
     const sequences = new SequenceTracker();
     const publish = { kind: 'publish', name: 'x', token: 1, value: 'v'.repeat(25_600), keepMs: 0 } as const;
@@ -177,63 +140,6 @@ describe('below feature level 7, a long wait', () => {
     sequences.settle(sequences.next(publish));
 
     expect(sequences.pinned - before).toBe(101);
-  });
-
-  it('shares a few sessions with a thousand others', () => {
-    const { clock, a, opened } = besideHolder();
-
-    for (let round = 0; round < 50; round += 1) {
-      for (let wait = 0; wait < 20; wait += 1) a.acquire('long');
-      work(clock, a, 100);
-      clock.pass(5_000);
-    }
-
-    expect(opened()).toBeLessThanOrEqual(14);
-  });
-
-  it('keeps few answers beside eight others that began at different times', () => {
-    const { clock, a, answers } = besideHolder();
-    for (let wait = 0; wait < 9; wait += 1) {
-      a.acquire('long');
-      work(clock, a, 200);
-      clock.pass(10_000);
-    }
-
-    work(clock, a, 4_200);
-
-    expect(answers()).toBeLessThan(9 * 400);
-  });
-
-  it('delays no call while the next session is being opened', () => {
-    const { clock, a } = besideHolder();
-    a.acquire('long');
-    const open = vi.spyOn(a.gateway, 'open').mockImplementation(() => undefined);
-    work(clock, a, 200);
-
-    a.acquire('next');
-
-    expect([open.mock.calls.length, a.pool.unsentRequests]).toEqual([1, 0]);
-  });
-
-  it('does not delay a close while the next session is being opened', () => {
-    const { clock, a } = besideHolder();
-    a.acquire('long');
-    vi.spyOn(a.gateway, 'open').mockImplementation(() => undefined);
-    work(clock, a, 200);
-    const closed = vi.fn();
-
-    a.pool.close(closed);
-    clock.pass(10);
-
-    expect(closed).toHaveBeenCalledOnce();
-  });
-
-  it('fails no call if the cluster has no room for another session', () => {
-    const { clock, a, opened } = besideHolder(2);
-    a.acquire('long');
-
-    expect(() => work(clock, a, 500)).not.toThrow();
-    expect(opened()).toBe(1);
   });
 
   it('does not separate the overlapping reentrant acquires of an owner', () => {
@@ -249,7 +155,11 @@ describe('below feature level 7, a long wait', () => {
     });
     const outcomes: string[] = [];
     a.pool.acquire(params, ({ kind }) => outcomes.push(kind));
-    work(clock, a, 200);
+    clock.pass(10);
+    const hasRoom = vi.spyOn(SessionTurnover.prototype, 'hasRoom').mockReturnValue(false);
+    a.acquire('opens-a-further-session');
+    hasRoom.mockRestore();
+    clock.pass(10);
 
     holder.hold.release(() => undefined);
     a.pool.acquire(params, ({ kind }) => outcomes.push(kind));
@@ -298,25 +208,10 @@ describe('below feature level 7, a long wait', () => {
   });
 });
 
-it('a busy process with many short waits opens few sessions', () => {
-  const { clock, a, opened } = besideHolder();
-
-  for (let round = 0; round < 20; round += 1) {
-    a.acquire('long', { limitMs: 40 });
-    work(clock, a, 200);
-  }
-
-  expect(opened()).toBeLessThanOrEqual(3);
-});
-
 it('a session has no room before its refused releases could pass for missed revocations', () => {
   const load = { sequences: new SequenceTracker(), room: { spare: Number.POSITIVE_INFINITY } };
   const { sequences } = load;
-  const turnover = new SessionTurnover({
-    clock: new VirtualClock(),
-    gateway: { level: 6 },
-    limits: defaultSessionLimits,
-  });
+  const turnover = new SessionTurnover(defaultSessionLimits);
   sequences.queue(sequences.next(longWait));
   let refusals = 0;
 

@@ -12,17 +12,12 @@ export const exclusive = (name: string) => [{ name, mode: 'X', permits: 1, limit
  * A process with small limits, which holds `job` with a maximum hold time. A rival holds the lock `long`. The table has room for
  * `tableAnswersMax` answers, by default as many as the process expects.
  */
-export function standby(level: number, given: Partial<SessionLimits> = {}, tableAnswersMax?: number) {
+export function standby(given: Partial<SessionLimits> = {}, tableAnswersMax?: number) {
   const limits = { ...defaultSessionLimits, answersMax: 40, pinnedMax: 4, ...given };
   const clock = new VirtualClock();
   const table = { ...defaultTableLimits, answersPerSessionMax: tableAnswersMax ?? limits.answersMax };
   const cluster = new InstantCluster(['a'], { time: clock.time, limits: { table } });
   const pass = (ms = 10): void => clock.pass(ms);
-  const raise = (to: number): void => {
-    cluster.node.administer({ kind: 'need-level', level: to }, () => undefined);
-    pass();
-  };
-  raise(level);
   const [rival, a] = [new Process(cluster, clock), new Process(cluster, clock, ttlMs, undefined, limits)];
   const long = rival.acquire('long');
   pass();
@@ -50,7 +45,6 @@ export function standby(level: number, given: Partial<SessionLimits> = {}, table
     job,
     rival,
     pass,
-    raise,
     ask,
     extend,
     lastAcquire,

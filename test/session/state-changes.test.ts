@@ -184,6 +184,8 @@ it('a take-over that waits for the end of a lost hold asks once for each heartbe
   const { clock, process } = simulatedProcesses();
   const a = process();
   const asked = new PendingAcquire(a, { ...entry, options: { holdMsMax: 60_000, delayMs: 100 } });
+  const submit = a.gateway.submit.bind(a.gateway);
+  a.gateway.submit = (request) => void (request.kind !== 'abandon' && submit(request));
   clock.pass(54_100);
 
   new PendingAcquire(a, { ...exclusive, takesOver: { secret: 'f'.repeat(32), token: undefined } });

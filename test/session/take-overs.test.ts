@@ -5,7 +5,7 @@ import { exclusive, standby } from './standby.ts';
 const secret = 'a'.repeat(32);
 
 it('a delayed take-over does not take the hold from a later one, although the process has changed its session', () => {
-  const { a, rival, ask, pass, extend, sessions, holders } = standby(6);
+  const { a, rival, ask, pass, extend, sessions, holders } = standby({ storedMax: 20 });
   new PendingAcquire(rival, { name: 'x', parts: exclusive('x'), options: { secret }, waits: true, limitMs: undefined });
   ask('long');
   const submit = vi.spyOn(a.gateway, 'submit').mockImplementationOnce(() => undefined);

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { servedLevel } from '../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { RandomStream } from '../../src/testing/random-stream.ts';
@@ -7,10 +8,7 @@ import type { TestCluster } from '../../src/testing/test-cluster.ts';
 import { calls, type Situation } from './situation.ts';
 import type { CallRecord, RunResult } from './verdict.ts';
 
-export interface Build extends Pick<typeof TestCluster, 'start'> {
-  /** Its highest feature level, at which it runs. */
-  readonly level: number;
-}
+export interface Build extends Pick<typeof TestCluster, 'start'> {}
 
 const stepMs = 10;
 const faultAtMs = 3_000;
@@ -25,9 +23,8 @@ const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 export async function buildIn(root: string): Promise<Build> {
   const { createTestCluster } = await import(pathToFileURL(join(root, 'dist/src/testing/public.js')).href);
   const cluster = await createTestCluster({ nodes: 1, logger });
-  const { level } = cluster.node('a').status();
   await cluster.close();
-  return { start: (settings) => cluster.constructor.start(settings), level };
+  return { start: (settings) => cluster.constructor.start(settings) };
 }
 
 /** `seed` decides the elections, the time of each write and the arrivals. Requests cost no processor time. */
@@ -38,8 +35,17 @@ export async function run(build: Build, situation: Situation, seed: number): Pro
   const prepare = (simulated: SimulatedCluster): void => {
     simulated.writeMs = (nodeId) => diskMsOf(nodeId);
   };
-  const settings = { nodeIds, seed, sessionTtl: 10_000, networkDelay: networkDelayMs, logger, prepare };
-  const cluster = await build.start({ ...settings, level: build.level, time: 'virtual' });
+  // Release 0.9.0 must be told the level.
+  const settings = {
+    level: servedLevel,
+    nodeIds,
+    seed,
+    sessionTtl: 10_000,
+    networkDelay: networkDelayMs,
+    logger,
+    prepare,
+  };
+  const cluster = await build.start({ ...settings, time: 'virtual' });
   const providers: readonly HoldfastProvider[] =
     clients === 0 ? nodeIds.map((id) => cluster.node(id)) : Array.from({ length: clients }, () => cluster.client());
   const kept = await cluster.settle(Promise.all(providers.map((provider, at) => provider.acquireLock(`kept/${at}`))));

@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest';
-import { knownLevels } from '../../src/commands/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { run } from './run.ts';
 import { situationOf } from './situation.ts';
 import { type CallRecord, regressions } from './verdict.ts';
 
-const build = { start: TestCluster.start, level: knownLevels.max };
+const build = { start: TestCluster.start };
 
 /** A hundred calls of 50 ms, of which the first twenty meet the fault. The first `count` get the change. */
 const resultOf = (count = 0, change: Partial<CallRecord> = {}) => ({

@@ -1,6 +1,4 @@
-import type { Gateway } from '../../src/gateway/index.ts';
 import type { NodeLimits, Runtime } from '../../src/node/index.ts';
-import type { SessionPool } from '../../src/session/index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 
 export type BacklogEvent =
@@ -9,7 +7,6 @@ export type BacklogEvent =
   | 'heartbeats beside a backlog'
   | 'closes behind a backlog'
   | 'connections that end with a backlog'
-  | 'sessions beside an open one'
   | 'lists that overtake a backup'
   | 'queries that wait for a slice';
 
@@ -55,14 +52,5 @@ export function countBacklogEvents(runtime: Runtime, count: (event: BacklogEvent
       }
       done(outcome);
     });
-  };
-}
-
-/** Counts the sessions that a process opens although it has one, as in a long wait below level 7. It wraps the gateway in place. */
-export function countFurtherSessions(gateway: Gateway, pool: SessionPool, count: (event: BacklogEvent) => void): void {
-  const open = gateway.open.bind(gateway);
-  gateway.open = (...args) => {
-    if (pool.heartbeatAgeMs !== undefined) count('sessions beside an open one');
-    open(...args);
   };
 }

@@ -101,7 +101,7 @@ async function restoreElsewhere(world: SweepWorld, turns: Turns): Promise<void> 
   cluster.isSealed = true;
   await world.replaceEnded();
   const node = world.hosts.node('a');
-  await world.settle(node.restore(lines, { wait: false }).then(() => node.raiseLevel()));
+  await world.settle(node.restore(lines, { wait: false }));
   journal.note('the backup is restored');
   while (history.position.index <= index + 5) await world.settle(node.createLock('filler').use(() => undefined));
   // The rival's former session ends when it follows.

@@ -38,8 +38,6 @@ export interface Traits {
   /** The caller is a client that may inspect only `a/*` and `jobs/*`. */
   readonly isLimited?: boolean;
   readonly isSealed?: boolean;
-  /** The cluster begins one feature level below the highest. */
-  readonly isBelowLevel?: boolean;
   /** The calls choose the leader, so no interruption does. */
   readonly choosesLeader?: boolean;
 }

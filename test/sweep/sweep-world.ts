@@ -1,5 +1,4 @@
 import { AccessControl } from '../../src/access/index.ts';
-import { knownLevels } from '../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
 import { Call, failureOf } from '../combinations/call.ts';
 import type { Process } from '../combinations/process.ts';
@@ -83,7 +82,6 @@ export class SweepWorld extends ScenarioWorld {
       seed,
       sessionTtl,
       networkDelay: delayMs[1],
-      level: knownLevels.max - Number(traits.isBelowLevel === true),
       places: [place, 'client', 'follower'],
       polls: false,
       steps: [],

@@ -66,7 +66,7 @@ it('an extension without a clear meaning is refused with the reason, and the loc
   expect(await codeOf(inner.extend(maxHold))).toBe('NOT_HELD');
 });
 
-it.each([5, 6])('an extension that a release and a close overtake is no error at level %i', async (level) => {
+it('an extension that a release and a close overtake is no error', async () => {
   const { cluster } = await startSimulated({});
   const holder = cluster.client();
   const one = await cluster.settle(holder.acquireLock('x', { maxHold }));

@@ -56,8 +56,8 @@ describe.each(['the client that took the lease', 'a new client'])('after an unaw
   });
 });
 
-it('a release ends the lease of an earlier call that still waits for the feature level', async () => {
-  const cluster = await start({ level: 5, networkDelay: 1 });
+it('a release ends the lease of an earlier call that still waits for its session', async () => {
+  const cluster = await start({ networkDelay: 1 });
   const locks = cluster.client();
   const lease = locks.createLease('cart', 'order-1');
 
@@ -109,7 +109,7 @@ it('a burst of releases and attempts of other ids takes a few round trips, and d
 });
 
 it.each([
-  ['knows the feature level', true],
+  ['has a session', true],
   ['is new', false],
 ])('the work for a burst of releases and attempts grows in proportion, if the client %s', async (_, isWarm) => {
   const cluster = await start({ networkDelay: 1 });

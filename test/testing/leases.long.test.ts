@@ -1,7 +1,5 @@
 import { assert, expect, it, onTestFinished, vi } from 'vitest';
 import { forgetWarnings } from '../../src/platform/ignored-input.ts';
-import { TestCluster } from '../../src/testing/test-cluster.ts';
-import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { codeOf, start } from './start.ts';
 
 const ttl = 30_000;
@@ -15,12 +13,6 @@ async function leased() {
   const term = await cluster.settle(lease.tryAcquire({ ttl }));
   assert(term !== null);
   return { cluster, taker, other, lease, term, calledAt };
-}
-
-async function atLevel(level: number): Promise<TestCluster> {
-  const cluster = await TestCluster.start({ ...checkTestClusterOptions({ time: 'virtual' }), level });
-  onTestFinished(() => cluster.close());
-  return cluster;
 }
 
 it('a lease outlives its process, is not shortened, and runs out without a loss', async () => {
@@ -143,24 +135,7 @@ it('a lease checks its arguments, and accepts the largest ttl', async () => {
   expect(await cluster.settle(taker.verify(term))).toBe(true);
 });
 
-it('first calls raise the feature level together, unless it is held', async () => {
-  const [free, held] = [await atLevel(1), await atLevel(5)];
-  const client = free.client();
-  const handle = await free.settle(client.acquireLock('h', { maxHold: ttl }));
-  const calls = [
-    client.singleFlight('f', () => 1),
-    client.createLease('x', 'i').tryAcquire({ ttl }),
-    handle.extend(ttl),
-  ];
-  expect(await free.settle(Promise.all(calls.map(codeOf)))).toEqual(['none', 'none', 'none']);
-
-  await held.settle(held.node('a').holdLevel());
-  expect(await held.settle(held.client().createLease('x', 'i').release())).toBe(false);
-  const refused = held.settle(held.client().createLease('x', 'i').tryAcquire({ ttl }));
-  await expect(refused).rejects.toMatchObject({ code: 'UPGRADE_PENDING', outcome: 'not-applied' });
-});
-
-it('a backup keeps leases and extensions, and its restore raises the level', async () => {
+it('a backup keeps leases and extensions', async () => {
   const { cluster, taker, term } = await leased();
   const sticky = await cluster.settle(taker.acquireLock('s', { sticky: true, maxHold: 5_000 }));
   await cluster.settle(sticky.extend(ttl));
@@ -169,7 +144,7 @@ it('a backup keeps leases and extensions, and its restore raises the level', asy
     for await (const line of taker.backup()) lines.push(line);
   };
   await cluster.settle(read());
-  const restored = await atLevel(2);
+  const restored = await start({ time: 'virtual' });
   const client = restored.client();
 
   await restored.settle(client.restore(lines));
@@ -336,8 +311,8 @@ it.each([30, 300])('runs of %i ms with their own node add up to the end of a lea
   expect(runs).toBe(Math.ceil(500 / runMs));
 });
 
-it.each([5, 6])('a reentry that is released during its extension still extends the hold at level %i', async (level) => {
-  const cluster = await atLevel(level);
+it('a reentry that is released during its extension still extends the hold', async () => {
+  const cluster = await start({ time: 'virtual' });
   const [client, options] = [cluster.client(), { owner: 'o', reentrant: true, maxHold: 5_000 }];
   const outer = await cluster.settle(client.acquireLock('x', options));
   const inner = await cluster.settle(client.acquireLock('x', options));

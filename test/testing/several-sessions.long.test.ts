@@ -3,17 +3,15 @@ import { expect, it } from 'vitest';
 import type { LockProvider } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { runs } from '../linearizability/runs.ts';
+import { changeSession } from './further-session.ts';
 import { codeOf } from './start.ts';
 
-/** Takes the lock `mine`, and makes calls beside a long wait until new calls use a second session, below level 7. */
+/** Takes the lock `mine`, begins a long wait, and lets new calls use a second session. */
 async function holdInEarlierSession(cluster: TestCluster, provider: LockProvider) {
   await cluster.settle(cluster.client('holder').acquireLock('long'));
   const guard = await cluster.settle(provider.acquireLock('mine'));
   void codeOf(provider.acquireLock('long'));
-  for (const count of [70, 1, 1]) {
-    const pairs = Array.from({ length: count }, (_, at) => provider.createLock(`${at}`).use(() => undefined));
-    await cluster.settle(Promise.all(pairs));
-  }
+  await cluster.settle(changeSession(provider));
   expect((await cluster.settle(provider.sessions())).sessions).toHaveLength(3);
   return guard;
 }
@@ -28,7 +26,7 @@ it('a write, the release of its guard and the next acquire keep their order in t
 
   await fc.assert(
     fc.property(situations, async ({ seed, isEmbedded, afterMs }) => {
-      await using cluster = await createTestCluster({ seed, networkDelay: 5, level: 6 });
+      await using cluster = await createTestCluster({ seed, networkDelay: 5 });
       const victim = cluster.leader ?? 'a';
       const provider = isEmbedded ? cluster.node(victim === 'a' ? 'b' : 'a') : cluster.client('busy');
       const guard = await holdInEarlierSession(cluster, provider);
@@ -52,7 +50,7 @@ it('a write, the release of its guard and the next acquire keep their order in t
 });
 
 it('writes that wait at their node stay ahead of the close of the session that has their guard', async () => {
-  await using cluster = await createTestCluster({ networkDelay: 5, level: 6 });
+  await using cluster = await createTestCluster({ networkDelay: 5 });
   const client = cluster.client('busy');
   const guard = await holdInEarlierSession(cluster, client);
 
@@ -63,7 +61,7 @@ it('writes that wait at their node stay ahead of the close of the session that h
 });
 
 it('a close does not pass a lock from one session of a process to a sticky request in another', async () => {
-  await using cluster = await createTestCluster({ level: 6 });
+  await using cluster = await createTestCluster();
   const client = cluster.client('busy');
   await holdInEarlierSession(cluster, client);
   const sticky = codeOf(client.acquireLock('mine', { sticky: true }));
@@ -76,7 +74,7 @@ it('a close does not pass a lock from one session of a process to a sticky reque
 });
 
 it('a close does not let in a sticky reader by withdrawing the writer ahead of it', async () => {
-  await using cluster = await createTestCluster({ level: 6 });
+  await using cluster = await createTestCluster();
   const client = cluster.client('busy');
   await holdInEarlierSession(cluster, client);
   const reader = await cluster.settle(cluster.node('a').acquireReadLock('x'));
@@ -91,7 +89,7 @@ it('a close does not let in a sticky reader by withdrawing the writer ahead of i
 });
 
 it('a process cannot close any of its own sessions', async () => {
-  await using cluster = await createTestCluster({ level: 6 });
+  await using cluster = await createTestCluster();
   const client = cluster.client('busy');
   const guard = await holdInEarlierSession(cluster, client);
 

@@ -14,3 +14,18 @@ it('the ticks of a thread do not fill the port while the application stays block
   expect(afterDeadline).toBeGreaterThan(atStart);
   expect(thread.sentBatches).toBe(afterDeadline);
 });
+
+it('a thread sends the tick that ends its own stall, however long the application has been blocked', () => {
+  const boundary = new Boundary({ blockMsMax: 0 });
+  const { thread, time } = boundary;
+  boundary.hold();
+  boundary.block(1.5 * ttlMs);
+  thread.clock.pause();
+  time.advance(10 * ttlMs);
+  const duringStall = thread.sentBatches;
+
+  thread.clock.unpause();
+  time.advance(ttlMs);
+
+  expect(thread.sentBatches).toBe(duringStall + 1);
+});

@@ -35,7 +35,6 @@ import {
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
 import { acquireFollowing } from './follow-limit.ts';
-import type { Levels } from './level-requests.ts';
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
@@ -51,7 +50,6 @@ export interface LockContext {
   readonly scope: OwnerScope;
   /** Asks the cluster whether a hold is current. */
   readonly verify: Verify;
-  readonly levels: Levels;
   /** Lets `close` wait for a release that cannot be sent yet. */
   readonly delayClose: <T>(release: Promise<T>) => Promise<T>;
 }

@@ -21,9 +21,6 @@ export interface LevelWait {
   readonly timeoutMs?: number | undefined;
 }
 
-/** What calls need of `LevelRequests`. */
-export type Levels = Pick<LevelRequests, 'has' | 'reach'>;
-
 interface OpenRequest {
   readonly reached: Promise<void>;
   readonly withdrawal: AbortController;
@@ -31,8 +28,8 @@ interface OpenRequest {
 }
 
 /**
- * Raises the feature level at the first use of a feature. A node accepts one such request at a time from a client, so all
- * calls for one level share a request, and those for different levels take turns.
+ * Raises the feature level at the first use of a feature above `servedLevel`. A node accepts one such request at a time from a
+ * client, so all calls for one level share a request, and those for different levels take turns.
  */
 export class LevelRequests {
   readonly #deps: LevelRequestsDeps;

@@ -98,7 +98,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```
    * @throws Synchronously: {@link InvalidNameError} for an invalid key.
    * @throws Rejects with a TypeError or RangeError for other invalid arguments.
-   * @throws Rejects with {@link UpgradePendingError}, before `work` runs, if the cluster cannot reach feature level 5.
    * @throws Rejects like {@link DistributedLock.acquire} while it waits. With `shareErrors`, it also rejects with the
    * error from the `work` of another caller of the same node or client.
    * @throws Rejects, if this caller's own `work` ran, with the error that `work` throws, with {@link LockLostError}, with a
@@ -290,7 +289,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   resizeMembers(voters: number, options?: SignalOptions): Promise<void>;
 
   /**
-   * Keeps the feature level where it is, so that every node can return to the earlier version. Calls that need a higher
+   * Keeps the feature level where it is, so that every node can return to the earlier version, but not below 7. Calls that need a higher
    * level reject with `UPGRADE_PENDING` until {@link HoldfastProvider.raiseLevel} is called.
    *
    * @example
@@ -303,7 +302,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
 
   /**
    * Raises the feature level of the cluster to the highest that its members support, and then ends a freeze. Nodes of earlier
-   * versions cannot return after that. The first call that needs a level also raises it, but no call needs level 4.
+   * versions cannot return after that.
    * After any error other than a refusal, the level may have risen while the freeze remains: call it again.
    *
    * @example
@@ -326,7 +325,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```
    * @throws Rejects with a TypeError for a malformed node id, and with a RangeError if there is no such voter.
    * @throws Rejects with {@link NotReadyError} and the reason if the voter cannot take over.
-   * @throws Rejects with {@link UpgradePendingError} if the leader runs a release before 0.3.0.
    * @throws Rejects with {@link ConnectionError} if leadership has not moved within 10 seconds.
    */
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string>;

@@ -162,11 +162,10 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
     this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
-    const { levels } = this.#calls;
     this.#host = host;
     this.#pool = pool;
     const delayClose: LockContext['delayClose'] = (release) => this.#shutdown.outlast(release);
-    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels, delayClose };
+    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, delayClose };
     this.#measured = source;
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
     const metrics: InboxReader['metrics'] = (format, type) => {

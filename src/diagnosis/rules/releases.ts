@@ -1,5 +1,5 @@
 import type { ClusterState } from '../cluster-state.ts';
-import { about, type Finding } from '../finding.ts';
+import type { Finding } from '../finding.ts';
 import { checkupOf, type Reply } from '../observation.ts';
 import { listOf } from '../wording.ts';
 
@@ -11,22 +11,7 @@ const found = {
 
 /** Nodes of different releases work together, but lack what only the later one can do. */
 export function releases({ replies }: ClusterState): readonly Finding[] {
-  const oldest = replies.filter(({ status }) => status.levels === undefined);
-  return [
-    ...mixture(replies),
-    ...oldest.map((reply) => ({
-      ...found,
-      ...about(reply),
-      message: `${reply.status.nodeId} runs release 0.1`,
-      brief: 'runs release 0.1: upgrade it',
-    })),
-  ];
-}
-
-function mixture(replies: readonly Reply[]): readonly Finding[] {
-  const generations = new Set(
-    replies.map(({ status, checkup }) => `${status.levels?.max} ${checkup === 'unsupported'}`),
-  );
+  const generations = new Set(replies.map(({ status }) => status.levels?.max));
   const versions = new Set(replies.flatMap((reply) => checkupOf(reply)?.configuration?.release ?? []));
   if (generations.size < 2 && versions.size < 2) return [];
   const groups = [...new Set(replies.map(releaseOf))].map((release) => {
@@ -36,9 +21,6 @@ function mixture(replies: readonly Reply[]): readonly Finding[] {
   return [{ ...found, message: `the nodes run different releases: ${groups.join('; ')}` }];
 }
 
-/** Releases before 0.4.0 do not tell their version, and later ones only to administrators. */
-function releaseOf(reply: Reply): string {
-  const level = `with feature level ${reply.status.levels?.max ?? 1}`;
-  if (reply.checkup === 'unsupported') return `one before 0.4.0 ${level}`;
-  return checkupOf(reply)?.configuration?.release ?? `0.4.0 or later ${level}`;
-}
+/** A node tells its version only to administrators. */
+const releaseOf = (reply: Reply): string =>
+  checkupOf(reply)?.configuration?.release ?? `one with feature level ${reply.status.levels?.max}`;

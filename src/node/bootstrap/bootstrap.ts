@@ -9,7 +9,6 @@ import {
   tokenFloor,
 } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../../gateway/index.ts';
-import { LoggedReasons } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { LevelledRequest } from '../levels/levelled-changes.ts';
 import type { RuntimeOptions } from '../options.ts';
@@ -146,12 +145,10 @@ export class Bootstrap {
  * Seals a new cluster before its first session, if its nodes were started with `sealed`. The seal is part of the lock table,
  * so a new leader has it too.
  */
-const firstSeal = ({ options, table, ask }: BootstrapDeps): FirstChange =>
+const firstSeal = ({ table, ask }: BootstrapDeps): FirstChange =>
   new FirstChange({
     isNeeded: () => table().seal.phase === 'none' && !table().hasHadSessions,
-    isOptional: false,
     ask: (done) => ask({ kind: 'seal' }, done),
-    failed: (text) => options.logger.warn({}, `this new cluster waits until it can be sealed: ${text}`),
   });
 
 /**
@@ -162,26 +159,19 @@ const firstSeal = ({ options, table, ask }: BootstrapDeps): FirstChange =>
 const firstTokens = ({ options, table, ask }: BootstrapDeps): FirstChange =>
   new FirstChange({
     isNeeded: () => table().lastToken === 0 && !table().hasHadSessions,
-    isOptional: true,
     ask: (done) => ask({ kind: 'tokens', above: tokenFloor(options.clock.wall()) }, done),
-    failed: (text) => options.logger.warn({}, `this new cluster begins with token 1: ${text}`),
   });
 
 interface FirstChangeDeps {
   /** Whether the lock table is new, and lacks the change. */
   readonly isNeeded: () => boolean;
-  /** The cluster begins without the change if it is refused for another reason than a lost connection or leader. */
-  readonly isOptional: boolean;
   readonly ask: (done: (outcome: AdminOutcome) => void) => void;
-  /** Called once for each new reason. */
-  readonly failed: (text: string) => void;
 }
 
 /** A change that a new cluster needs before its first session. The leader tries it once per heartbeat interval. */
 class FirstChange {
   readonly #deps: FirstChangeDeps;
-  #state: 'idle' | 'asked' | 'paused' | 'over' = 'idle';
-  readonly #reported = new LoggedReasons();
+  #state: 'idle' | 'asked' | 'paused' = 'idle';
 
   constructor(deps: FirstChangeDeps) {
     this.#deps = deps;
@@ -189,19 +179,16 @@ class FirstChange {
 
   /** Whether sessions must wait, so that nothing is granted before. */
   get isPending(): boolean {
-    return this.#state !== 'over' && this.#deps.isNeeded();
+    return this.#deps.isNeeded();
   }
 
   /** Call it at the end of each turn in which this node leads. */
   lead(): void {
-    const { isNeeded, isOptional, ask, failed } = this.#deps;
+    const { isNeeded, ask } = this.#deps;
     if (this.#state !== 'idle' || !isNeeded()) return;
     this.#state = 'asked';
-    ask((outcome) => {
-      const isTransient = !outcome.ok && outcome.failure.code === 'CONNECTION';
-      this.#state = isOptional && !isTransient ? 'over' : 'paused';
-      if (outcome.ok || isTransient) return;
-      if (this.#reported.admit(outcome.failure.text)) failed(outcome.failure.text);
+    ask(() => {
+      this.#state = 'paused';
     });
   }
 

@@ -46,8 +46,6 @@ export interface RequestSession {
   readonly isSure: boolean;
   /** Whether a heartbeat is overdue, or the clocks have jumped. */
   readonly isInJeopardy: boolean;
-  /** Whether a request would leave the room that the session keeps for giving things up. See `AnswerRoom`. */
-  readonly hasSpareRoom: boolean;
   /** When `check` was last called, on the monotonic clock. */
   readonly checkedAt: number;
   /** Milliseconds until its holds count as lost; negative after that. */

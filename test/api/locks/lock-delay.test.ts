@@ -37,30 +37,24 @@ const setUp = () => {
 };
 
 describe('a hold with a lock-delay that its process has lost', () => {
-  it('without heartbeats is not released: its session expires, and starts the delay', async () => {
+  it('without heartbeats is not released: its session is abandoned, which starts the delay', async () => {
     const { clock, gateway, acquired, seen } = setUp();
     const handle = await acquired({ lockDelay });
     gateway.losesBeats = true;
 
     clock.pass(ttlMs - 500);
-    const lost = [handle.signal.aborted, seen().holders];
-    clock.pass(ttlMs);
 
     expect(handle.signal.reason).toMatchObject({ reason: 'deadline' });
-    expect(lost).toEqual([true, 1]);
     expect(seen()).toEqual({ holders: 0, delayMs: lockDelay });
   });
 
-  it('at its maximum hold time is not released: the leader ends it, which starts the delay', async () => {
+  it('at its maximum hold time is not released but abandoned, which starts the delay', async () => {
     const { clock, acquired, seen } = setUp();
     const handle = await acquired({ lockDelay, maxHold });
 
     clock.pass(maxHold - 500);
-    const lost = [handle.isHeld, seen().holders];
-    clock.pass(500);
 
     expect(handle.signal.reason).toMatchObject({ reason: 'overdue' });
-    expect(lost).toEqual([false, 1]);
     expect(seen()).toEqual({ holders: 0, delayMs: lockDelay });
   });
 });

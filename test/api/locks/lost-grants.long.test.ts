@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { abandonLevel, firstLevel, knownLevels } from '../../../src/commands/index.ts';
+import { createTestCluster } from '../../../src/testing/public.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
 
@@ -9,19 +9,19 @@ const endOf = (call: Promise<unknown>): Promise<string> =>
     (error) => error.code,
   );
 
-/** Two clients. From `abandonLevel` on, the cluster can be told that a hold is lost. */
-async function setUp(level: number = firstLevel) {
-  const cluster = await TestCluster.start({ ...checkTestClusterOptions({ networkDelay: 1 }), level });
+/** Two clients. */
+async function setUp() {
+  const cluster = await createTestCluster({ networkDelay: 1 });
   onTestFinished(() => cluster.close());
   const [app, other] = [cluster.client('app'), cluster.client('other')];
   return { cluster, app, other };
 }
 
-describe.each([firstLevel, abandonLevel, knownLevels.max])('at feature level %i', (level) => {
+describe('after a loss', () => {
   const bounded = { owner: 'order', maxHold: 20_000, lockDelay: 3_000 };
 
   it('an owner whose hold is overdue waits for the lock delay, and is not refused as a deadlock', async () => {
-    const { cluster, app } = await setUp(level);
+    const { cluster, app } = await setUp();
     const handle = await cluster.settle(app.acquireLock('job', bounded));
     await cluster.until(() => handle.signal.aborted);
     let end = 'open';
@@ -29,13 +29,13 @@ describe.each([firstLevel, abandonLevel, knownLevels.max])('at feature level %i'
 
     await cluster.advance(2_900);
     const early = end;
-    await cluster.advance(level === firstLevel ? 5_000 : 700);
+    await cluster.advance(700);
 
     expect([early, end]).toEqual(['open', 'done']);
   });
 
   it('an owner that has lost its session gets its lock again, after the lock delay', async () => {
-    const { cluster, app } = await setUp(level);
+    const { cluster, app } = await setUp();
     const options = { owner: 'order', lockDelay: 3_000 };
     const handle = await cluster.settle(app.acquireLock('job', options));
     cluster.isolate('app');
@@ -52,7 +52,7 @@ describe.each([firstLevel, abandonLevel, knownLevels.max])('at feature level %i'
   });
 
   it('a sticky acquire of a lost session is not granted after attachLock has said NOT_HELD', async () => {
-    const { cluster, other } = await setUp(level);
+    const { cluster, other } = await setUp();
     const host = cluster.nodeIds.find((id) => id !== cluster.leader) ?? '';
     const app = cluster.node(host);
     const held = await cluster.settle(other.acquireLock('job'));
@@ -72,7 +72,7 @@ describe.each([firstLevel, abandonLevel, knownLevels.max])('at feature level %i'
   });
 
   it('close() does not skip the delay of a hold that was just lost', async () => {
-    const { cluster, app, other } = await setUp(level);
+    const { cluster, app, other } = await setUp();
     const handle = await cluster.settle(app.acquireLock('job', { ...bounded, lockDelay: 60_000 }));
     handle.on('lost', () => void app.close());
     await cluster.until(() => handle.signal.aborted);
@@ -83,7 +83,7 @@ describe.each([firstLevel, abandonLevel, knownLevels.max])('at feature level %i'
   });
 
   it('a true deadlock is still refused after a loss of the same lock', async () => {
-    const { cluster, app } = await setUp(level);
+    const { cluster, app } = await setUp();
     const handle = await cluster.settle(app.acquireLock('job', bounded));
     await cluster.until(() => handle.signal.aborted);
     await cluster.settle(app.acquireLock('job', { owner: 'order' }));

@@ -1,23 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Administration } from '../../../src/api/provider/administration.ts';
 import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { NodeClock, VirtualTime } from '../../../src/testing/index.ts';
-import { createTestCluster } from '../../../src/testing/public.ts';
-
-it('a call that needs a higher level succeeds while the request of a call that has given up is still at the node', async () => {
-  const cluster = await createTestCluster({ level: 5, networkDelay: 10 });
-  onTestFinished(() => cluster.close());
-  const client = cluster.client();
-  await cluster.settle(client.sessions());
-  const lease = client.createLease('x', 'ann');
-  const late = cluster.settle(lease.tryAcquire({ ttl: 1_000, timeout: 1 }));
-  await expect(late).rejects.toMatchObject({ code: 'TIMEOUT', outcome: 'not-applied' });
-
-  const term = await cluster.settle(lease.tryAcquire({ ttl: 1_000 }));
-
-  expect(term?.remaining()).toBeGreaterThan(0);
-});
 
 describe('a request for a level at a node that stays busy', () => {
   function askBusyNode() {

@@ -6,10 +6,7 @@ import type { Value } from '../../../src/transport/index.ts';
 import { codeOf } from '../../testing/start.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
 
-/** At level 5, all but 32 reads wait in the client. At level 6, they wait at the node. */
-const levels = [5, 6];
-
-const start = (level: number) => startSimulated({ nodes: 1, networkDelay: 100 });
+const start = () => startSimulated({ nodes: 1, networkDelay: 100 });
 
 /** New clients receive 500 kB in a second. Their node notices that when 50 kB are under way. */
 function slowDownReaders(time: VirtualTime): void {
@@ -34,11 +31,11 @@ function slowDownReaders(time: VirtualTime): void {
   });
 }
 
-describe.each(levels)('flights with maxHold at a distant client of a node of level %i', (level) => {
+describe('flights with maxHold at a distant client', () => {
   const options = { maxHold: 2_000 };
 
   it('each run under their first hold, although their polls wait for longer than that lasts', async () => {
-    const { cluster } = await start(level);
+    const { cluster } = await start();
     const client = cluster.client();
 
     const calls = Array.from({ length: 400 }, (_, key) =>
@@ -50,7 +47,7 @@ describe.each(levels)('flights with maxHold at a distant client of a node of lev
   });
 
   it('do not wait for the reads of their application, or for a poll that is behind those', async () => {
-    const { cluster } = await start(level);
+    const { cluster } = await start();
     const client = cluster.client();
     const former = await cluster.settle(cluster.node('a').acquireLock('k'));
     const call = client.singleFlight('k', () => 1, options);
@@ -64,7 +61,7 @@ describe.each(levels)('flights with maxHold at a distant client of a node of lev
   });
 
   it.each(['linearizable', 'local'] as const)('overtake large %s reads of a slow reader', async (consistency) => {
-    const { cluster, simulation } = await start(level);
+    const { cluster, simulation } = await start();
     slowDownReaders(simulation.time);
     const client = cluster.client();
     const former = await cluster.settle(cluster.node('a').acquireLock('k'));
@@ -79,26 +76,22 @@ describe.each(levels)('flights with maxHold at a distant client of a node of lev
     expect(await cluster.settle(call, options.maxHold)).toEqual({ ran: true, value: 1 });
   });
 
-  it('mark their read as urgent only if the node knows that flag', async () => {
-    const { cluster } = await start(level);
+  it('mark their read as urgent', async () => {
+    const { cluster } = await start();
     const asked = vi.spyOn(ClientQueries.prototype, 'ask');
     onTestFinished(() => asked.mockRestore());
 
     await cluster.settle(cluster.client().singleFlight('k', () => 1, options));
 
-    expect(asked.mock.calls.some(([, query]) => 'isUrgent' in query)).toBe(level === 6);
+    expect(asked.mock.calls.some(([, query]) => 'isUrgent' in query)).toBe(true);
   });
 });
 
-it.each(levels)(
-  'thousands of flights of a distant client settle at level %i',
-  async (level) => {
-    const { cluster } = await start(level);
-    const client = cluster.client();
+it('thousands of flights of a distant client settle', async () => {
+  const { cluster } = await start();
+  const client = cluster.client();
 
-    const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));
+  const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));
 
-    expect((await cluster.settle(Promise.all(calls))).filter(({ ran }) => ran)).toHaveLength(3_000);
-  },
-  60_000,
-);
+  expect((await cluster.settle(Promise.all(calls))).filter(({ ran }) => ran)).toHaveLength(3_000);
+}, 60_000);

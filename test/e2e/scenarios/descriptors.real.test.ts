@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast } from 'holdfast';
 import { expect, it, onTestFinished } from 'vitest';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { silentLogger as logger, systemClock } from '../../../src/platform/index.ts';
 import { connectClient, type Refused } from '../../../src/transport/index.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
@@ -43,7 +44,7 @@ async function fill(endpoint: string): Promise<Refused> {
     const refusal = await new Promise<Refused | undefined>((resolve) => {
       const channel = connectClient({
         endpoint,
-        hello: { clusterId: undefined, label: 'idle', requireLeader: true },
+        hello: { clusterId: undefined, label: 'idle', requireLeader: true, levels: knownLevels },
         clock: systemClock,
         insecure: false,
         dialTimeoutMs: 60_000,

@@ -227,14 +227,6 @@ export const eventMutants: readonly Mutant[] = [
     killer: growth,
   },
   {
-    id: 'long-page-from-earlier-node',
-    guard: 'an earlier node is not sent the size of a page',
-    in: 'RemoteQueries',
-    find: 'takesSizes ? this.#pageBytesFor(next.item) : undefined',
-    plant: 'this.#pageBytesFor(next.item)',
-    killer: growth,
-  },
-  {
     id: 'long-page-for-idle-reader',
     guard: 'a reader without events does not use up the size that another one has earned',
     in: 'PageGrowth',

@@ -106,10 +106,10 @@ export const grantMutants: readonly Mutant[] = [
   },
   {
     id: 'grant-never-abandoned',
-    guard: 'from level 4 on, a session reports a lost hold to the cluster',
+    guard: 'a session reports a lost hold to the cluster',
     in: 'Grant',
-    find: 'gateway.level < abandonLevel',
-    plant: 'gateway.level <= abandonLevel',
+    find: "this.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);",
+    plant: 'void handler;',
     killer: lost,
   },
   {

@@ -144,14 +144,6 @@ const bounded: readonly Mutant[] = [
     killer: ofHolder,
   },
   {
-    id: 'bound-not-given-back',
-    guard: 'the lock is free as soon as its holder knows that it is lost',
-    in: 'Grant',
-    find: '=== 0 ? this.#putBackAll(reentries) :',
-    plant: '=== 0 ? undefined :',
-    killer: ofHolder,
-  },
-  {
     id: 'bound-not-begun',
     guard: 'the leader learns of the hold, or it would never end if its holder hangs',
     in: 'Grant',

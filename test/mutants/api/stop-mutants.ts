@@ -51,8 +51,8 @@ export const stopMutants: readonly Mutant[] = [
     id: 'lease-release-gives-up-its-place',
     guard: 'later calls stay behind both requests of the release of a lease',
     in: 'DistributedLease',
-    find: "if (method !== 'release') place?.free();",
-    plant: 'place?.free();',
+    find: '      call.sentTo = pool.clusterId;\n',
+    plant: '      call.sentTo = pool.clusterId;\n      place?.free();\n',
     killer: { tests: ['test/testing/lease-order.long.test.ts'] },
   },
   {

@@ -55,14 +55,6 @@ export const waitMutants: readonly Mutant[] = [
     killer: waits,
   },
   {
-    id: 'room-not-reserved',
-    guard: 'extensions beside a wait leave room for releases',
-    in: 'AnswerRoom',
-    find: '    this.#reserved += answers;\n',
-    plant: '',
-    killer: room,
-  },
-  {
     id: 'room-refused-release-forgotten',
     guard: 'a release that the table refuses for its limit is repeated',
     in: 'OpenRequests',
@@ -84,14 +76,6 @@ export const waitMutants: readonly Mutant[] = [
     in: 'OpenRequests',
     find: "if (answer.kind === 'mismatch') this.#void(sequence, refusal, sent === noEffect ? undefined : noEffect);",
     plant: "if (answer.kind === 'mismatch' && sent === noEffect) this.#deliver(sequence, refusal);",
-    killer: room,
-  },
-  {
-    id: 'room-used-by-questions',
-    guard: 'questions about a lost hold leave room for releases',
-    in: 'Grant',
-    find: '!this.session.hasSpareRoom',
-    plant: 'intervalMs < 0',
     killer: room,
   },
   {

@@ -67,8 +67,8 @@ export const backupMutants: readonly Mutant[] = [
     id: 'seal-after-sessions',
     guard: 'no session is opened before a new cluster is sealed',
     in: 'FirstChange',
-    find: "return this.#state !== 'over' && this.#deps.isNeeded();",
-    plant: "return (this.#deps.isOptional ? this.#state !== 'over' : this.#state === 'idle') && this.#deps.isNeeded();",
+    find: 'return this.#deps.isNeeded();',
+    plant: "return this.#state === 'idle' && this.#deps.isNeeded();",
     killer: nodes,
   },
   {

@@ -2,6 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const levels = { tests: ['test/node/levels/levels.test.ts'] };
 const raising = { tests: ['test/api/provider/raise-level.long.test.ts'] };
+const rising = { tests: ['test/node/levels/level-rise.test.ts'] };
 const abandoning = { tests: ['test/node/requests/abandon.long.test.ts'] };
 
 /** Bugs of feature levels: something new is written or sent to somebody who does not know it. */
@@ -10,25 +11,9 @@ export const featureLevelMutants: readonly Mutant[] = [
     id: 'abandon-forwarded-early',
     guard: 'a node forwards no abandon below its level',
     in: 'PendingRequests',
-    find: 'levelToSend(pending.command) > this.#level()',
-    plant: 'levelToSend(pending.command) < 0 * this.#level()',
-    killer: abandoning,
-  },
-  {
-    id: 'abandon-sent-to-an-old-node',
-    guard: 'a client sends no abandon to a node that does not know it',
-    in: 'RemoteGateway',
-    find: 'firstLevel) >= level',
-    plant: 'firstLevel) >= 0 * level',
-    killer: abandoning,
-  },
-  {
-    id: 'level-sent-to-an-old-client',
-    guard: 'a client that does not know level 4 gets the view of the cluster without the level',
-    in: 'ClientStream',
-    find: 'this.#deps.levelMax < abandonLevel',
-    plant: 'this.#deps.levelMax < 0 * abandonLevel',
-    killer: abandoning,
+    find: 'levelToSend(pending.command))',
+    plant: '0 * levelToSend(pending.command))',
+    killer: levels,
   },
   {
     id: 'abandoned-session-without-delay',
@@ -119,22 +104,6 @@ export const featureLevelMutants: readonly Mutant[] = [
     killer: levels,
   },
   {
-    id: 'new-fleet-at-highest-level',
-    guard: 'a new fleet can roll back to release 0.3.0',
-    in: 'LevelledChanges',
-    find: 'common >= newFleetLevel ? newFleetLevel : firstLevel',
-    plant: 'common',
-    killer: { tests: ['test/node/levels/initial-level.test.ts'] },
-  },
-  {
-    id: 'losses-need-highest-level',
-    guard: 'a client asks nodes of release 0.4.0 for their losses',
-    in: 'RemoteQueries',
-    find: "kind === 'losses' ? lossesLevel : ",
-    plant: '',
-    killer: { tests: ['test/node/levels/initial-level.test.ts'] },
-  },
-  {
     id: 'raise-with-different-levels',
     guard: 'raiseLevel fails if the members support different levels, also under a leader of an earlier release',
     in: 'assertSameLevels',
@@ -153,8 +122,7 @@ export const featureLevelMutants: readonly Mutant[] = [
   },
   {
     id: 'confirmed-level-forgotten',
-    guard:
-      'a process knows a level that the leader has confirmed, so a release stays behind the first acquire of a lease',
+    guard: 'a process knows a level that the leader has confirmed',
     in: 'LevelRequests',
     find: 'confirmed.level >= level',
     plant: 'confirmed.level > level',
@@ -183,5 +151,93 @@ export const featureLevelMutants: readonly Mutant[] = [
     find: 'levelHold.free, { signal });\n    } catch (error) {\n      throw afterEffect(error);',
     plant: 'levelHold.free, { signal });\n    } catch (error) {\n      throw error;',
     killer: { tests: ['test/api/provider/raise-level.long.test.ts'] },
+  },
+  {
+    id: 'served-level-not-awaited-by-node',
+    guard: 'a node asks for no session of its process below the level of sessions',
+    in: 'Runtime',
+    find: 'listener, done, level);',
+    plant: 'listener, done, level && undefined);',
+    killer: rising,
+  },
+  {
+    id: 'served-level-not-awaited-by-client',
+    guard: 'a client asks for no session below the level of sessions',
+    in: 'RemoteGateway',
+    find: '!this.levelWait.isReached && !hasEnded',
+    plant: '!this.levelWait.isReached && hasEnded',
+    killer: rising,
+  },
+  {
+    id: 'served-level-not-awaited-by-open',
+    guard: 'a node is not ready below the level of sessions',
+    in: 'Runtime',
+    find: 'if (isOver()) return done(outcome);',
+    plant: 'if (outcome.ok || isOver()) return done(outcome);',
+    killer: rising,
+  },
+  {
+    id: 'served-level-after-commands',
+    guard: 'a leader logs nothing else before it has raised the level',
+    in: 'LeadershipServices',
+    find: "if (this.levelRise.isPending) return ({ kind }) => kind !== 'raise-level';",
+    plant: '',
+    killer: rising,
+  },
+  {
+    id: 'served-level-without-leadership',
+    guard: 'an upgraded voter asks for the leadership if the leader refuses the raise',
+    in: 'LevelRise',
+    find: '|| !fitness.reachesMajority) return;',
+    plant: '|| fitness.reachesMajority) return;',
+    killer: rising,
+  },
+  {
+    id: 'served-level-passed-by-node',
+    guard: 'a follower does not make its leader raise a frozen level beyond that of sessions',
+    in: 'LevelRise',
+    find: 'hello?.levels?.max !== this.#level',
+    plant: 'hello === undefined',
+    killer: rising,
+  },
+  {
+    id: 'served-level-passed-by-client',
+    guard: 'a process of a fleet does not raise a frozen level beyond that of sessions',
+    in: 'LevelWait',
+    find: ' && this.#deps.connection.levels?.max === servedLevel',
+    plant: '',
+    killer: rising,
+  },
+  {
+    id: 'served-level-despite-freeze',
+    guard: 'a remote client does not raise a frozen level',
+    in: 'LevelWait',
+    find: 'isExact = mayHost && ',
+    plant: 'isExact = ',
+    killer: rising,
+  },
+  {
+    id: 'served-level-lacked-by-peer',
+    guard: 'a peer without the level of sessions is refused, so that a raise needs no members',
+    in: 'PeerRegistry',
+    find: 'levelsOf(hello).max < (',
+    plant: 'levelsOf(hello).max < 0 * (',
+    killer: rising,
+  },
+  {
+    id: 'served-level-lacked-by-client',
+    guard: 'a client without the level of sessions is refused',
+    in: 'LockService',
+    find: 'firstLevel) < servedLevel',
+    plant: 'firstLevel) < 0 * servedLevel',
+    killer: rising,
+  },
+  {
+    id: 'served-level-lacked-by-node',
+    guard: 'a client uses no node without the level of sessions',
+    in: 'Link',
+    find: 'firstLevel) < servedLevel',
+    plant: 'firstLevel) < 0 * servedLevel',
+    killer: rising,
   },
 ];

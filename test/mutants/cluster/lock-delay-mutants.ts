@@ -103,10 +103,10 @@ export const lockDelayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-waived-by-the-bound',
-    guard: 'the leader ends a hold that exceeds its maximum hold time, or it would count as released',
+    guard: 'a hold that exceeds its maximum hold time is abandoned, or it would count as released',
     in: 'Grant',
-    find: 'return this.#delayMs === 0 ? this',
-    plant: 'return this.#delayMs >= 0 ? this',
+    find: "this.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);",
+    plant: 'if (handler) this.#putBackAll(reentries);',
     killer: ofHolder,
   },
   {

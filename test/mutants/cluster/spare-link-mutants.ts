@@ -172,14 +172,6 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: overload,
   },
   {
-    id: 'shed-hint-to-earlier-client',
-    guard: 'a client of an earlier release gets no message that it does not know',
-    in: 'ClientStream',
-    find: 'this.#deps.levelMax < manySessionsLevel ? undefined : ms',
-    plant: 'ms',
-    killer: overload,
-  },
-  {
     id: 'many-sessions-at-any-level',
     guard: 'the limit of sessions rises only with the feature level',
     in: 'Sessions',
@@ -247,16 +239,8 @@ export const spareLinkMutants: readonly Mutant[] = [
     id: 'stop-cuts-every-client',
     guard: 'a stopping node serves a client that it has sent away until that has another node',
     in: 'LockService',
-    find: 'leavesByItself && !this.#dismissals.isIdle',
-    plant: 'leavesByItself && false',
-    killer: rolling,
-  },
-  {
-    id: 'stop-waits-for-earlier-release',
-    guard: 'a client of an earlier release does not wait at a stopping node until the end',
-    in: 'ClientStream',
-    find: 'this.#deps.levelMax >= leavesByItselfLevel',
-    plant: 'leavesByItselfLevel > 0',
+    find: 'spreadMs !== undefined && !this.#dismissals.isIdle',
+    plant: 'spreadMs !== undefined && false',
     killer: rolling,
   },
   {

@@ -36,12 +36,4 @@ export const workingVoterMutants: readonly Mutant[] = [
     plant: 'answers.has(id)',
     killer,
   },
-  {
-    id: 'overdue-notice-to-earlier-release',
-    guard: 'an earlier release is not told of overdue entries',
-    in: 'WorkingVoters',
-    find: ' && this.#knowsNotices(id) === true',
-    plant: '',
-    killer,
-  },
 ];

@@ -3,14 +3,12 @@ import { tokenFloor } from '../../../src/commands/index.ts';
 import { Bootstrap } from '../../../src/node/bootstrap/bootstrap.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { grantedTo, openOn, three } from '../client.ts';
+import { ask } from '../member-cluster.ts';
 
-const oldLevels = { min: 1, max: 1 };
-
-function clusterOf(ids: readonly string[], old: readonly string[] = [], afterMs = 0): SimulatedCluster {
+function clusterOf(ids: readonly string[], afterMs = 0): SimulatedCluster {
   const cluster = new SimulatedCluster(ids);
   cluster.time.advance(afterMs);
   cluster.hasTimedTokens = true;
-  for (const id of old) cluster.levelsOf.set(id, oldLevels);
   cluster.startAll();
   return cluster;
 }
@@ -67,7 +65,7 @@ describe('the first token of a new cluster', () => {
     const lost = clusterOf(three);
     const last = firstToken(lost) + 35_000 * 60;
 
-    const cluster = clusterOf(three, [], 60_000);
+    const cluster = clusterOf(three, 60_000);
 
     expect(firstToken(cluster)).toBeGreaterThan(last);
   });
@@ -76,24 +74,25 @@ describe('the first token of a new cluster', () => {
     const lost = clusterOf(['a']);
     const last = firstToken(lost);
 
-    const cluster = clusterOf(['a'], [], lost.time.now);
+    const cluster = clusterOf(['a'], lost.time.now);
 
     expect(firstToken(cluster)).toBeGreaterThan(last);
     expect((cluster.time.wallAtStart % 1_000) + cluster.time.now).toBeLessThan(1_000);
   });
 
-  it('is 1 if a node runs an earlier version, and if the cluster is an old one', () => {
-    const mixed = clusterOf(three, ['c']);
-    expect(firstToken(mixed)).toBe(1);
+  it('does not change the small tokens of an old cluster whose new leader has not applied its log yet', () => {
+    const cluster = new SimulatedCluster(three);
+    cluster.startAll();
+    expect(firstToken(cluster)).toBe(1);
+    for (const id of three) cluster.kill(id);
+    cluster.hasTimedTokens = true;
+    cluster.startAll();
+    cluster.time.until(() => cluster.leader() !== undefined, 20_000, 'an election');
 
-    for (const id of three) {
-      mixed.kill(id);
-      mixed.levelsOf.delete(id);
-      mixed.start(id);
-    }
-    const at = mixed.untilReady();
+    expect(ask(cluster, { kind: 'tokens', above: 500 })).toEqual({ ok: true });
 
-    expect(grantedTo(mixed, openOn(mixed, at, 2, { isHome: false, ttlMs: 600_000 }), 'next')).toBe(2);
+    const client = openOn(cluster, cluster.untilReady(), 2, { isHome: false, ttlMs: 600_000 });
+    expect(grantedTo(cluster, client, 'next')).toBe(501);
   });
 });
 
@@ -111,36 +110,4 @@ it.each([2026, 2150])('a token floor rises in each millisecond, from that of ear
 
   expect([tokenFloor(second), tokenFloor(second + 1_000)]).toEqual([earlier, earlier + 2 ** 20]);
   expect(new Set(steps)).toEqual(new Set([1_048, 1_049]));
-});
-
-describe('the feature level of a new cluster', () => {
-  it.each([1, 2, 3, 4])('is the highest that all members know: %i', (max) => {
-    const cluster = new SimulatedCluster(three);
-    cluster.hasTimedTokens = true;
-    cluster.levelsOf.set('c', { min: 1, max });
-    cluster.startAll();
-
-    firstToken(cluster);
-
-    expect(cluster.runtime(cluster.untilReady()).status().level).toBe(max);
-  });
-
-  it('is not given to an old cluster whose new leader has not applied its log yet', () => {
-    const cluster = new SimulatedCluster(three);
-    cluster.startAll();
-    expect(firstToken(cluster)).toBe(1);
-    for (const id of three) cluster.kill(id);
-    cluster.hasTimedTokens = true;
-    cluster.startAll();
-    const elected = () => three.find((id) => cluster.runtime(id).status().role === 'leader');
-    cluster.time.until(() => elected() !== undefined, 20_000, 'an election');
-    const leader = cluster.runtime(elected() ?? '');
-    const answered = vi.fn();
-
-    leader.administer({ kind: 'tokens', above: 500 }, answered);
-    cluster.time.advance(3_000);
-
-    expect(answered).toHaveBeenCalledWith({ ok: true });
-    expect(leader.status().level).toBe(2);
-  });
 });

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { DistributedLease } from '../../../src/api/locks/index.ts';
-import { ClusterCalls } from '../../../src/api/provider/cluster-calls.ts';
 import { RemoteGateway } from '../../../src/client/index.ts';
 import type { QueryOutcome } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
@@ -22,13 +21,10 @@ const wrongCluster = (text: string) => ({
 
 /** Runs until the client has taken a lease. */
 async function takeLease(cluster: SimulatedCluster, { pool, remote }: FleetClient) {
-  const { levels } = new ClusterCalls({ ...remote, pool, isClosed: () => false });
   const deps = {
     pool,
-    levels,
     clock: remote.clock,
     delayClose: () => Promise.reject(),
-    inspect: () => Promise.reject(),
   };
   const taken = new DistributedLease('cart', 'order', deps).tryAcquire({ ttl: 600_000, timeout: 60_000 });
   const nextTurn = () => new Promise((resolve) => setImmediate(resolve, 'waits'));
@@ -83,7 +79,7 @@ describe('a client of a fleet that was founded anew', () => {
     expect(ended(cluster, client.ask(waitFor('next')))).toMatchObject(wrongCluster('lower tokens'));
   });
 
-  it('raises its level for a lease that was asked for during the outage, and ends former terms', async () => {
+  it('gets a lease that was asked for during the outage, and ends former terms', async () => {
     const cluster = foundedCluster();
     const client = new FleetClient(cluster, 'client');
     const former = await takeLease(cluster, client);

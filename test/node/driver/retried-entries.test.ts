@@ -32,17 +32,17 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
   });
 
   it('does not ask again while its process closes', () => {
-    const { cluster, pool, outcomes, enter } = setUp();
-    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000, delayMs: 100 })]);
+    const { cluster, follower, pool, outcomes, enter } = setUp();
+    holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 100 })]);
     const parts = [{ name: 'z', mode: 'X', permits: 1, limit: 0 }] as const;
     const [other] = holdsOf(cluster, pool, [{ ...reentrant, name: 'z', parts }]);
     let isIdle = false;
     pool.retire(() => {
       isIdle = true;
     });
-    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
 
     enter();
+    cluster.clock(follower).stepWall(5_000);
     other?.release(() => {});
     cluster.time.advance(ttlMs);
 
@@ -51,11 +51,11 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
   });
 
   it('is not applied if its session ends before it asks again', () => {
-    const { cluster, pool, outcomes, enter } = setUp();
+    const { cluster, follower, pool, outcomes, enter } = setUp();
     const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 100 })]);
-    cluster.time.until(() => first?.isGone === true, 60_000, 'the deadline');
     enter();
-    cluster.time.advance(100);
+    cluster.clock(follower).stepWall(5_000);
+    cluster.time.until(() => first?.isGone === true, 60_000, 'the grant');
 
     pool.close(() => {});
 

@@ -14,9 +14,9 @@ export interface LaggingFollower {
 const locks = 40;
 
 /** The same cluster before the follower falls behind. */
-export function upToDate(wrapStore?: SimulatedCluster['wrapStore']): LaggingFollower {
+export function upToDate(wrapStore?: SimulatedCluster['wrapStore'], servedLevel?: number): LaggingFollower {
   const limits = { checkpointEntries: 10, keptEntries: 0, snapshotChunkBytes: 200 };
-  const { cluster, leader, followers } = readyCluster(wrapStore === undefined ? { limits } : { limits, wrapStore });
+  const { cluster, leader, followers } = readyCluster({ limits, servedLevel, ...(wrapStore && { wrapStore }) });
   const [lagging, other] = followers;
   const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 3_600_000 });
   return { cluster, leader, other, lagging, client };

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { type ClientMessage, clientTuple, messagesOf } from '../../../src/protocol/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Value } from '../../../src/transport/index.ts';
@@ -12,7 +13,7 @@ class Stream {
   readonly #receive: (frame: Value) => void;
 
   constructor(cluster: SimulatedCluster, nodeId: string) {
-    const hello = { clusterId: undefined, label: 'any', requireLeader: false };
+    const hello = { clusterId: undefined, label: 'any', requireLeader: false, levels: knownLevels };
     const send = (frame: Value): boolean => {
       const messages = messagesOf(frame) ?? [];
       this.heard.push(...messages.filter((body) => Array.isArray(body) && body[0] !== 'cluster'));

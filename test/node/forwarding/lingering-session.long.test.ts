@@ -77,20 +77,6 @@ describe.each(['client', 'follower'])('a %s that has lost a session which the cl
     expect(outcomes).toEqual(['granted']);
   });
 
-  it('attaches a sticky hold that is granted to that session afterwards', () => {
-    const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
-    const [ahead] = holdsOf(cluster, rival, [plain('x')]);
-    ask(pool, [sticky]);
-    loseSession();
-
-    const outcomes = outcomeOf(attach);
-    cluster.time.advance(1_000);
-    ahead?.release(() => {});
-    cluster.time.advance(2 * ttlMs);
-
-    expect(outcomes).toEqual(['granted']);
-  });
-
   it('learns that a sticky request was not granted when that session has expired, and no sooner', () => {
     const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
     holdsOf(cluster, rival, [plain('x')]);
@@ -142,3 +128,27 @@ it('does not take a session for gone whose close was lost, and that the next nod
 
   expect([exists[0], outcomes]).toEqual([true, ['granted']]);
 });
+
+it.each([
+  ['follower', 'granted'],
+  // The waiter of a client that has lost its connection is passed over.
+  ['client', 'NOT_HELD'],
+])(
+  'a %s whose lost session is next in the queue for a sticky hold attaches it with the outcome %s',
+  (place, outcome) => {
+    const { cluster, pool, rival, loseSession, outcomeOf } = processAt(place);
+    const [ahead] = holdsOf(cluster, rival, [plain('x')]);
+    ask(pool, [sticky]);
+    loseSession();
+
+    const outcomes = outcomeOf(attach);
+    cluster.time.advance(1_000);
+    ahead?.release(() => {});
+    cluster.time.advance(2 * ttlMs);
+
+    expect(outcomes).toEqual([outcome]);
+    const next = ask(rival, [plain('x')]);
+    cluster.time.advance(1_000);
+    expect(next).toHaveLength(outcome === 'granted' ? 0 : 1);
+  },
+);

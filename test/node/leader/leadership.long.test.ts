@@ -5,7 +5,6 @@ import { grantedTo, openOn, readyCluster, three } from '../client.ts';
 import { recorded, ttlMax } from '../founded-cluster.ts';
 import { ask, clusterWith, standby } from '../member-cluster.ts';
 
-const earlierRelease = { min: 1, max: 3 };
 const five = [...three, 'd', 'e'];
 
 const termOf = (cluster: SimulatedCluster): number => cluster.runtime(cluster.leader() ?? '').status().term;
@@ -75,22 +74,6 @@ describe('a transfer of leadership', () => {
     expect([transfer(cluster), transfer(cluster, undefined, term)]).toEqual([{ ok: true }, { ok: true }]);
 
     expect([cluster.leader(), termOf(cluster)]).toEqual([followers[1], term + 1]);
-  });
-
-  it('reaches a voter of an earlier release, and is refused at once while such a node leads', () => {
-    const { cluster, leader, followers } = readyCluster();
-    const [earlier] = followers;
-    const mixed = new SimulatedCluster(three);
-    mixed.levelsOf.set(earlier, earlierRelease);
-    mixed.startAll();
-    mixed.untilReady();
-    mixed.time.advance(2_000);
-
-    expect(transfer(mixed, earlier)).toEqual({ ok: true });
-
-    expect(mixed.leader()).toBe(earlier);
-    const again = ask(mixed, { kind: 'transfer', term: termOf(cluster), to: undefined }, leader);
-    expect(again).toEqual(refusal('UPGRADE_PENDING', `the leader ${earlier} runs an earlier version`));
   });
 
   it.each<[string, (cluster: SimulatedCluster, nodeId: string) => void]>([
@@ -194,24 +177,6 @@ describe('a leader that avoids leadership', () => {
     cluster.linkMs = () => 1;
     cluster.time.advance(10_000);
     expect([cluster.leader(), termOf(cluster)]).toEqual(['c', term + 1]);
-  });
-
-  it('hands it to a voter of an earlier release, but not while the disk of that voter hangs', () => {
-    const cluster = new SimulatedCluster(three);
-    cluster.avoidingLeadership.add('a').add('b');
-    cluster.levelsOf.set('c', earlierRelease);
-    cluster.startAll();
-    cluster.untilReady();
-    cluster.time.advance(5_000);
-    expect(cluster.leader()).toBe('c');
-    cluster.kill('c');
-    cluster.time.advance(5_000);
-    const term = termOf(cluster);
-    cluster.diskMs.set('c', 30_000);
-    cluster.start('c');
-
-    expect(slowestGrant(cluster, 20_000)).toBeLessThan(50);
-    expect(termOf(cluster)).toBe(term);
   });
 
   it('tries less and less often if transfers fail', () => {

@@ -322,7 +322,6 @@ describe('maxHold', () => {
     for (const command of limitCommands('maxHold', 5_000).slice(0, 1)) leader.harness.apply(command);
     leader.now = 20_000;
     leader.harness.apply({ kind: 'close', session: 1 });
-    expect(leader.harness.table.views.locksWithStuckHolds()).toEqual(level === 5 ? [hold.name] : []);
 
     if (level === 5) leader.now = 60_000;
     leader.harness.apply({ kind: 'raise-level', level: timeLimitsLevel });

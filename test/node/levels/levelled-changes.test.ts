@@ -9,7 +9,7 @@ it.each([
   const proposed: Command[] = [];
   const levels = { min: 1, max: 2 };
   const changes = new LevelledChanges({
-    options: {},
+    options: { servedLevel: 1 },
     clock: { now: () => 0 },
     table: () => ({ level: 1, views: { inspect: () => undefined } }),
     status: () => ({ configuration: { voters: [{ id: 'a@1' }, { id: 'b@1' }], outgoing: [], learners: [] } }),

@@ -11,9 +11,13 @@ const old = { min: 1, max: 1 };
 const ids = ['a', 'b', 'c'] as const;
 const tokens: RaiseRequest = { kind: 'tokens', above: 1_000 };
 
-/** Three nodes; those in `olds` run an earlier version, which knows only level 1. */
+/**
+ * No level is above that of sessions yet. So these nodes serve sessions from level 1 on, and level 2 stands for a future one.
+ * Those in `oldIds` run an earlier version, which knows only level 1.
+ */
 function clusterOf(oldIds: readonly string[] = [], options: SimulatedClusterOptions = {}): SimulatedCluster {
   const cluster = new SimulatedCluster(ids, options);
+  cluster.servedLevelOf = () => 1;
   for (const id of oldIds) cluster.levelsOf.set(id, old);
   cluster.startAll();
   cluster.untilReady();
@@ -119,24 +123,6 @@ describe('a request that needs a new level', () => {
     expect(refused).toMatchObject(pending(`${cluster.leader()} runs an earlier version`));
     expect(JSON.stringify(sent)).not.toContain('admin');
   });
-
-  it('reaches the cluster from a remote client, and only through a node that knows it', () => {
-    const outcomes = [[], [...ids]].map((oldIds) => {
-      const cluster = clusterOf(oldIds);
-      const { gateway } = cluster.connect('client');
-      // It first finds any node, and then changes to the leader.
-      cluster.time.advance(2_000);
-      const found: AdminOutcome[] = [];
-      gateway.administer(tokens, (outcome) => found.push(outcome));
-      cluster.time.until(() => found.length > 0, 20_000, 'an answer');
-      return { outcome: found[0], isConnected: gateway.outage === undefined };
-    });
-
-    expect(outcomes).toMatchObject([
-      { outcome: { ok: true }, isConnected: true },
-      { outcome: pending('which serves this client, runs an earlier version'), isConnected: true },
-    ]);
-  });
 });
 
 describe('a leader', () => {
@@ -158,6 +144,25 @@ describe('a leader', () => {
     cluster.runtime('a').query({ kind: 'sessions', consistency: 'local' }, (outcome) => sessions.push(outcome));
     cluster.time.advance(100);
     expect(JSON.stringify(sessions)).toContain('beside');
+  });
+});
+
+describe('a follower', () => {
+  it('forwards neither a request nor a disconnect that is above the level of the cluster', () => {
+    const cluster = clusterOf();
+    const at = cluster.followers()[0] ?? '';
+    const [holder, waiter] = [openOn(cluster, at, 1), openOn(cluster, at, 2)];
+    const token = grantedTo(cluster, holder, 'x');
+    waiter.order({ kind: 'acquire', name: 'x', mode: 'X', waits: true });
+    cluster.time.advance(100);
+    const sent: unknown[] = [];
+    cluster.leaving = (from, _, packet) => void (from === at && packet.kind === 'forward' && sent.push(packet.body));
+
+    holder.order({ kind: 'abandon', name: 'x', token });
+    cluster.runtime(at).disconnected(waiter.session, waiter);
+    cluster.time.advance(1_000);
+
+    expect(sent).toEqual([]);
   });
 });
 
@@ -285,6 +290,7 @@ function tooEarly(cluster: SimulatedCluster, found: string[]): void {
 describe('the identity of a data directory has the level', () => {
   it('before the first checkpoint with a row of that level', () => {
     const cluster = new SimulatedCluster(ids, { limits: { checkpointEntries: 1 } });
+    cluster.servedLevelOf = () => 1;
     const found: string[] = [];
     tooEarly(cluster, found);
     cluster.startAll();
@@ -304,7 +310,7 @@ describe('the identity of a data directory has the level', () => {
 
   it('before the installation of a snapshot that was taken at that level', () => {
     const found: string[] = [];
-    const upgraded = upToDate();
+    const upgraded = upToDate(undefined, 1);
     const { cluster, lagging, leader } = upgraded;
     cluster.kill(lagging);
     tooEarly(cluster, found);

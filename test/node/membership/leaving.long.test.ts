@@ -74,8 +74,9 @@ describe('a node that a peer has refused before it was admitted again', () => {
     const cluster = clusterWith(three, ['d']);
     const first = cluster.untilReady();
     const others = cluster.followers().filter((id) => id !== 'd');
-    for (const id of others) cluster.cut(first, id);
     cluster.runtime(first).administer(standby('d'), () => {});
+    cluster.time.until(() => cluster.runtime(first).status().members.length === 4, 500, 'the leader admits d');
+    for (const id of others) cluster.cut(first, id);
     cluster.time.until(() => cluster.runtime('d').status().members.length === 4, 500, 'd has its admission');
     cluster.kill(first);
     const leader = cluster.untilReady(others);

@@ -136,21 +136,6 @@ it('the advice for replacing an observer does not make it a voter', () => {
   expect(outcome).toMatchObject({ ok: false, failure: { text: expect.stringContaining('--observer') } });
 });
 
-it('an observer that cannot join raises no level', () => {
-  const cluster = clusterWith(three);
-  cluster.levelsOf.set('d', { min: 1, max: 1 });
-  cluster.join('d');
-  cluster.time.advance(1_000);
-
-  const outcomes = [observe('typo'), observe('d')].map((request) => ask(cluster, request));
-
-  expect(outcomes).toMatchObject([
-    { ok: false, failure: { text: expect.stringContaining('start it with --join') } },
-    { ok: false, failure: { text: expect.stringContaining('upgrade it first') } },
-  ]);
-  expect(cluster.runtime('a').status().level).toBe(1);
-});
-
 it('a membership request that cannot be completed fails with NOT_READY', () => {
   const cluster = clusterWith(five);
   const [one = '', other = ''] = cluster.followers();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Configuration, memberId } from '../../../raft/index.ts';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { Departures } from '../../../src/node/peers/departures.ts';
 import { PeerRegistry } from '../../../src/node/peers/peer-registry.ts';
 import type { Hello } from '../../../src/transport/index.ts';
@@ -28,6 +29,7 @@ const nodeA = (log: { readonly commitIndex: number }): PeerRegistry =>
   );
 
 const helloOf = (nodeId: string, configIndex: number): Hello => ({
+  levels: knownLevels,
   clusterId: 'x',
   nodeId,
   incarnation: '1',

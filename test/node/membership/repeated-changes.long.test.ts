@@ -20,10 +20,10 @@ const ok = { ok: true };
 const stopped = { ok: false, failure: { code: 'NOT_READY', kind: 'partly-done' } };
 
 /** Three voters, the standbys `d` and `e`, and the blank node `f`. */
-function clusterAt(level: number): SimulatedCluster {
+function clusterWithStandbys(): SimulatedCluster {
   const cluster = clusterWith(three, ['d', 'e', 'f']);
   cluster.linkMs = () => 1;
-  expect([ask(cluster, { kind: 'need-level', level }), ask(cluster, standby('d', 'e'))]).toEqual([ok, ok]);
+  expect(ask(cluster, standby('d', 'e'))).toEqual(ok);
   return cluster;
 }
 
@@ -116,8 +116,8 @@ const changes: Readonly<Record<string, Change>> = {
 describe.each(Object.entries(changes))('%s', (_, { request, isMade, undo }) => {
   it('succeeds through the death of the leader at any moment, and no later copy acts again', () => {
     const seen = new Set<boolean>();
-    for (let afterMs = 0; afterMs <= 24; afterMs += 2) {
-      const cluster = clusterAt(7);
+    for (const afterMs of [0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 150]) {
+      const cluster = clusterWithStandbys();
       const call = identified(cluster, request);
       interrupt(cluster, call, afterMs);
       cluster.time.advance(2_000);
@@ -131,18 +131,10 @@ describe.each(Object.entries(changes))('%s', (_, { request, isMade, undo }) => {
 
     expect(seen.size).toBe(2);
   });
-
-  it('below level 7 acts once while the leader stays', () => {
-    const cluster = clusterAt(6);
-    const call = identified(cluster, request);
-    expect([ask(cluster, call), undo(cluster)]).toEqual([ok, ok]);
-
-    expect([ask(cluster, call), isMade(cluster)]).toEqual([ok, false]);
-  });
 });
 
-it.each([6, 7])('at level %i, a standby that has lost its disk is added again', (level) => {
-  const cluster = clusterAt(level);
+it('a standby that has lost its disk is added again', () => {
+  const cluster = clusterWithStandbys();
   rejoin(cluster, 'd');
   cluster.time.advance(4_000);
 
@@ -154,7 +146,7 @@ it.each([6, 7])('at level %i, a standby that has lost its disk is added again', 
 describe('the addition of a standby that seemed to have lost its disk, and comes back', () => {
   /** The standby `d` is back before the start of the change is recorded. Each record takes 600 ms. */
   function comeBack() {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const [leader, disk] = [cluster.leader() ?? '', cluster.disks.get('d')];
     if (disk === undefined) throw new Error('no disk');
     rejoin(cluster, 'd');
@@ -217,9 +209,9 @@ describe('the addition of a standby that seemed to have lost its disk, and comes
   });
 });
 
-describe('a change at level 7', () => {
+describe('a change', () => {
   it('is not proposed again and again while the leader hands over', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const leader = cluster.runtime(cluster.leader() ?? '');
     const to = three.find((id) => id !== cluster.leader()) ?? '';
     const call = identified(cluster, policy({ deadAfterMs: 100_000 }));
@@ -233,7 +225,7 @@ describe('a change at level 7', () => {
   });
 
   it('that had nothing to do is not made by a late copy', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const call = identified(cluster, resize(3));
     expect([ask(cluster, call), ask(cluster, resize(5))]).toEqual([ok, ok]);
 
@@ -243,7 +235,7 @@ describe('a change at level 7', () => {
   it('whose last step outlives its leader is recorded before an automatic change takes it back', () => {
     let undone = 0;
     for (let afterMs = 0; afterMs <= 24; afterMs += 1) {
-      const cluster = clusterAt(7);
+      const cluster = clusterWithStandbys();
       const call = identified(cluster, add('d', 'e'));
       const left: AdminOutcome[] = [];
       // The node asks each new leader as soon as there is one.
@@ -273,7 +265,7 @@ describe('a change at level 7', () => {
 
   it('goes on after unrelated changes, and is stopped by one of the same member', () => {
     const outcomes = [resize(5), observe('f')].map((other) => {
-      const cluster = clusterAt(7);
+      const cluster = clusterWithStandbys();
       const call = identified(cluster, add('f'));
       cluster.pause('f');
       interrupt(cluster, call, 500);
@@ -290,7 +282,7 @@ describe('a change at level 7', () => {
   });
 
   it('whose copy arrives late does not end the addition of a successor', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const call = identified(cluster, force('d'));
     expect(ask(cluster, call)).toEqual(ok);
     rejoin(cluster, 'd');
@@ -304,7 +296,7 @@ describe('a change at level 7', () => {
   });
 
   it('succeeds for two callers that ask for the same at once, and for neither again', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const both = [identified(cluster, force('d')), identified(cluster, force('d'))];
     const outcomes: AdminOutcome[] = [];
     for (const call of both)
@@ -316,7 +308,7 @@ describe('a change at level 7', () => {
   });
 
   it('is refused when the cluster may have forgotten it, and a new one is not', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const call = identified(cluster, policy({ deadAfterMs: 100_000 }));
     expect(ask(cluster, call)).toEqual(ok);
 
@@ -329,7 +321,7 @@ describe('a change at level 7', () => {
   });
 
   it('says through a follower that it has made a step, if it fails after one', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const outcomes: AdminOutcome[] = [];
     cluster.pause('f');
     cluster.runtime('d').administer(add('f'), (outcome) => outcomes.push(outcome));
@@ -341,7 +333,7 @@ describe('a change at level 7', () => {
   });
 });
 
-describe('a transfer of leadership at level 7', () => {
+describe('a transfer of leadership', () => {
   const termOf = (cluster: SimulatedCluster): number => cluster.runtime(cluster.leader() ?? '').status().term;
 
   /** Sends the request of this call for the present term, and waits for the election. */
@@ -352,7 +344,7 @@ describe('a transfer of leadership at level 7', () => {
   }
 
   it('does not take back a later one', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const [first, second] = three.filter((id) => id !== cluster.leader());
     const [early, late] = [first, second].map((to) => identified(cluster, { kind: 'transfer', term: 1, to } as const));
     if (early === undefined || late === undefined) throw new Error('no calls');
@@ -362,7 +354,7 @@ describe('a transfer of leadership at level 7', () => {
   });
 
   it('is not made again after leadership has moved on by itself', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     const to = three.find((id) => id !== cluster.leader()) ?? '';
     const call = identified(cluster, { kind: 'transfer', term: 1, to } as const);
     expect([transfer(cluster, call), cluster.leader()]).toEqual([ok, to]);
@@ -374,7 +366,7 @@ describe('a transfer of leadership at level 7', () => {
   });
 
   it('goes on after an election that nobody has asked for', () => {
-    const cluster = clusterAt(7);
+    const cluster = clusterWithStandbys();
     expect(ask(cluster, resize(5))).toEqual(ok);
     const to = three.find((id) => id !== cluster.leader()) ?? '';
     const call = identified(cluster, { kind: 'transfer', term: termOf(cluster), to } as const);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { knownLevels, levelHold } from '../../../src/commands/index.ts';
 import { type SimulatedCluster, simulatedTimings } from '../../../src/testing/index.ts';
 import { grantedTo, openOn } from '../client.ts';
-import { fleetOf, ttlMax } from '../founded-cluster.ts';
+import { admit, fleetOf, recorded, ttlMax } from '../founded-cluster.ts';
 import { ask, membersOf, policy, votersOf } from '../member-cluster.ts';
 
 const { electionTimeoutMs } = simulatedTimings;
@@ -205,10 +205,20 @@ describe('a voter that is about to stop beside a silent one that is no founder',
 });
 
 describe('a call that needs a higher feature level', () => {
-  const needLevel = { kind: 'need-level', level: knownLevels.max } as const;
+  const needLevel = { kind: 'need-level', level: knownLevels.max + 1 } as const;
+
+  /** Its nodes know one level more than sessions need, as those of a later release will. */
+  function lowFleetOf(...others: readonly string[]): SimulatedCluster {
+    const cluster = recorded(['a', 'b', 'c'], (each) => {
+      for (const id of ['a', 'b', 'c', ...others]) each.levelsOf.set(id, { ...knownLevels, max: needLevel.level });
+    });
+    admit(cluster, ...others);
+    cluster.time.advance(10_000);
+    return cluster;
+  }
 
   it('makes the leader forget silent standbys that are no founders, and succeeds', () => {
-    const cluster = fleetOf('d', 'e', 'f', 'g');
+    const cluster = lowFleetOf('d', 'e', 'f', 'g');
     killFor(cluster, 10, 'f', 'g');
     const before = membersOf(cluster);
 
@@ -221,7 +231,7 @@ describe('a call that needs a higher feature level', () => {
     ['after a short silence', 0.5, {}],
     ['without replaceDead', 10, { replacesDead: false }],
   ])('fails beside a silent standby %s', (_, timeouts, settings) => {
-    const cluster = fleetOf('d', 'e', 'f');
+    const cluster = lowFleetOf('d', 'e', 'f');
     ask(cluster, policy(settings));
     killFor(cluster, timeouts, 'f');
 
@@ -236,7 +246,7 @@ describe('a call that needs a higher feature level', () => {
   }
 
   function rollBack(cluster: SimulatedCluster): void {
-    cluster.levelsOf.set('e', { min: 1, max: 5 });
+    cluster.levelsOf.delete('e');
     cluster.kill('e');
     cluster.start('e');
   }
@@ -245,9 +255,9 @@ describe('a call that needs a higher feature level', () => {
     ['an administrator holds the level', needLevel.level, holdLevel],
     ['a member runs an earlier release', needLevel.level, rollBack],
     ['a voter is away', needLevel.level, (cluster) => cluster.kill('e')],
-    ['no node knows that level', knownLevels.max + 1, () => {}],
+    ['no node knows that level', needLevel.level + 1, () => {}],
   ])('removes no standby if it fails anyway, because %s', (_, level, prepare) => {
-    const cluster = fleetOf('d', 'e', 'f');
+    const cluster = lowFleetOf('d', 'e', 'f');
     prepare(cluster);
     killFor(cluster, 10, 'f');
 
@@ -258,7 +268,7 @@ describe('a call that needs a higher feature level', () => {
   });
 
   it('removes a silent standby only after its locks have expired', () => {
-    const cluster = fleetOf('d', 'e', 'f');
+    const cluster = lowFleetOf('d', 'e', 'f');
     grantedTo(cluster, openOn(cluster, 'f', 1, { isHome: true, ttlMs: ttlMax }), 'x');
     // The call waits for two more seconds.
     killFor(cluster, 2, 'f');
@@ -271,7 +281,7 @@ describe('a call that needs a higher feature level', () => {
   });
 
   it('removes no standby that falls silent after the level has risen', () => {
-    const cluster = fleetOf('d', 'e', 'f');
+    const cluster = lowFleetOf('d', 'e', 'f');
     const outcome = ask(cluster, needLevel);
 
     killFor(cluster, 5, 'f');

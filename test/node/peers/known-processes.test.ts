@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { PeerRegistry } from '../../../src/node/peers/peer-registry.ts';
 import type { Hello } from '../../../src/transport/index.ts';
 
@@ -21,6 +22,7 @@ const formed = (): PeerRegistry =>
   });
 
 const helloOf = (run: number, boot: string, incarnation = 'j'): Hello => ({
+  levels: knownLevels,
   clusterId: 'c',
   nodeId: 'b',
   incarnation,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Configuration, memberId } from '../../../raft/index.ts';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { PeerRegistry, type PeerRegistryDeps } from '../../../src/node/peers/peer-registry.ts';
 import type { Hello } from '../../../src/transport/index.ts';
 
@@ -33,6 +34,7 @@ const nodeA = (address = 'a:1', runOf: PeerRegistryDeps['runOf'] = () => undefin
   );
 
 const helloOf = (run: number, address: string, incarnation = life('b')): Hello => ({
+  levels: knownLevels,
   clusterId: 'x',
   nodeId: 'b',
   incarnation,

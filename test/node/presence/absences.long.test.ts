@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { absenceLevel } from '../../../src/commands/index.ts';
 import { ClientProcess, QueueScene } from './queue-scene.ts';
 
 const roles = ['leader', 'follower'] as const;
@@ -169,16 +168,6 @@ describe('a disconnect', () => {
     expect(scene.messagesWithin(2_000)).not.toEqual([]);
     expect(scene.messagesWithin(2_000)).toEqual([]);
     expect(scene.entries).toBe(entries);
-  });
-
-  it('causes no message and no entry below its feature level', () => {
-    const { scene, cluster, process } = queueAt('follower', new QueueScene({ level: absenceLevel - 1 }));
-    scene.enqueue(scene.other);
-    scene.pass(500);
-    process.disconnect();
-    cluster.kill(scene.other);
-    expect(scene.messagesWithin(2_000)).toEqual([]);
-    expect(scene.marks).toEqual([]);
   });
 
   it('of 2,000 waiters within 200 ms costs a few entries, and one second', () => {

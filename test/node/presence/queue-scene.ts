@@ -1,12 +1,11 @@
 import { type Dial, FleetConnection } from '../../../src/client/index.ts';
-import { absenceLevel, type Command } from '../../../src/commands/index.ts';
+import type { Command } from '../../../src/commands/index.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
 import { parsePresence } from '../../../src/node/presence/messages.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { NodeClock, SimulatedCluster } from '../../../src/testing/index.ts';
 import type { ClientChannel, Packet } from '../../../src/transport/index.ts';
 import { grantedTo, TestClient, three } from '../client.ts';
-import { ask } from '../member-cluster.ts';
 
 const ignore = (): void => undefined;
 
@@ -76,11 +75,7 @@ export class QueueScene {
   readonly #holder: TestClient;
   readonly #token: number;
 
-  constructor({
-    nodeIds = three,
-    level = absenceLevel,
-    prepare = (_cluster: SimulatedCluster): void => undefined,
-  } = {}) {
+  constructor({ nodeIds = three, prepare = (_cluster: SimulatedCluster): void => undefined } = {}) {
     const cluster = new SimulatedCluster(nodeIds);
     this.cluster = cluster;
     cluster.observerOf = () => ({
@@ -92,12 +87,10 @@ export class QueueScene {
         if (kind === 'commands') this.#log.set(index, decodeBatch(payload).commands);
       },
     });
-    for (const id of nodeIds) cluster.levelsOf.set(id, { min: 1, max: level });
     prepare(cluster);
     cluster.startAll();
     this.leader = cluster.untilReady();
     [this.follower = this.leader, this.other = this.leader] = cluster.followers();
-    ask(cluster, { kind: 'need-level', level });
     this.#holder = this.open(this.clientAt(this.other));
     this.#token = grantedTo(cluster, this.#holder, 'x');
   }

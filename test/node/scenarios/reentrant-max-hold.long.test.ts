@@ -143,12 +143,12 @@ it.each([true, false])('keeps the limit of a hold that came from the queue (othe
 describe('a reentrant acquire after an overdue hold with a lock delay', () => {
   function overdue() {
     const { cluster, pool } = setUp();
-    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 100 })]);
+    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 3_000 })]);
     cluster.time.until(() => first?.isGone === true, 60_000, 'the deadline');
     return { cluster, pool, token: first?.token ?? 0 };
   }
 
-  it('waits until the leader has ended that hold', () => {
+  it('waits until that delay is over', () => {
     const { cluster, pool, token } = overdue();
 
     const next = ask(pool, [reentrant]);

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { knownLevels } from '../../../src/commands/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { acquireParams } from '../../acquire-params.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';

@@ -4,10 +4,9 @@ import { grantedTo, openOn, three } from '../client.ts';
 
 const hourMs = 3_600_000;
 
-/** The nodes in `earlier` know only the feature levels up to `max`. Node a leads. */
-function start({ ids = three, earlier = [] as readonly string[], max = 5 } = {}) {
+/** Node a leads. */
+function start({ ids = three } = {}) {
   const cluster = new SimulatedCluster(ids);
-  for (const id of earlier) cluster.levelsOf.set(id, { min: 1, max });
   const { arrivals } = cluster;
   const withoutEntries = new Set<string>();
   cluster.arrivals = (from, to, packet) => {
@@ -44,11 +43,8 @@ const spareVoters = (cluster: SimulatedCluster): number | undefined =>
   cluster.runtime('a').figures().member?.cluster.spareVoters;
 
 describe('a follower that gets heartbeats but no entries', () => {
-  it.each([
-    ['this', []],
-    ['an earlier', ['a']],
-  ])('does not work until it has them, under a leader of %s release', (_, earlier) => {
-    const { cluster, client, withoutEntries, log } = start({ earlier });
+  it('does not work until it has them', () => {
+    const { cluster, client, withoutEntries, log } = start();
     withoutEntries.add('b');
     grantedTo(cluster, client, 'x');
     cluster.time.advance(8_000);
@@ -63,20 +59,6 @@ describe('a follower that gets heartbeats but no entries', () => {
     expect(cluster.runtime('b').isBehind).toBe(false);
     expect(spareVoters(cluster)).toBe(1);
     expect(log).toContain('a: voter b works again');
-  });
-
-  it('is sent no notice if it runs an earlier release', () => {
-    const { cluster, client, withoutEntries } = start({ earlier: ['b'] });
-    const kinds = new Set<unknown>();
-    cluster.leaving = (_from, _to, packet) => {
-      if (packet.kind === 'forward' && Array.isArray(packet.body)) kinds.add(packet.body[0]);
-    };
-    withoutEntries.add('b');
-    grantedTo(cluster, client, 'x');
-    cluster.time.advance(8_000);
-
-    expect(spareVoters(cluster)).toBe(0);
-    expect(kinds).not.toContain('overdue');
   });
 });
 
@@ -159,8 +141,8 @@ describe('the log says why nothing is committed', () => {
 });
 
 describe('the question whether a node can stop', () => {
-  it.each([1, 3, 5, 6])('gets a yes and reserves nothing, beside a voter that knows level %i', (max) => {
-    const { cluster } = start({ earlier: ['c'], max });
+  it('gets a yes and reserves nothing', () => {
+    const { cluster } = start();
 
     expect(['a', 'b', 'a'].map((id) => canStop(cluster, id))).toEqual(['yes', 'yes', 'yes']);
   });

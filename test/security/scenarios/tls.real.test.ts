@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../../src/index.ts';
 import { systemClock } from '../../../src/platform/index.ts';
 import type { ClientAcceptor, TlsSecurity } from '../../../src/transport/index.ts';
@@ -243,7 +244,7 @@ describe('A man in the middle with a server certificate of the same authority', 
     await new Promise<unknown>((closed) => {
       connectClient({
         endpoint: address,
-        hello: { clusterId: undefined, label: 'x', requireLeader: true },
+        hello: { clusterId: undefined, label: 'x', requireLeader: true, levels: knownLevels },
         handlers: { receive: () => undefined, drained: () => undefined, closed },
         clock: systemClock,
         insecure: false,

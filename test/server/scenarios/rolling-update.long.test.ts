@@ -1,6 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Link } from '../../../src/client/link.ts';
-import { knownLevels } from '../../../src/commands/index.ts';
 import { type ClientRoute, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import { type Client, countsAt, dialsOf, fleetAt, holders } from '../../client/many-clients.ts';
 import { openOn, three } from '../../node/client.ts';
@@ -143,12 +142,11 @@ describe('a rolling update of served nodes with very many clients', () => {
 });
 
 describe('a client without a spare link at a node that stops', () => {
-  /** Each connection takes `dialMs`, and the clients know the levels up to `max`. Many have just lost a link to `a`. */
-  function withoutSpares(dialMs: number, max = knownLevels.max) {
+  /** Each connection takes `dialMs`. Many clients have just lost a link to `a`. */
+  function withoutSpares(dialMs: number) {
     const distance = { stepsMs: [0] };
     const { cluster, clients } = crowdedCluster(() => ({
-      through: (dial, clock) => (options) =>
-        distant(dial, clock, distance)({ ...options, hello: { ...options.hello, levels: { min: 1, max } } }),
+      through: (dial, clock) => distant(dial, clock, distance),
     }));
     cluster.kill('a');
     cluster.start('a');
@@ -267,16 +265,6 @@ describe('a client without a spare link at a node that stops', () => {
     cluster.time.advance(1_000);
 
     expect(client?.node()).toMatch(/^[ac]$/);
-  });
-
-  it('loses its connection at once if it runs an earlier release, which would not leave by itself', () => {
-    const { cluster, clients, lacking } = withoutSpares(300, 5);
-
-    const stranded = strandedByStop(cluster, lacking, stopLikeClose);
-
-    expect(stranded.length).toBeGreaterThan(lacking.length / 2);
-    cluster.time.advance(10_000);
-    expect(holders(clients)).toBe(size);
   });
 });
 

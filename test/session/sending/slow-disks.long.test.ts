@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
-import { confirmLevel } from '../../../src/commands/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { type Build, run } from '../../side-by-side/run.ts';
 
-const build: Build = { start: (settings) => TestCluster.start(settings), level: confirmLevel };
+const build: Build = { start: (settings) => TestCluster.start(settings) };
 
 it.each([
   { writeMs: [400, 400], callsPerSecond: 2_000, limit: 'timeout', limitMs: 2_000, kinds: ['own lock'] },

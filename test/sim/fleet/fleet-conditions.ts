@@ -1,7 +1,6 @@
 import { fleetTtlMsMax } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { isCrowdedSeed } from '../crowd.ts';
-import { levelPlanOf } from '../level-plan.ts';
 import type { FleetOptions, FleetSimulation } from './fleet-simulation.ts';
 
 /** What a platform does to a healthy fleet. */
@@ -58,6 +57,7 @@ export const independentFaults: readonly string[] = [
   'features',
   'crowd',
   'disconnects',
+  'earlier-founder',
   'machines',
   'only-founders',
   ...disruptions,
@@ -106,9 +106,14 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   const hasFaults = !hasOperations || stream.chance(0.15);
   const drawnOperations = Array.from({ length: hasOperations ? stream.int(2, 4) : 0 }, () => stream.pick(operations));
   const drawnFaults: string[] = faults.filter((fault) => stream.chance(faultShares[fault]) && hasFaults);
-  // These workloads raise the feature level.
-  const workloads = levelPlanOf(seed) === 'never' ? {} : { leases: 0.7, features: 0.4 };
-  const shares = { ...(hasFaults ? independentShares : {}), threads: 0.4, disconnects: 0.5, ...workloads };
+  const workloads = { leases: 0.6, features: 0.35 };
+  const shares = {
+    ...(hasFaults ? independentShares : {}),
+    threads: 0.4,
+    disconnects: 0.5,
+    'earlier-founder': 0.5,
+    ...workloads,
+  };
   for (const [fault, share] of Object.entries(shares))
     if (new RandomStream(seed, fault).chance(share)) drawnFaults.push(fault);
   const machines = new RandomStream(seed, 'machines');

@@ -1,10 +1,9 @@
-import { membersOf } from '../../../raft/index.ts';
-import { leasesLevel } from '../../../src/commands/index.ts';
+import { firstLevel, servedLevel } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { crowdedSpreadMsPerClient } from '../crowd.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
+import { countLevelRise } from '../earlier-release.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
-import { followLevelPlan } from '../level-plan.ts';
 import { assertRule, Violation } from '../violation.ts';
 import { Workloads } from '../workloads/workloads.ts';
 import { expectDiallingToEnd } from '../world/dialling.ts';
@@ -62,16 +61,12 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   new ClusterWatch(fleet);
   fleet.watch(() => excuseMixedFounders(fleet));
   for (let count = 0; count < conditions.clients; count += 1) clients.add();
+  if (fleet.has('earlier-founder')) keepFounderEarlier(fleet);
   await startAll(fleet);
   if (!conditions.isFoundedUnderFaults) {
     const isFounded = await fleet.pass(foundingMs, () => fleet.oracle.grants > 0);
     assertRule(isFounded, 'J7', () => 'a new fleet grants no lock');
   }
-  const endRaises = followLevelPlan(fleet.cluster, {
-    seed: fleet.options.seed,
-    withinMs: conditions.faultsMs,
-    count: (event) => fleet.journal.count(event),
-  });
   const workloads = new Workloads(fleet, {
     ttlMsMax: 40_000,
     areUnrelated: (one, other) => fleet.oracle.areUnrelated(one, other),
@@ -81,15 +76,34 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   for (const disruption of conditions.disruptions) await disruptions.perform(disruption);
   new FleetFaults(fleet, conditions);
   await fleet.pass(conditions.faultsMs, undefined, 1_000);
-  endRaises();
   fleet.faults.end();
   if (fleet.has('bare-majority')) await serveWithBareMajority(fleet);
   await recover(fleet, clients);
   workloads.stop();
-  if (canHaveLeases(fleet)) await workloads.expectEnds();
+  await workloads.expectEnds();
   await expectDiallingToEnd(fleet);
   workloads.check();
   if (fleet.has('disconnects')) disconnectFirstWaiter(fleet);
+}
+
+/** One founder of at least three behaves like release 0.9.0. So each majority has an upgraded voter, which can take its place. */
+function keepFounderEarlier(fleet: FleetSimulation): void {
+  const { cluster, journal, founders, options } = fleet;
+  if (options.founders < 3) return;
+  const earlier = new RandomStream(options.seed, 'earlier founder').pick(Object.keys(founders));
+  cluster.servedLevelOf = (name) => (name === earlier ? firstLevel : undefined);
+  const begun = new Set<string | undefined>();
+  fleet.watch(() => {
+    if (!cluster.isAlive(earlier) || cluster.runtime(earlier).level >= servedLevel) return;
+    const { role, clusterId } = cluster.runtime(earlier).summary();
+    if (role === 'leader' && !begun.has(clusterId)) journal.count('clusters that a leader of 0.9.0 begins');
+    if (role === 'leader') begun.add(clusterId);
+  });
+  const { logged } = cluster;
+  cluster.logged = (name, text, context) => {
+    logged(name, text, context);
+    countLevelRise(cluster, name, text, (event) => journal.count(event));
+  };
 }
 
 async function startAll(fleet: FleetSimulation): Promise<void> {
@@ -98,17 +112,4 @@ async function startAll(fleet: FleetSimulation): Promise<void> {
     await fleet.pass(stream.exponential(300));
     fleet.start(name);
   }
-}
-
-/** The feature level cannot rise while a member is gone for good. */
-function canHaveLeases(fleet: FleetSimulation): boolean {
-  const hasLevel = fleet.names.some(
-    (name) => fleet.cluster.isAlive(name) && fleet.cluster.runtime(name).level >= leasesLevel,
-  );
-  return (
-    hasLevel ||
-    fleet.mountedClusters.every((cluster) =>
-      membersOf(cluster.committed).every(({ id }) => fleet.isIntact(id, cluster)),
-    )
-  );
 }

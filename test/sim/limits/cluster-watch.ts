@@ -3,7 +3,6 @@ import {
   type Answer,
   leaseLimitMs,
   type TableEvent,
-  timeLimitsLevel,
   type UnguardedCommand,
   withoutGuard,
 } from '../../../src/commands/index.ts';
@@ -45,7 +44,6 @@ export class ClusterWatch {
   #leader: Sample['leader'];
   #index = 0;
   #indexAtLastSample = 0;
-  #hasTimeRecords = false;
   #loggedMs = 0;
   /** Whether a limit has run since the last time record. */
   #hadLimit = false;
@@ -84,7 +82,7 @@ export class ClusterWatch {
 
   #reload(nodeId: string, cause: 'a restart' | 'a snapshot', index: number): void {
     this.#applied.set(nodeId, index);
-    this.limits.reload(nodeId, cause, this.#hasTimeRecords);
+    this.limits.reload(nodeId, cause);
   }
 
   #sampleSoon(): void {
@@ -129,8 +127,7 @@ export class ClusterWatch {
       this.#rows.delete(id);
       this.limits.expire(id);
     }
-    this.#hasTimeRecords = table.level >= timeLimitsLevel;
-    if (this.#hasTimeRecords) this.#beginOrphans();
+    this.#beginOrphans();
   }
 
   /** Each time record widens the bound of T2, so needless ones must not pass. */

@@ -9,7 +9,6 @@ export const limitFaults = [
   'deaths',
   'snapshots',
   'clocks',
-  'old-level',
   'bursts',
 ] as const;
 
@@ -29,7 +28,7 @@ export interface LimitConditions {
   readonly faultsMs: number;
 }
 
-const chances: Partial<Record<LimitFault, number>> = { deaths: 0.9, 'old-level': 0.25, bursts: 0.1 };
+const chances: Partial<Record<LimitFault, number>> = { deaths: 0.9, bursts: 0.1 };
 
 /** Switching a fault off changes no other condition. */
 export function drawLimitConditions(seed: number, without: readonly string[]): LimitConditions {

@@ -36,14 +36,13 @@ it('allows for time without commits, but not for a change of leader', () => {
 });
 
 it.each([
-  ['nothing if the node does not lead', 'a', true, 0],
-  ['its absence and two intervals', 'b', true, 4_000],
-  ['all time so far without time records', 'b', false, 7_000],
-] as const)('allows for a restart: %s', (_, leader, hasTimeRecords, allowedMs) => {
+  ['nothing if the node does not lead', 'a', 0],
+  ['its absence and two intervals', 'b', 4_000],
+] as const)('allows for a restart: %s', (_, leader, allowedMs) => {
   const { oracle, pass } = setUp();
   pass(5_000, 'a');
   pass(2_000, 'a', ['b']);
-  oracle.reload('b', 'a restart', hasTimeRecords);
+  oracle.reload('b', 'a restart');
 
   expect([pass(3_900 + allowedMs, leader), pass(200, leader)]).toEqual([[], ['T2']]);
 });

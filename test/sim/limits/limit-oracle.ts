@@ -95,12 +95,12 @@ export class LimitOracle {
     for (const event of limit.survived) this.#deps.count(`${limit.kind} ends after ${event}`);
   }
 
-  /** The node has forgotten its counts. It goes on from the last time record if there are any, and otherwise counts anew. */
-  reload(nodeId: string, cause: 'a restart' | 'a snapshot', hasTimeRecords: boolean): void {
+  /** The node has forgotten its counts. It goes on from the last time record. */
+  reload(nodeId: string, cause: 'a restart' | 'a snapshot'): void {
     for (const limit of [...this.#running.values()].flat()) {
       const missedMs = (limit.missedMs.get(nodeId) ?? 0) + limit.intervalMs;
-      limit.missedMs.set(nodeId, hasTimeRecords ? missedMs : limit.servedMs);
-      if (hasTimeRecords) limit.reloaded.add(nodeId);
+      limit.missedMs.set(nodeId, missedMs);
+      limit.reloaded.add(nodeId);
       limit.survived.add(cause);
     }
   }

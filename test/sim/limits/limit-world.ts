@@ -1,4 +1,3 @@
-import { timeLimitsLevel } from '../../../src/commands/index.ts';
 import { ProviderWorld } from '../world/provider-world.ts';
 import type { LimitConditions } from './conditions.ts';
 
@@ -29,7 +28,6 @@ export class LimitWorld extends ProviderWorld {
     };
     for (const [nodeId, rate] of Object.entries(rates)) {
       cluster.clockRates.set(nodeId, rate);
-      if (this.has('old-level')) cluster.levelsOf.set(nodeId, { min: 1, max: timeLimitsLevel - 1 });
     }
   }
 

@@ -3,15 +3,7 @@ import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { ClientPair } from '../workloads/client-pair.ts';
 import { Leases } from '../workloads/leases.ts';
 import { atVictim, catalogue } from '../world/catalogue.ts';
-import {
-  between,
-  type FaultPlan,
-  followPlan,
-  inject,
-  logUniform,
-  mostlyLeader,
-  type Recurrence,
-} from '../world/fault-plan.ts';
+import { between, type FaultPlan, followPlan, logUniform, mostlyLeader, type Recurrence } from '../world/fault-plan.ts';
 import { runWorld } from '../world/run-world.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { drawLimitConditions, limitFaults } from './conditions.ts';
@@ -53,7 +45,6 @@ const coverage: Coverage = {
     'nodes: 5',
     'bursts of flights',
     'killed workers',
-    'raises of the level',
   ],
 };
 
@@ -84,7 +75,6 @@ async function run(world: LimitWorld): Promise<void> {
   followPlan(world, planOf(world));
   await world.advance(faults.endAt - world.now);
   await awaitRest(world);
-  if (world.has('old-level')) await upgrade(world);
   faults.heal();
   leases?.stop();
   await world.expectNone('T7', recoveryMs, () => workers.defects);
@@ -134,19 +124,6 @@ function planOf(world: LimitWorld): FaultPlan {
     'broken-streams': { fault: catalogue.breakStreams, every: rhythm(2_000, 15_000) },
     clocks: { fault: catalogue.stepClock, every: rhythm(10_000, 30_000) },
   };
-}
-
-/** Restarts each node with the current version, and raises the feature level. */
-async function upgrade(world: LimitWorld): Promise<void> {
-  const stream = world.stream('upgrade');
-  world.cluster.levelsOf.clear();
-  for (const nodeId of world.nodeIds) {
-    inject(world, stream, { fault: catalogue.crashOrStop, lasts: logUniform(50, 4_000), victim: () => nodeId });
-    await awaitRest(world);
-  }
-  await world.advance(3_000);
-  await world.settle(world.hosts.node('a').raiseLevel());
-  world.count('raises of the level', 'all');
 }
 
 const awaitRest = (world: LimitWorld): Promise<void> =>

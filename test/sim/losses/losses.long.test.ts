@@ -24,16 +24,6 @@ it.each([874000454, 874001354])(
   },
 );
 
-it.each([15043352, 242264472])(
-  'a client may call all nodes unreachable if two are paused and the third answers too late, in seed %i',
-  async (seed) => {
-    const { failure, loss: message } = await simulateLoss(seed);
-
-    expect(failure?.report).toBeUndefined();
-    expect(message).toContain('no node was reachable in time');
-  },
-);
-
 it('a guest may call its shared node unreachable if the others are down and it answers too late', async () => {
   const { failure, loss: message } = await simulateLoss(699011456);
 
@@ -42,31 +32,17 @@ it('a guest may call its shared node unreachable if the others are down and it a
 });
 
 it.each([
-  ['the client of a fleet', 2557, 'no answer within'],
-  ['a client of isolated nodes', 8932, 'no answer within'],
-  ['an embedded node', 2313, 'it hears from no other node'],
+  ['the client of a fleet', 1502, 'no answer within'],
+  ['a client of isolated nodes', 6233, 'no answer within'],
+  ['a client that has one node left', 3675, 'silent for at least'],
 ])('%s may call nodes unreachable that have no leader and answer too late', async (_, seed, reason) => {
   const without = ['harmless', ...Object.keys(faults).filter((fault) => fault !== 'late' && fault !== 'leaderless')];
 
-  const { failure, loss: message } = await simulateLoss(seed, { without });
+  const { failure, counts, loss: message } = await simulateLoss(seed, { without });
 
   expect(failure?.report).toBeUndefined();
-  expect(message).toContain('no node was reachable in time');
+  expect(counts).toContainEqual(['nodes that answer too late are called unreachable', 1]);
   expect(message).toContain(reason);
-});
-
-it('a holder does not overstate a stop of its thread that has ended while the application was blocked', async () => {
-  const { failure, loss: message } = await simulateLoss(977055410);
-
-  expect(failure?.report).toBeUndefined();
-  expect(message).toContain('the thread of Holdfast did not run');
-});
-
-it('a holder names the last finding of its thread, although it arrived just after an older one', async () => {
-  const { failure, loss: message } = await simulateLoss(811576516);
-
-  expect(failure?.report).toBeUndefined();
-  expect(message).toContain('it hears from no other node');
 });
 
 it.each(harmlessEvents)('no lock is lost by this event: %s', (event) => {

@@ -1,7 +1,6 @@
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { Coverage } from '../coverage.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
-import { followLevelPlan, levelPlanOf } from '../level-plan.ts';
 import { runWorld } from '../world/run-world.ts';
 import { World } from '../world/world.ts';
 import { type Fault, faults, type Injected, type Scene } from './faults.ts';
@@ -110,6 +109,8 @@ function loseLock(scene: Scene, chosen: readonly Fault[]): void {
       areAllTooLate(message, injected)
     : isLastPeerTooLate(message, world.cluster.timings.electionTimeoutMs, injected);
   if (/could be reached \(.*: it knows no leader/.test(message)) journal.count(leaderlessOther);
+  if (isCutOff && named.some((each) => each.cause === 'unreachable' && !hasOccurred(each, injected)))
+    journal.count('nodes that answer too late are called unreachable');
   if (named.some((each) => !hasOccurred(each, injected) && !(isCutOff && each.cause === 'unreachable')))
     journal.violate('D1', `after ${chosen.join(' and ')}: ${message}`);
   if (!isWarned(holder, meetsRequest))
@@ -130,10 +131,9 @@ function prepare(seed: number, stream: RandomStream, chosen: readonly (Fault | '
   const { cluster } = world;
   const delayMs = electionTimeoutMs * stream.logUniform(0.001, 0.04);
   cluster.linkMs = () => delayMs * stream.between(0.8, 1.2);
-  cluster.hasTimedTokens = levelPlanOf(seed) === 'at the start';
+  cluster.hasTimedTokens = true;
   cluster.startAll();
   cluster.untilReady();
-  followLevelPlan(cluster, { seed, withinMs: 2 * ttlMs });
   // A leader with a slow network or a hanging disk would be replaced.
   const nodeId = stream.pick(chosen.includes('late') || isHarmless ? cluster.followers() : nodeIds);
   const blockMsMax = stream.chance(0.4) ? undefined : stream.pick([0, Math.round(ttlMs * stream.logUniform(0.1, 4))]);

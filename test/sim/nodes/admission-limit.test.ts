@@ -10,7 +10,7 @@ const limitMs = 2_000;
 /** Adds `d` over a slow link to a cluster with a long log, and waits as the recovery does. The limit is told `limits`. */
 function admit({ limits = oneAtATime, isCutOff = false }) {
   const cluster = clusterWith(three, ['d'], { limits: { core: oneAtATime } });
-  for (let count = 0; count < 30; count += 1) ask(cluster, policy({ deadAfterMs: 100_000 + count }));
+  for (let count = 0; count < 10; count += 1) ask(cluster, policy({ deadAfterMs: 100_000 + count }));
   cluster.linkMs = (from, to) => ([from, to].includes('d') ? 100 : 1);
   expect(ask(cluster, standby('d'))).toEqual({ ok: true });
   if (isCutOff) for (const id of three) cluster.cut(id, 'd');

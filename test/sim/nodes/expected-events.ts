@@ -1,5 +1,6 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 import { refusedMarkEvents } from '../disconnects/refused-marks.ts';
+import { levelRiseEvents } from '../earlier-release.ts';
 import { sicknessKinds } from '../sickness.ts';
 import { featureEvents } from '../workloads/workloads.ts';
 import { queueEvents } from '../world/dialling.ts';
@@ -31,9 +32,12 @@ export const expectedEvents: readonly string[] = [
     'broken links',
     'blocked connections',
   ] as const),
-  ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves', 'raised levels', 'removed members'] as const),
-  'runs that reach the highest level',
-  'raises to the highest level during a run',
+  ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves', 'removed members'] as const),
+  ...levelRiseEvents,
+  'raises to a lower level',
+  'raises by a leader of 0.9.0 for sessions',
+  'raises by an upgraded leader while a member is away',
+  'raises while locks are held',
   ...(['moves of clients', 'disasters', 'restores'] as const),
   'backups of several pages through a client',
   ...(['terms', 'proclamations', 'observations'] as const),
@@ -85,7 +89,6 @@ export const expectedEvents: readonly string[] = [
   'requests beyond the fixed bound',
   'heartbeats beside a backlog',
   'queries that wait for a slice',
-  'sessions beside an open one',
   'marks that pass a wait',
 ];
 
@@ -145,7 +148,6 @@ export const rareEvents: readonly string[] = [
   'old copies',
   'blank copies',
   'restarts before the first token',
-  'clusters that begin with token 1',
   'overdue holds',
   'abandoned holds',
   'lost packets',

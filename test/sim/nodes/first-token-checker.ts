@@ -5,11 +5,10 @@ import type { InvariantChecker } from '../invariant-checker.ts';
 /** More than all steps of a clock in a run, in milliseconds. */
 const clockErrorMs = 30 * 24 * 3_600_000;
 
-/** O14: with timed tokens, all tokens follow from the time, unless a node has logged that the cluster begins with 1. */
+/** O14: with timed tokens, all tokens follow from the time. */
 export class FirstTokenChecker {
   readonly #checker: InvariantChecker;
   readonly #cluster: SimulatedCluster;
-  #isAnnounced = false;
   #hasGranted = false;
 
   constructor(checker: InvariantChecker, cluster: SimulatedCluster) {
@@ -24,17 +23,11 @@ export class FirstTokenChecker {
     if (hasTimedTokens && isMember && !this.#hasGranted) this.#checker.count('restarts before the first token');
   }
 
-  logged(text: string): void {
-    if (!text.includes('begins with token 1')) return;
-    this.#checker.count('clusters that begin with token 1');
-    this.#isAnnounced = true;
-  }
-
   granted(token: number): void {
     const { hasTimedTokens, time } = this.#cluster;
     this.#hasGranted = true;
-    if (!hasTimedTokens || this.#isAnnounced) return;
+    if (!hasTimedTokens) return;
     const isTimed = token > tokenFloor(time.wallAtStart - clockErrorMs);
-    this.#checker.assert(isTimed, 'O14', () => `token ${token} does not follow from the time, and no node has said so`);
+    this.#checker.assert(isTimed, 'O14', () => `token ${token} does not follow from the time`);
   }
 }

@@ -5,7 +5,6 @@ import { RandomStream } from '../../../src/testing/index.ts';
 import { smallBounds } from '../backlogs.ts';
 import { isCrowdedSeed } from '../crowd.ts';
 import type { SeedOptions } from '../layer.ts';
-import { levelPlanOf } from '../level-plan.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
 /** Faults around changes of members and of the leader, and lasting faults. The first five need `administration`. */
@@ -190,15 +189,15 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   return { ...conditions, nodes, administration, think: conditions.think * 2 };
 }
 
-/** These workloads raise the feature level, and promise nothing beyond the bound of clock rates. */
+/** These workloads promise nothing beyond the bound of clock rates. */
 function withPossibleWorkloads(drawn: NodeConditions): NodeConditions {
-  const arePossible = levelPlanOf(drawn.seed) !== 'never' && drawn.clockSpread <= clockSpreadMax;
+  const arePossible = drawn.clockSpread <= clockSpreadMax;
   return { ...drawn, faults: drawn.faults.filter((fault) => arePossible || !['leases', 'features'].includes(fault)) };
 }
 
-/** A waiter is only passed over at the highest level and at a suitable lock, and only returns if its session lives on. */
+/** A waiter is only passed over at a suitable lock, and only returns if its session lives on. */
 function withWaitingClients(drawn: NodeConditions, overrides: NodeOverrides): NodeConditions {
-  if (!drawn.faults.includes('disconnects') || levelPlanOf(drawn.seed) !== 'at the start') return drawn;
+  if (!drawn.faults.includes('disconnects')) return drawn;
   const clients = overrides.clients ?? Math.max(drawn.clients, 2);
   return { ...drawn, ttl: 6_000, clients, kinds: ['exclusive', ...drawn.kinds.slice(1)] };
 }

@@ -8,8 +8,8 @@ import type { Checkpoint } from '../../../storage/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
 import { countRefusedMarks } from '../disconnects/refused-marks.ts';
+import { countLevelRise } from '../earlier-release.ts';
 import { InvariantChecker } from '../invariant-checker.ts';
-import { levelPlanOf } from '../level-plan.ts';
 import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
 import { World } from '../world/world.ts';
 import { AddressChanges } from './address-changes.ts';
@@ -103,7 +103,7 @@ export class NodeSimulation extends World {
     this.conditions = conditions;
     this.checker = new InvariantChecker([], this.journal.counts);
     for (const id of this.nodeIds) this.cluster.addresses.set(id, `${id}:7400`);
-    this.cluster.hasTimedTokens = levelPlanOf(seed) === 'at the start';
+    this.cluster.hasTimedTokens = !conditions.faults.includes('versions');
     this.#firstTokens = new FirstTokenChecker(this.checker, this.cluster);
     this.memberChecker = this.#newMemberChecker();
     this.machines = new Machines(this);
@@ -125,6 +125,7 @@ export class NodeSimulation extends World {
       delays,
       heartbeats: this.heartbeats,
       firstTokens: this.#firstTokens,
+      executing: (command, before) => this.versionChanges.executed(command, before),
     });
     this.oldCopies = new OldCopies(this.checker, {
       hasRecordedNewer: (nodeId, hello) => this.#hasRecordedNewer(nodeId, hello),
@@ -211,6 +212,7 @@ export class NodeSimulation extends World {
     this.#firstTokens.starts(nodeId);
     this.#stalledLeaders.writeEnded(nodeId);
     const runtime = cluster.start(nodeId);
+    this.versionChanges.started(nodeId);
     const process = cluster.processes.get(nodeId);
     this.trace(nodeId, 'starts');
     this.#observeHeartbeats(nodeId, runtime);
@@ -407,7 +409,7 @@ export class NodeSimulation extends World {
     cluster.loadLimits = this.#routes.drawLoadLimits();
     cluster.logged = (who, text, context) => {
       this.journal.logged(who, text, context);
-      this.#firstTokens.logged(text);
+      countLevelRise(cluster, who, text, (event) => this.count(event));
       this.leadership.logged(text);
       this.#routes.logged(text);
     };

@@ -24,7 +24,6 @@ export class ResultWorker {
   /** A separate random stream, so that runs without single flight do not change. */
   readonly #stream: RandomStream;
   #publications = 0;
-  #isRaising = false;
 
   constructor(simulation: NodeSimulation, access: WorkerAccess) {
     const { conditions, cluster } = simulation;
@@ -52,7 +51,7 @@ export class ResultWorker {
   #publish(claim: Claim): void {
     const { connection, pool, ask } = this.#access;
     const { lockChecker, resultChecker, cluster } = this.#simulation;
-    if (connection.gateway.level < resultsLevel) return this.#raiseLevel();
+    if (connection.gateway.level < resultsLevel) return;
     const { name, token } = claim.hold;
     this.#publications += 1;
     const value = `${connection.name} ${cluster.time.now} ${this.#publications}`;
@@ -74,14 +73,6 @@ export class ResultWorker {
     connection.gateway.query({ kind: 'result', name, consistency: 'linearizable' }, (outcome) => {
       settle();
       if (outcome.ok) this.#simulation.check(() => check(decodeResult(outcome.value)));
-    });
-  }
-
-  #raiseLevel(): void {
-    if (this.#isRaising) return;
-    this.#isRaising = true;
-    this.#access.connection.gateway.administer({ kind: 'need-level', level: resultsLevel }, () => {
-      this.#isRaising = false;
     });
   }
 }

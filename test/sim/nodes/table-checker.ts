@@ -10,6 +10,7 @@ import type { InvariantChecker } from '../invariant-checker.ts';
 import type { FirstTokenChecker } from './first-token-checker.ts';
 import type { HeartbeatChecker } from './heartbeat-checker.ts';
 import type { LockDelayChecker } from './lock-delay-checker.ts';
+import type { VersionChanges } from './version-changes.ts';
 
 /** The whole tables of all members are compared at each index that is a multiple of this. */
 const digestEvery = 16;
@@ -31,6 +32,7 @@ interface EventCheckers {
   readonly delays: LockDelayChecker;
   readonly heartbeats: HeartbeatChecker;
   readonly firstTokens: FirstTokenChecker;
+  readonly executing: VersionChanges['executed'];
 }
 
 /**
@@ -44,16 +46,22 @@ export class TableChecker {
   readonly #delays: LockDelayChecker;
   readonly #heartbeats: HeartbeatChecker;
   readonly #firstTokens: FirstTokenChecker;
+  readonly #executing: EventCheckers['executing'];
   #model = new Model(defaultTableLimits);
   readonly #recorded = new Map<string, { incarnation: string; run: number; since: LogIndex }>();
   #applied: LogIndex = 0;
 
-  constructor(checker: InvariantChecker, holdEvents: HoldEvents, { delays, heartbeats, firstTokens }: EventCheckers) {
+  constructor(
+    checker: InvariantChecker,
+    holdEvents: HoldEvents,
+    { delays, heartbeats, firstTokens, executing }: EventCheckers,
+  ) {
     this.#checker = checker;
     this.#holdEvents = holdEvents;
     this.#delays = delays;
     this.#heartbeats = heartbeats;
     this.#firstTokens = firstTokens;
+    this.#executing = executing;
   }
 
   /** A new cluster begins with an empty log. */
@@ -98,6 +106,7 @@ export class TableChecker {
     if (entry.kind !== 'commands') return;
     const { stamp, commands } = decodeBatch(entry.payload);
     const expected = commands.flatMap((command) => {
+      this.#executing(command, this.#model);
       const events = this.#model.apply(stamp, command);
       this.#delays.executed(command, events);
       this.#heartbeats.executed(entry.index, command, events);

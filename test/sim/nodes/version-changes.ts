@@ -1,31 +1,37 @@
 import { type CoreStatus, type Effects, membersOf, nodeIdOf } from '../../../raft/index.ts';
+import { type Command, firstLevel, servedLevel } from '../../../src/commands/index.ts';
+import type { AdminRequest } from '../../../src/gateway/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { RandomStream, type SimulatedCluster } from '../../../src/testing/index.ts';
+import type { Model } from '../../table/model/model.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
-import { followLevelPlan } from '../level-plan.ts';
 
 interface VersionChangesOptions {
   readonly seed: number;
-  /** Whether there are nodes of an earlier version at all. */
+  /** Whether there are nodes of an earlier release at all. */
   readonly areOn: boolean;
-  /** Mean time between two requests that need the new level, in milliseconds. */
+  /** Mean time between two requests that need a higher level, in milliseconds. */
   readonly everyMs: number;
   /** How long the faults last. */
   readonly faultsMs: number;
 }
 
 /**
- * Starts some nodes with an earlier version, which changes at each restart, and asks for a feature that needs a new
- * level. N3: the level is raised only while the leader is connected to all members, and all of them know it.
+ * Begins a cluster with nodes that behave like release 0.9.0, and so stay below the level of sessions. From some moment on, each
+ * restart upgrades a node or rolls it back. In some seeds, nodes also start with a still earlier release, which lacks that level.
+ * Between those two, a raise goes as it will for each future level.
  */
 export class VersionChanges {
   readonly #cluster: SimulatedCluster;
   readonly #checker: InvariantChecker;
   readonly #options: VersionChangesOptions;
   readonly #stream: RandomStream;
-  /** The highest level that the earlier version knows. */
-  readonly #earlierMax: number;
-  readonly #endRaises: () => void;
+  /** The highest level that the release before 0.9.0 knows. Undefined if no node runs it. */
+  readonly #oldestMax: number | undefined;
+  readonly #upgradeAt: number;
+  readonly #earlier = new Set<string>();
+  /** The nonces of the sessions that processes of earlier releases have asked for. */
+  readonly #earlierNonces = new Set<string>();
   #isOver = false;
 
   constructor(cluster: SimulatedCluster, checker: InvariantChecker, options: VersionChangesOptions) {
@@ -33,48 +39,78 @@ export class VersionChanges {
     this.#checker = checker;
     this.#options = options;
     this.#stream = new RandomStream(options.seed, 'versions');
-    const { seed, faultsMs: withinMs } = options;
-    this.#earlierMax = this.#stream.pick([1, 5, 6]);
-    this.#endRaises = followLevelPlan(cluster, { seed, withinMs, count: (event) => checker.count(event) });
+    this.#oldestMax = this.#stream.chance(0.3) ? this.#stream.pick([1, 5, 6]) : undefined;
+    this.#upgradeAt = this.#stream.chance(0.3) ? 0 : this.#stream.between(0, options.faultsMs / 2);
+    cluster.servedLevelOf = (nodeId) => (this.isEarlier(nodeId) ? firstLevel : undefined);
     if (options.areOn) this.#requestLater();
   }
 
   /** Called before a process of the node starts. */
   starts(nodeId: string): void {
-    if (!this.#options.areOn) return;
-    // The earlier version would refuse the data, and its operator would start the newer one.
-    const isRaised = (this.#cluster.disks.get(nodeId)?.image.identity?.level ?? 1) > this.#earlierMax;
-    const isEarlier = this.#stream.chance(0.25) && !this.#isOver && !isRaised;
-    if (isEarlier) this.#cluster.levelsOf.set(nodeId, { min: 1, max: this.#earlierMax });
-    else this.#cluster.levelsOf.delete(nodeId);
+    const { disks, levelsOf, time } = this.#cluster;
+    levelsOf.delete(nodeId);
+    this.#earlier.delete(nodeId);
+    if (!this.#options.areOn || this.#isOver || (time.now >= this.#upgradeAt && this.#stream.chance(0.5))) return;
+    this.#earlier.add(nodeId);
+    // The oldest release would refuse data of a higher level, and its operator would start a newer one.
+    const [level, max = 0] = [disks.get(nodeId)?.image.identity?.level ?? firstLevel, this.#oldestMax];
+    if (level <= max && this.#stream.chance(0.25)) levelsOf.set(nodeId, { min: firstLevel, max });
+  }
+
+  /** Called when that process has started. */
+  started(nodeId: string): void {
+    if (!this.isEarlier(nodeId)) return;
+    const runtime = this.#cluster.runtime(nodeId);
+    const open = runtime.open.bind(runtime);
+    runtime.open = (request, ...rest) => {
+      if (request.isHome) this.#earlierNonces.add(request.nonce);
+      open(request, ...rest);
+    };
   }
 
   isEarlier(nodeId: string): boolean {
-    return this.#cluster.levelsOf.has(nodeId);
+    return this.#earlier.has(nodeId);
   }
 
-  /** From here on, all nodes start with the newer version. */
+  /** From here on, all nodes start with this release. */
   end(): void {
     this.#isOver = true;
-    this.#endRaises();
   }
 
-  /** Called with everything that the core of a node asks for. */
-  asked(nodeId: string, { persist }: Effects, { role, configuration }: CoreStatus): void {
+  /** N5. Called for each command that the cluster executes, with the model of the table before it. */
+  executed(command: Command, before: Pick<Model, 'level' | 'claims'>): void {
+    if (before.level >= servedLevel) return;
+    if (command.kind === 'raise-level' && command.level >= servedLevel && before.claims.length > 0)
+      this.#checker.count('raises while locks are held');
+    if (command.kind !== 'open') return;
+    const isEarlier = this.#earlierNonces.has(command.nonce);
+    this.#checker.assert(isEarlier, 'N5', () => `${command.label} gets a session at level ${before.level}`);
+  }
+
+  /** N3. Called with everything that the core of a node asks for. */
+  asked(nodeId: string, { persist }: Effects, { role, term, configuration }: CoreStatus): void {
     if (!this.#options.areOn || role !== 'leader') return;
-    const entries = persist?.write.entries.filter(({ kind }) => kind === 'commands') ?? [];
+    const entries = persist?.write.entries.filter((entry) => entry.kind === 'commands' && entry.term === term) ?? [];
     const commands = entries.flatMap(({ payload }) => decodeBatch(payload).commands);
     const levels = commands.flatMap((command) => (command.kind === 'raise-level' ? [command.level] : []));
-    if (levels.length === 0) return;
-    this.#checker.count('raised levels');
-    for (const { id } of membersOf(configuration)) {
-      const member = nodeIdOf(id);
-      this.#checker.assert(
-        member === nodeId || this.#mayKnow(nodeId, member, Math.max(...levels)),
-        'N3',
-        () => `${nodeId} raises the level, but ${member} is not connected or does not know it`,
-      );
+    if (!this.isEarlier(nodeId) && this.#cluster.runtime(nodeId).level < servedLevel) {
+      const isOnlyRaise = levels.length === commands.length && levels.every((level) => level === servedLevel);
+      this.#checker.assert(isOnlyRaise, 'N3', () => `${nodeId} logs another command before level ${servedLevel}`);
     }
+    if (levels.length === 0) return;
+    const level = Math.max(...levels);
+    const others = membersOf(configuration).map(({ id }) => nodeIdOf(id));
+    const doubtful = others.filter((member) => member !== nodeId && !this.#mayKnow(nodeId, member, level));
+    if (!this.isEarlier(nodeId)) {
+      if (doubtful.length > 0) this.#checker.count('raises by an upgraded leader while a member is away');
+      return;
+    }
+    this.#checker.count(level < servedLevel ? 'raises to a lower level' : 'raises by a leader of 0.9.0 for sessions');
+    this.#checker.assert(
+      doubtful.length === 0,
+      'N3',
+      () => `${nodeId} raises the level without ${doubtful.join(', ')}`,
+    );
   }
 
   /** The leader does not know yet that a connection has just broken, or it connects to the new address of a member. */
@@ -90,10 +126,12 @@ export class VersionChanges {
   #requestLater(): void {
     this.#cluster.time.at(this.#stream.exponential(this.#options.everyMs), () => {
       if (this.#isOver) return;
-      const able = Object.keys(this.#cluster.members).filter((id) => this.#cluster.isAlive(id) && !this.isEarlier(id));
-      const above = this.#stream.int(1, 1_000);
-      if (able.length > 0)
-        this.#cluster.runtime(this.#stream.pick(able)).administer({ kind: 'tokens', above }, () => {});
+      const { members, levelsOf } = this.#cluster;
+      const able = Object.keys(members).filter((id) => this.#cluster.isAlive(id) && !levelsOf.has(id));
+      const request: AdminRequest = this.#stream.chance(0.5)
+        ? { kind: 'tokens', above: this.#stream.int(1, 1_000) }
+        : { kind: 'need-level', level: this.#stream.int(firstLevel, servedLevel - 1) };
+      if (able.length > 0) this.#cluster.runtime(this.#stream.pick(able)).administer(request, () => {});
       this.#requestLater();
     });
   }

@@ -10,7 +10,6 @@ import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
 import type { SimulatedThread } from '../../thread/simulated-thread.ts';
-import { countFurtherSessions } from '../backlogs.ts';
 import { ElectionWorker } from './election-worker.ts';
 import type { Claim, HolderProcess } from './lock-checker.ts';
 import { LossChecker } from './loss-checker.ts';
@@ -85,7 +84,6 @@ export class Worker implements HolderProcess {
       isHome: connection.isHome,
       limits: hasSmallBounds ? { ...defaultSessionLimits, pinnedMax: 1 } : undefined,
     });
-    if (hasSmallBounds) countFurtherSessions(connection.gateway, this.#pool, (event) => simulation.count(event));
     const access = { connection, pool: this.#pool, ask: (what: string) => this.#ask(what) };
     this.#registerWorker = new RegisterWorker(simulation, access);
     this.#resultWorker = new ResultWorker(simulation, access);

@@ -37,7 +37,7 @@ export class Workloads {
     for (const rounds of this.#rounds) rounds.stop();
   }
 
-  /** E3. It needs a healthy cluster that can reach the highest feature level. */
+  /** E3. It needs a healthy cluster. */
   async expectEnds(): Promise<void> {
     const world = this.#world;
     await world.expectNone('E3', 60_000 + 20 * world.ttlMs, () => this.#rounds.flatMap(({ defects }) => defects));

@@ -1,5 +1,4 @@
 import { loadBackupFormat } from '../../../src/api/provider/index.ts';
-import { knownLevels } from '../../../src/commands/index.ts';
 import { assertRule } from '../violation.ts';
 import { World, type WorldOptions } from './world.ts';
 
@@ -10,23 +9,12 @@ export class ProviderWorld extends World {
     this.cluster.failed = (nodeId, { text }) => this.journal.violate('exception', `${nodeId} has stopped: ${text}`);
   }
 
-  /** Starts all nodes, and raises the feature level as far as they know it, or to `level`. */
-  async found(level: number = knownLevels.max): Promise<void> {
-    const { cluster, nodeIds } = this;
+  /** Starts all nodes, and waits until they are ready. */
+  async found(): Promise<void> {
     // Virtual time must not run on while a module is loaded.
     await loadBackupFormat();
-    for (const nodeId of nodeIds) this.start(nodeId);
-    await this.until(() => this.areReady(), 30_000);
-    const known = Math.min(level, ...[...cluster.levelsOf.values()].map(({ max }) => max));
-    const isRaised = (): boolean =>
-      this.areReady() && nodeIds.every((nodeId) => cluster.runtime(nodeId).level >= known);
-    for (let attempt = 0; !isRaised(); attempt += 1) {
-      assertRule(attempt < 30, 'L1', () => 'a new cluster has no lasting leader');
-      const leader = this.leader();
-      if (leader !== undefined)
-        cluster.runtime(leader).administer({ kind: 'need-level', level: known }, () => undefined);
-      await this.until(isRaised, 1_000);
-    }
+    for (const nodeId of this.nodeIds) this.start(nodeId);
+    assertRule(await this.until(() => this.areReady(), 60_000), 'L1', () => 'a new cluster has no lasting leader');
   }
 
   override start(nodeId: string): void {

@@ -1,6 +1,6 @@
 import { membersOf, nodeIdOf } from '../../../raft/index.ts';
 import { backupLines, headOf } from '../../../src/backup/index.ts';
-import { factText, isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
+import { factText, isLevelHeld, levelHold } from '../../../src/commands/index.ts';
 import type { Table } from '../../../src/table/index.ts';
 import { type Scenario, scenario } from '../scenario.ts';
 import type { Script, Traits } from '../script.ts';
@@ -180,32 +180,22 @@ const settings: readonly Scenario[] = [
     wrongResult: () => history.table.lastToken < 1_000 && 'has not raised the tokens',
     survives: () => history.table.lastToken >= 2_000,
   })),
-  scenario(
-    'provider.holdLevel',
-    ({ caller, rival, history }) => ({
-      call: () => caller.holdLevel(),
-      rival: () => rival.raiseLevel(),
-      effects: history.timesThat(isHeld),
-      survives: () => !isHeld(history.table),
-    }),
-    { isBelowLevel: true },
-  ),
-  scenario(
-    'provider.raiseLevel',
-    async ({ caller, rival, history }) => {
-      await rival.holdLevel();
-      const levels = history.watch(({ level }) => level);
-      return {
-        call: () => caller.raiseLevel(),
-        rival: () => rival.holdLevel(),
-        effects: history.timesThat((table) => !isHeld(table)),
-        wrongResult: () => levels.at(-1)?.value !== knownLevels.max && 'has not raised the level',
-        survives: () => isHeld(history.table),
-        stoppedWith: ['UPGRADE_PENDING'],
-      };
-    },
-    { isBelowLevel: true },
-  ),
+  scenario('provider.holdLevel', ({ caller, rival, history }) => ({
+    call: () => caller.holdLevel(),
+    rival: () => rival.raiseLevel(),
+    effects: history.timesThat(isHeld),
+    survives: () => !isHeld(history.table),
+  })),
+  scenario('provider.raiseLevel', async ({ caller, rival, history }) => {
+    await rival.holdLevel();
+    return {
+      call: () => caller.raiseLevel(),
+      rival: () => rival.holdLevel(),
+      effects: history.timesThat((table) => !isHeld(table)),
+      survives: () => isHeld(history.table),
+      stoppedWith: ['UPGRADE_PENDING'],
+    };
+  }),
 ];
 
 const restored = ['r0', 'r1', 'r2', 'r3'];

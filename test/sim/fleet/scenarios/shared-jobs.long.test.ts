@@ -3,7 +3,6 @@ import { LockError, type LockHandle } from '../../../../src/index.ts';
 import { RandomStream, SimulatedCluster } from '../../../../src/testing/index.ts';
 import { VirtualTimeControl } from '../../../../src/testing/stepped-time.ts';
 import { testSeed } from '../../../seed.ts';
-import { followLevelPlan } from '../../level-plan.ts';
 import { type JobEvent, violationsOfJobs } from '../../workloads/job-oracle.ts';
 import { SharedMachine, type SharingProcess } from '../shared-machine.ts';
 
@@ -26,7 +25,6 @@ class JobSimulation {
     this.machines = ['a', 'b', 'c'].map((nodeId) => new SharedMachine(this.#cluster, nodeId));
     for (const machine of [...this.machines, ...this.machines]) machine.start();
     this.#cluster.untilReady();
-    followLevelPlan(this.#cluster, { seed, withinMs: 60_000 });
   }
 
   /** The timers of the processes are up to two seconds late. */
