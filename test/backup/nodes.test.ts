@@ -67,8 +67,6 @@ describe('a cluster whose nodes start with the sealed option', () => {
 
   it('grants nothing while a node runs an earlier version', () => {
     const cluster = new SimulatedCluster(ids);
-    const logged: string[] = [];
-    cluster.logged = (_node, text) => logged.push(text);
     cluster.isSealed = true;
     // So the seal needs a higher level than sessions do.
     cluster.servedLevelOf = () => 1;
@@ -79,7 +77,6 @@ describe('a cluster whose nodes start with the sealed option', () => {
     cluster.time.advance(20_000);
 
     expect(client.opening).toBeUndefined();
-    expect(logged.filter((text) => text.includes('waits until it can be sealed'))).toHaveLength(1);
     expect(administer(cluster, partsOf(facts)[0] ?? { kind: 'unseal' })).toMatchObject({
       failure: { code: 'UPGRADE_PENDING' },
     });

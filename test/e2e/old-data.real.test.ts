@@ -1,6 +1,6 @@
 import { type FleetProvider, Holdfast, type HoldfastNode } from 'holdfast';
 import { describe, expect, it } from 'vitest';
-import { leasesLevel } from '../../src/commands/levels.ts';
+import { leasesLevel, servedLevel } from '../../src/commands/levels.ts';
 import {
   backupOf,
   DirectoriesCopy,
@@ -63,6 +63,7 @@ describe('nodes on the data of a release', () => {
     const tokens = answers.locks.flatMap(({ holders }) => holders.map((holder) => holder.token));
     const handle = await node.acquireLock('new');
     expect(handle.fencingToken).toBeGreaterThan(Math.max(...tokens));
+    expect((await node.status()).level).toBe(servedLevel);
     await handle.release();
     await Promise.all(nodes.map((each) => each.close()));
   });
@@ -78,6 +79,7 @@ describe('nodes on the data of a release', () => {
     const { value, version, token } = cluster.answers.register;
     expect(await node.createRegister('kept').get()).toMatchObject({ value, version, token });
     expect((await node.members()).map(({ id }) => id).sort()).toEqual(Object.keys(cluster.addresses));
+    expect((await node.status()).level).toBe(servedLevel);
     await Promise.all(nodes.map((each) => each.close()));
   });
 });
@@ -105,5 +107,6 @@ it.each(releases.filter((release) => release !== '0.1.0'))(
     ]);
     const tokens = answers.locks.flatMap(({ holders }) => holders.map((holder) => holder.token));
     expect((await node.acquireLock('new')).fencingToken).toBeGreaterThan(Math.max(...tokens));
+    expect(node.status().level).toBe(servedLevel);
   },
 );

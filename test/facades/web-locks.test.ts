@@ -216,6 +216,7 @@ describe('query', () => {
     const locks = new WebLocks(client, { prefix });
     const leading = await other.acquireLock(`${prefix}leader`);
     const standby = client.createLock(`${prefix}leader`).use(() => undefined);
+    await locks.request('work', () => undefined);
     await changeSession(client);
 
     await using _work = await client.acquireLock(`${prefix}work`);

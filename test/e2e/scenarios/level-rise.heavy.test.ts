@@ -56,7 +56,7 @@ const starts: readonly Start[] = [
   ...[1, 5, servedLevel].flatMap((level) => [true, false].map((isFrozen) => ({ level, isFleet: false, isFrozen }))),
 ];
 
-it.for(withRepetitions ? starts : starts.slice(0, 1))(
+it.for(withRepetitions ? starts : [{ level: 5, isFleet: false, isFrozen: true }])(
   'nodes of 0.9.0 with %j are upgraded one by one under load and rolled back, and a holder keeps its lock',
   async (start, context) => {
     const { cluster, release, former, client } = await startEarlier(context, start);
@@ -113,7 +113,7 @@ it('with a voter of five down at level 5, an upgraded standby is not ready and s
   const standby = { program: serve };
   cluster.start('f', { ...standby, release });
   await until('a blank node', () => cluster.status('f'));
-  await former.addMember('f', { role: 'standby' });
+  await former.addMember('f', { standby: true });
   const held = await former.acquireLock('held');
   const leader = await cluster.leader();
   const [down = '', voter = ''] = ids.filter((id) => id !== leader);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HoldOptions } from '../../../src/commands/index.ts';
 import type { AcquireOutcome } from '../../../src/session/index.ts';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
 import { readyCluster } from '../client.ts';
 import { ask, holdsOf, plain, poolAt, reentrant, ttlMs } from '../pools.ts';
@@ -15,6 +16,16 @@ function setUp() {
   const outcomes: AcquireOutcome[] = [];
   const enter = () => pool.acquire(acquireParams(reentrant), (outcome) => void outcomes.push(outcome));
   return { cluster, leader, follower: followers[0], pool, outcomes, enter };
+}
+
+/** The report of a lost hold takes half a second, so a later acquire can still enter that hold. */
+function delayAbandons(cluster: SimulatedCluster, nodeId: string): void {
+  const runtime = cluster.runtime(nodeId);
+  const submit = runtime.submit.bind(runtime);
+  runtime.submit = (request) => {
+    if (request.kind === 'abandon') cluster.time.at(500, () => submit(request));
+    else submit(request);
+  };
 }
 
 describe('a reentrant acquire whose grant enters an overdue hold', () => {
@@ -33,16 +44,17 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
 
   it('does not ask again while its process closes', () => {
     const { cluster, follower, pool, outcomes, enter } = setUp();
-    holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 100 })]);
+    delayAbandons(cluster, follower);
+    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000, delayMs: 100 })]);
     const parts = [{ name: 'z', mode: 'X', permits: 1, limit: 0 }] as const;
     const [other] = holdsOf(cluster, pool, [{ ...reentrant, name: 'z', parts }]);
     let isIdle = false;
     pool.retire(() => {
       isIdle = true;
     });
+    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
 
     enter();
-    cluster.clock(follower).stepWall(5_000);
     other?.release(() => {});
     cluster.time.advance(ttlMs);
 
@@ -52,10 +64,11 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
 
   it('is not applied if its session ends before it asks again', () => {
     const { cluster, follower, pool, outcomes, enter } = setUp();
+    delayAbandons(cluster, follower);
     const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 100 })]);
+    cluster.time.until(() => first?.isGone === true, 60_000, 'the deadline');
     enter();
-    cluster.clock(follower).stepWall(5_000);
-    cluster.time.until(() => first?.isGone === true, 60_000, 'the grant');
+    cluster.time.advance(100);
 
     pool.close(() => {});
 

@@ -6,8 +6,8 @@ import { silentLogger } from '../../../src/platform/index.ts';
 import { NodeClock, SimulatedCluster } from '../../../src/testing/index.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
 import { grantedTo, nonce, openOn, TestClient, three } from '../client.ts';
-import { founded, ttlMax } from '../founded-cluster.ts';
-import { ask, standby } from '../member-cluster.ts';
+import { admit, founded, ttlMax } from '../founded-cluster.ts';
+import { ask } from '../member-cluster.ts';
 
 const five = ['a', 'b', 'c', 'd', 'e'];
 
@@ -19,18 +19,20 @@ class EarlierCluster {
   readonly warnings: string[] = [];
   readonly #upgraded = new Set<string>();
 
-  constructor(ids: readonly string[], { isFrozen = true, max = servedLevel } = {}) {
+  constructor(ids: readonly string[], { isFrozen = true, max = servedLevel, isFleet = false } = {}) {
     const cluster = new SimulatedCluster(ids);
     this.cluster = cluster;
     for (const id of ids) cluster.levelsOf.set(id, { min: firstLevel, max });
     cluster.servedLevelOf = (id) => (this.#upgraded.has(id) ? undefined : firstLevel);
     cluster.logged = (name, text) => void (text.includes('feature level') && this.warnings.push(`${name}: ${text}`));
+    if (isFleet) cluster.founders = { nodeIds: ids, ttlMax };
     cluster.startAll();
     this.leader = cluster.untilReady();
+    if (isFleet) cluster.time.advance(ttlMax + 2_000);
     const [first = '', second = '', ...others] = cluster.followers();
     this.followers = [first, second, ...others];
     ask(cluster, { kind: 'need-level', level: 5 });
-    const holder = openOn(cluster, this.leader, 1, { isHome: false, ttlMs: 600_000 });
+    const holder = openOn(cluster, this.leader, 1, { isHome: false, ttlMs: isFleet ? ttlMax : 600_000 });
     grantedTo(cluster, holder, 'kept');
     if (isFrozen) holder.order({ kind: 'limit', name: levelHold.name, limit: levelHold.held });
     cluster.time.advance(500);
@@ -48,7 +50,7 @@ class EarlierCluster {
 
   /** Asks for a session. `openedAt` has the level of the cluster at the moment of its opening. */
   open(gateway: Gateway, isHome: boolean): { readonly openedAt: (withinMs: number) => number | undefined } {
-    const client = new TestClient(gateway, { nonce: nonce(2), isHome });
+    const client = new TestClient(gateway, { nonce: nonce(2), isHome, ttlMs: ttlMax });
     return {
       openedAt: (withinMs) => {
         const { time } = this.cluster;
@@ -150,22 +152,21 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
   });
 
   it('keeps an upgraded standby waiting while a voter is down. It says why, and serves reads and earlier clients', () => {
-    const earlier = new EarlierCluster(three);
+    const earlier = new EarlierCluster(three, { isFleet: true });
     const { cluster, followers } = earlier;
-    cluster.join('d');
-    expect(ask(cluster, standby('d'))).toEqual({ ok: true });
+    admit(cluster, 'd');
     cluster.kill(followers[0]);
     const own = earlier.upgradeAndOpen('d');
     const outcomes: unknown[] = [];
     cluster.runtime('d').whenServing((outcome) => outcomes.push(outcome));
 
-    expect([own.openedAt(20_000), outcomes, cluster.leader()]).toEqual([undefined, [], earlier.leader]);
+    expect([own.openedAt(10_000), outcomes, cluster.leader()]).toEqual([undefined, [], earlier.leader]);
     expect(cluster.runtime('d').blockage).toEqual({
       code: 'UPGRADE_PENDING',
       text: expect.stringMatching(`at feature level 5, and sessions need level 7: .*${followers[0]} is not connected`),
     });
     expect(earlier.warnings).toHaveLength(1);
-    grantedTo(cluster, openOn(cluster, 'd', 3, { isHome: false }), 'of an earlier client');
+    grantedTo(cluster, openOn(cluster, 'd', 3, { isHome: false, ttlMs: ttlMax }), 'of an earlier client');
 
     cluster.start(followers[0]);
     expect(own.openedAt(10_000)).toBe(servedLevel);

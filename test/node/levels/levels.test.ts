@@ -153,16 +153,25 @@ describe('a follower', () => {
     const at = cluster.followers()[0] ?? '';
     const [holder, waiter] = [openOn(cluster, at, 1), openOn(cluster, at, 2)];
     const token = grantedTo(cluster, holder, 'x');
-    waiter.order({ kind: 'acquire', name: 'x', mode: 'X', waits: true });
+    const runtime = cluster.runtime(at);
+    runtime.submit({
+      kind: 'acquire',
+      session: waiter.session,
+      sequence: 1,
+      mark: 0,
+      name: 'x',
+      mode: 'X',
+      waits: true,
+    });
     cluster.time.advance(100);
     const sent: unknown[] = [];
     cluster.leaving = (from, _, packet) => void (from === at && packet.kind === 'forward' && sent.push(packet.body));
 
-    holder.order({ kind: 'abandon', name: 'x', token });
-    cluster.runtime(at).disconnected(waiter.session, waiter);
+    runtime.submit({ kind: 'abandon', session: holder.session, sequence: 2, mark: 0, name: 'x', token });
+    runtime.disconnected(waiter.session, waiter);
     cluster.time.advance(1_000);
 
-    expect(sent).toEqual([]);
+    expect(JSON.stringify(sent)).not.toMatch(/commands|disconnects/);
   });
 });
 

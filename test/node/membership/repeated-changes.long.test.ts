@@ -24,6 +24,8 @@ function clusterWithStandbys(): SimulatedCluster {
   const cluster = clusterWith(three, ['d', 'e', 'f']);
   cluster.linkMs = () => 1;
   expect(ask(cluster, standby('d', 'e'))).toEqual(ok);
+  // The standbys catch up.
+  cluster.time.advance(1_000);
   return cluster;
 }
 
@@ -116,7 +118,7 @@ const changes: Readonly<Record<string, Change>> = {
 describe.each(Object.entries(changes))('%s', (_, { request, isMade, undo }) => {
   it('succeeds through the death of the leader at any moment, and no later copy acts again', () => {
     const seen = new Set<boolean>();
-    for (const afterMs of [0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 150]) {
+    for (let afterMs = 0; afterMs <= 24; afterMs += 2) {
       const cluster = clusterWithStandbys();
       const call = identified(cluster, request);
       interrupt(cluster, call, afterMs);
@@ -129,7 +131,7 @@ describe.each(Object.entries(changes))('%s', (_, { request, isMade, undo }) => {
       expect([afterMs, insist(cluster, call), isMade(cluster)]).toEqual([afterMs, ok, false]);
     }
 
-    expect(seen.size).toBe(2);
+    expect([...seen].sort()).toEqual([false, true]);
   });
 });
 

@@ -167,6 +167,7 @@ describe('a reentrant acquire after an overdue hold with a lock delay', () => {
     cluster.time.advance(200);
 
     pool.retire(() => {});
+    cluster.time.advance(200);
 
     expect(outcomes).toEqual(['busy', 'given-up']);
   });

@@ -93,16 +93,15 @@ function keepFounderEarlier(fleet: FleetSimulation): void {
   const earlier = new RandomStream(options.seed, 'earlier founder').pick(Object.keys(founders));
   cluster.servedLevelOf = (name) => (name === earlier ? firstLevel : undefined);
   const begun = new Set<string | undefined>();
-  fleet.watch(() => {
-    if (!cluster.isAlive(earlier) || cluster.runtime(earlier).level >= servedLevel) return;
-    const { role, clusterId } = cluster.runtime(earlier).summary();
-    if (role === 'leader' && !begun.has(clusterId)) journal.count('clusters that a leader of 0.9.0 begins');
-    if (role === 'leader') begun.add(clusterId);
-  });
   const { logged } = cluster;
   cluster.logged = (name, text, context) => {
     logged(name, text, context);
     countLevelRise(cluster, name, text, (event) => journal.count(event));
+    if (name !== earlier || !cluster.isAlive(name) || cluster.runtime(name).level >= servedLevel) return;
+    const { role, clusterId } = cluster.runtime(name).summary();
+    if (role !== 'leader' || begun.has(clusterId)) return;
+    begun.add(clusterId);
+    journal.count('clusters that a leader of 0.9.0 begins');
   };
 }
 
