@@ -1,7 +1,11 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { createTestCluster } from '../../../src/testing/public.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { RemoteGateway } from '../../../src/client/index.ts';
+import type { Gateway } from '../../../src/gateway/index.ts';
+import { Runtime } from '../../../src/node/index.ts';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
+import { startSimulated } from '../../testing/start-simulated.ts';
 
 const endOf = (call: Promise<unknown>): Promise<string> =>
   call.then(
@@ -10,18 +14,35 @@ const endOf = (call: Promise<unknown>): Promise<string> =>
   );
 
 /** Two clients. */
-async function setUp() {
-  const cluster = await createTestCluster({ networkDelay: 1 });
-  onTestFinished(() => cluster.close());
+async function setUp(when = 'at once') {
+  const { cluster, simulation } = await startSimulated({ networkDelay: 1 });
+  if (when === 'late') delayReports(simulation);
   const [app, other] = [cluster.client('app'), cluster.client('other')];
   return { cluster, app, other };
 }
 
-describe('after a loss', () => {
+/** The report of a lost hold takes 1.5 s, and that of a lost session never arrives. */
+function delayReports({ time }: SimulatedCluster): void {
+  for (const gateway of [RemoteGateway.prototype, Runtime.prototype] as Pick<Gateway, 'submit' | 'end'>[]) {
+    const { submit, end } = gateway;
+    const spies = [
+      vi.spyOn(gateway, 'submit').mockImplementation(function delayed(this: Gateway, ...given) {
+        if (given[0].kind !== 'abandon' || this instanceof Runtime) submit.apply(this, given);
+        else time.at(1_500, () => submit.apply(this, given));
+      }),
+      vi.spyOn(gateway, 'end').mockImplementation(function dropped(this: Gateway, session, isLost) {
+        if (!isLost) end.call(this, session, isLost);
+      }),
+    ];
+    onTestFinished(() => spies.forEach((spy) => void spy.mockRestore()));
+  }
+}
+
+describe.each(['at once', 'late'])('after a loss that the cluster learns of %s', (when) => {
   const bounded = { owner: 'order', maxHold: 20_000, lockDelay: 3_000 };
 
   it('an owner whose hold is overdue waits for the lock delay, and is not refused as a deadlock', async () => {
-    const { cluster, app } = await setUp();
+    const { cluster, app } = await setUp(when);
     const handle = await cluster.settle(app.acquireLock('job', bounded));
     await cluster.until(() => handle.signal.aborted);
     let end = 'open';
@@ -29,13 +50,13 @@ describe('after a loss', () => {
 
     await cluster.advance(2_900);
     const early = end;
-    await cluster.advance(700);
+    await cluster.advance(when === 'late' ? 5_000 : 700);
 
     expect([early, end]).toEqual(['open', 'done']);
   });
 
   it('an owner that has lost its session gets its lock again, after the lock delay', async () => {
-    const { cluster, app } = await setUp();
+    const { cluster, app } = await setUp(when);
     const options = { owner: 'order', lockDelay: 3_000 };
     const handle = await cluster.settle(app.acquireLock('job', options));
     cluster.isolate('app');
@@ -52,7 +73,7 @@ describe('after a loss', () => {
   });
 
   it('a sticky acquire of a lost session is not granted after attachLock has said NOT_HELD', async () => {
-    const { cluster, other } = await setUp();
+    const { cluster, other } = await setUp(when);
     const host = cluster.nodeIds.find((id) => id !== cluster.leader) ?? '';
     const app = cluster.node(host);
     const held = await cluster.settle(other.acquireLock('job'));
@@ -72,7 +93,7 @@ describe('after a loss', () => {
   });
 
   it('close() does not skip the delay of a hold that was just lost', async () => {
-    const { cluster, app, other } = await setUp();
+    const { cluster, app, other } = await setUp(when);
     const handle = await cluster.settle(app.acquireLock('job', { ...bounded, lockDelay: 60_000 }));
     handle.on('lost', () => void app.close());
     await cluster.until(() => handle.signal.aborted);
@@ -83,7 +104,7 @@ describe('after a loss', () => {
   });
 
   it('a true deadlock is still refused after a loss of the same lock', async () => {
-    const { cluster, app } = await setUp();
+    const { cluster, app } = await setUp(when);
     const handle = await cluster.settle(app.acquireLock('job', bounded));
     await cluster.until(() => handle.signal.aborted);
     await cluster.settle(app.acquireLock('job', { owner: 'order' }));

@@ -106,7 +106,7 @@ export const absenceMutants: readonly Mutant[] = [
     in: 'Connections',
     find: 'if (this.#deps.table().level < absenceLevel) return;',
     plant: '',
-    killer,
+    killer: { tests: ['test/node/levels/levels.test.ts'] },
   },
   {
     id: 'absence-reported-once',

@@ -82,6 +82,13 @@ describe('the first token of a new cluster', () => {
 
   it('does not change the small tokens of an old cluster whose new leader has not applied its log yet', () => {
     const cluster = new SimulatedCluster(three);
+    // The last checkpoint has the feature level, and no session.
+    for (const id of three) cluster.limitsOf.set(id, { checkpointEntries: 1 });
+    cluster.startAll();
+    cluster.untilReady();
+    cluster.time.advance(1_000);
+    for (const id of three) cluster.kill(id);
+    cluster.limitsOf.clear();
     cluster.startAll();
     expect(firstToken(cluster)).toBe(1);
     for (const id of three) cluster.kill(id);
