@@ -5,11 +5,9 @@ import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongTy
 import {
   isAbortSignal,
   isMeantAsOptions,
-  reasonOf,
   rethrow,
   warnOfBareValue,
   warnOfUnknownOptions,
-  warnOnce,
   whenAborted,
   withoutStack,
 } from '../platform/index.ts';
@@ -36,11 +34,14 @@ export function checkWhole(value: unknown, what: string, min = 0): number {
   throw outOfRange(`${what} must be a whole number of at least ${min}, not ${value}`);
 }
 
-/** Like `checkWhole`, and warns of a value such as `Date.now() + 5_000`. A far larger one stands for "never". */
-export function checkDuration(value: unknown, what: string, min: number): number {
-  const ms = checkWhole(value, what, min);
+/** Like `checkWhole`, for milliseconds from now. */
+export const checkDuration = (value: unknown, what: string, min = 0): number =>
+  checkNotTimestamp(checkWhole(value, what, min), what);
+
+/** Throws a RangeError for a value such as `Date.now() + 5_000`, which would last for decades. A far larger one stands for "never". */
+export function checkNotTimestamp(ms: number, what: string): number {
   if (ms > 1e12 && ms < 3e12)
-    warnOnce(`${what} looks like a timestamp, and so lasts for decades: pass the milliseconds from now`);
+    throw outOfRange(`${what} looks like a timestamp (${ms}): pass the milliseconds from now`);
   return ms;
 }
 
@@ -104,7 +105,7 @@ export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable,
       const unsent = withdraw?.();
       if (unsent === undefined) return reject(cancelledError({ signal, what, outcome }));
       const text = `${what} was aborted by its signal ${unsent}`;
-      reject(withoutStack(() => new CancelledError(text, { cause: reasonOf(signal) })));
+      reject(withoutStack(() => new CancelledError(text, { cause: signal.reason })));
     };
     // `start` can call listeners, and one of them can abort the signal.
     if (signal.aborted) abort();
@@ -117,5 +118,5 @@ export function cancellable<T>({ signal, what, outcome, withdraw }: Cancellable,
 export const cancelledError = ({ signal, what, outcome }: Cancellable): CancelledError =>
   new CancelledError(`${what} was aborted by its signal${outcome === 'unknown' ? '; it may still take effect' : ''}`, {
     outcome,
-    cause: signal && reasonOf(signal),
+    cause: signal?.reason,
   });

@@ -1,21 +1,20 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
-import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
+import {
+  type AcquireOptions,
+  afterEffect,
+  beginWork,
+  checkWork,
+  checkWorkResult,
+  type LockHandle,
+} from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { isOfOtherCluster, providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import { defaultPageLimits } from '../gateway/index.ts';
-import {
-  isAbortOf,
-  raceClock,
-  reasonOf,
-  report,
-  silentLogger,
-  systemClock,
-  warnOfUnknownOptions,
-} from '../platform/index.ts';
+import { isAbortOf, raceClock, report, silentLogger, systemClock, warnOfUnknownOptions } from '../platform/index.ts';
 
 /** `exclusive`: one holder at a time. `shared`: several holders at the same time. */
 export type WebLockMode = 'exclusive' | 'shared';
@@ -165,6 +164,7 @@ export class WebLocks {
     if (typeof name !== 'string') throw wrongType(`a name must be a string, not ${typeof name}`);
     if (typeof callback !== 'function')
       throw wrongType('request(name, options?, callback): callback must be a function');
+    checkWork(callback, 'the callback of request');
     const resolved = convertOptions(second === undefined ? undefined : first);
     const refusal = optionsError(name, resolved);
     if (refusal !== undefined) throw refusal;
@@ -248,7 +248,7 @@ export class WebLocks {
     try {
       return await operations.wait(this.#provider, name, { signal, onQueued });
     } catch (error) {
-      if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);
+      if (error instanceof CancelledError && signal?.aborted === true) throw signal.reason;
       throw error;
     }
   }
@@ -278,10 +278,11 @@ const holding = <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> =>
 
 const released = async <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> => {
   let result: T;
+  const endWork = beginWork(handle);
   try {
-    result = await work();
+    result = checkWorkResult(await work().finally(endWork), 'the callback of request');
   } catch (error) {
-    await handle[Symbol.asyncDispose]();
+    await handle.releaseQuietly();
     throw afterEffect(error);
   }
   try {
@@ -331,7 +332,7 @@ const optionsError = (name: string, { mode, ifAvailable, steal, signal }: Resolv
   if (signal !== undefined && (steal || ifAvailable)) {
     return notSupported('signal cannot be used with steal or ifAvailable');
   }
-  return signal?.aborted === true ? reasonOf(signal) : undefined;
+  return signal?.aborted === true ? signal.reason : undefined;
 };
 
 /** The error for requests that the specification or this implementation does not support. */

@@ -3,7 +3,7 @@
  * replaces clocks and random numbers by virtual ones.
  */
 
-export { isAbortSignal, reasonOf, whenAborted } from './abort-signals.ts';
+export { isAbortSignal, whenAborted } from './abort-signals.ts';
 export { type Address, formatAddress, isAddress, parseAddress } from './address.ts';
 export { bindContext, outsideCallers } from './async-context.ts';
 export { Backoff, type BackoffRange, backoffMs, GrowingLimit, isTimeout, jittered } from './backoff.ts';
@@ -42,10 +42,10 @@ export { limitOpening } from './opening-limit.ts';
 export { encryptionNeeded, optionAdvice } from './option-advice.ts';
 export { packageFile, packageVersion } from './own-package.ts';
 export { pooledCopy } from './pooled-copy.ts';
+export { readMsgpack } from './read-msgpack.ts';
 export { RecentAmounts } from './recent-amounts.ts';
 export { repeat } from './repeat.ts';
-export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
-export { codeOf, isAbortOf, messageOf } from './thrown.ts';
+export { codeOf, errorsIn, isAbortOf, messageOf } from './thrown.ts';
 export { unpatchedTimers } from './unpatched-timers.ts';
 export { raceClock, sleep, waitAtMost } from './waiting.ts';

@@ -8,8 +8,7 @@ import { type BuildOptions, build } from 'rolldown';
 import type { Release } from '../formats/golden.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
-/** The chaos test runs the translation of this file in `.programs/`. */
-const repository = fileURLToPath(new URL('../..', import.meta.url.replace('/.programs/test/', '/test/')));
+const repository = fileURLToPath(new URL('../..', import.meta.url));
 
 export const commitOf: Readonly<Record<Release, string>> = {
   '0.1.0': '7774980',
@@ -20,6 +19,7 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.6.0': '8c3a49f3',
   '0.7.0': '25df8b50',
   '0.8.0': '61d910ed',
+  '0.9.0': '0daae859',
 };
 
 /** The URL of the main entry of a build, by default that of this repository. */

@@ -99,13 +99,18 @@ export const folders: readonly Folder[] = [
   folder('api/queries', { values: api, packages: ['zod'] }),
   folder('api/locks', { values: `${api} fencing metrics session api/event-source.ts api/queries` }),
   folder('api/election', { values: `${api} session api/queries api/locks` }),
-  folder('api/partitions', { values: `${api} session api/election`, types: 'api/queries api/locks' }),
+  folder('api/partitions', { values: `${api} session api/locks api/election`, types: 'api/queries' }),
   folder('api/single-flight', { values: `${api} session api/queries api/locks` }),
   folder('api/provider', {
     values: `${api} backup metrics session host/contract api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
     types: 'client',
   }),
-  folder('host/remote', { values: 'commands platform gateway transport client', types: 'settings.ts host/contract' }),
+  folder('host/remote', {
+    values: 'commands platform gateway transport client',
+    types: 'settings.ts host/contract',
+    // A client loads only its own host.
+    entries: ['index', 'client-host'],
+  }),
   folder('host/embedded', {
     values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts host/contract',
     packages: ['zod'],

@@ -1,9 +1,13 @@
 import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { types } from 'node:util';
 import { StreamableFile } from '@nestjs/common';
 import { isObservable, lastValueFrom, Observable, type Subscriber, type Subscription } from 'rxjs';
+import { checkWork, checkWorkResult } from '../../api/locks/index.ts';
 import { bindContext } from '../../platform/index.ts';
 import { followResult, isNodeStream, isResponse, type LazyResult, latch } from '../lazy-result.ts';
+import { neutralized } from '../neutral-error.ts';
+import { chosenStatus } from '../route-lock.ts';
 
 export interface NestResult extends LazyResult {
   /**
@@ -11,6 +15,11 @@ export interface NestResult extends LazyResult {
    * error if there is one. False if no reader is left.
    */
   conclude?(error: unknown): boolean;
+}
+
+/** Throws a TypeError for a synchronous generator method. Only an async generator is a lazy result. */
+export function checkMethod(method: unknown, name: string): void {
+  if (!types.isAsyncFunction(method)) checkWork(method, `the method ${name}`);
 }
 
 /**
@@ -38,6 +47,7 @@ export async function consume(result: unknown): Promise<unknown> {
   // As `pipe` returns it.
   else if (source instanceof Writable) await finished(source);
   else if (isAsyncIterable(source)) for await (const _chunk of source);
+  else checkWorkResult(source, 'a scheduled method');
   return result;
 }
 
@@ -52,12 +62,21 @@ function followObservable(
   /** The subscriber that runs under this hold. */
   let first: Subscriber<unknown> | undefined;
   let isStopped = false;
+  // Unsubscribing does not stop a promise within the source.
+  let isComplete = false;
   const subscribe = bindContext(
     (subscriber: Subscriber<unknown>): Subscription =>
       source.subscribe({
         next: (each) => subscriber.next(each),
-        error: (error) => subscriber.error(error),
-        complete: end,
+        error: (error) => {
+          isComplete = true;
+          // For server-sent events, Nest sends the message to the HTTP caller.
+          subscriber.error(neutralized(error, chosenStatus(error)));
+        },
+        complete: () => {
+          isComplete = true;
+          end();
+        },
       }),
   );
   const value = new Observable<unknown>((subscriber) => {
@@ -78,7 +97,7 @@ function followObservable(
     else first?.error(error);
     return true;
   };
-  return { value, ended, hasReader, stop, conclude };
+  return { value, ended, cancelling: ended, isComplete: () => isComplete, hasReader, stop, conclude };
 }
 
 function subscribeLater(locked: Promise<unknown>, subscriber: Subscriber<unknown>): void {

@@ -10,15 +10,7 @@ import {
 } from '../../errors.ts';
 import { type Failure, neverLeft, type OutageSource, timeLimitError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
-import {
-  isMeantAsOptions,
-  type Logger,
-  reasonOf,
-  rethrow,
-  warnOnce,
-  whenAborted,
-  withoutStack,
-} from '../../platform/index.ts';
+import { isMeantAsOptions, type Logger, rethrow, warnOnce, whenAborted, withoutStack } from '../../platform/index.ts';
 import {
   type AbandonReason,
   type AcquireOutcome,
@@ -40,6 +32,7 @@ import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
 import { isHarmless, stickyReleaseError } from './unconfirmed-release.ts';
 import { accountOf } from './wait-text.ts';
+import { beginWork, checkWork, checkWorkResult } from './work.ts';
 
 export interface LockContext {
   readonly pool: SessionPool;
@@ -223,7 +216,7 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
   const startedAt = now();
   if (signal?.aborted === true) {
     return Promise.reject(
-      new CancelledError(`acquiring ${shown()} was aborted by its signal before it began`, { cause: reasonOf(signal) }),
+      new CancelledError(`acquiring ${shown()} was aborted by its signal before it began`, { cause: signal.reason }),
     );
   }
   return new Promise((resolve, reject) => {
@@ -245,11 +238,13 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
       }
     };
     if (signal !== undefined) {
-      forget = whenAborted(signal, () => started?.giveUp({ kind: 'abort', reason: reasonOf(signal) }));
+      forget = whenAborted(signal, () => started?.giveUp({ kind: 'abort', reason: signal.reason }));
     }
     started = start(settle, startedAt);
   });
 }
+
+const workOfUse = 'the function that runs under a lock';
 
 /** Sorts out the arguments of `use` and `useAll`, whose options are optional. Throws a TypeError without a function. */
 export function scopeOf<O extends AcquireOptions, H, T>(
@@ -265,6 +260,7 @@ export function scopeOf<O extends AcquireOptions, H, T>(
   }
   if (typeof fn !== 'function')
     throw wrongType('use and useAll need a function to run, after the options if there are any');
+  checkWork(fn, workOfUse);
   return { options: typeof first === 'function' ? undefined : first, fn };
 }
 
@@ -272,29 +268,34 @@ export function scopeOf<O extends AcquireOptions, H, T>(
 export type Scope<H, T> = (handle: H) => Promise<T> | T;
 
 /** A handle of one or several locks. */
-interface Releasable extends AsyncDisposable {
+interface Releasable {
   readonly name: string;
   /** @internal */
   readonly holds: readonly Hold[];
   /** @internal */
   readonly loss: LockLostError | undefined;
   release(): Promise<void>;
+  /** @internal */
+  releaseQuietly(): Promise<void>;
 }
 
 /** Runs `fn`, and releases the handle in any case. See `DistributedLock.use`. */
 export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope<H, T>, logger: Logger): Promise<T> {
   let result: T;
   let hasBegun = false;
+  const endWork = beginWork(handle);
   try {
     throwIfLost(handle);
     hasBegun = true;
-    result = await traceUse(handle, fn);
+    result = checkWorkResult(await traceUse(handle, fn), workOfUse);
   } catch (error) {
-    await handle[Symbol.asyncDispose]();
+    endWork();
+    await handle.releaseQuietly();
     // The reason of the handle's signal may be the cause of the error.
     if (hasBegun) for (const { loss } of handle.holds) afterEffect(loss);
     throw hasBegun ? afterEffect(error) : error;
   }
+  endWork();
   try {
     await handle.release();
   } catch (error) {
