@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { codeOf, start } from './start.ts';
-import { startAtLevel } from './start-at-level.ts';
+import { startSimulated } from './start-simulated.ts';
 
 const maxHold = 5_000;
 
@@ -66,8 +66,8 @@ it('an extension without a clear meaning is refused with the reason, and the loc
   expect(await codeOf(inner.extend(maxHold))).toBe('NOT_HELD');
 });
 
-it.each([5, 6])('an extension that a release and a close overtake is no error at level %i', async (level) => {
-  const { cluster } = await startAtLevel(level, {});
+it('an extension that a release and a close overtake is no error', async () => {
+  const { cluster } = await startSimulated({});
   const holder = cluster.client();
   const one = await cluster.settle(holder.acquireLock('x', { maxHold }));
   const all = await cluster.settle(holder.acquireAll([{ lock: 'y' }, { lock: 'z' }], { maxHold }));

@@ -8,7 +8,7 @@ import {
   TimeoutError,
   wrongType,
 } from '../../errors.ts';
-import { type Failure, neverLeft, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
+import { type Failure, neverLeft, type OutageSource, timeLimitError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
 import { isMeantAsOptions, type Logger, rethrow, warnOnce, whenAborted, withoutStack } from '../../platform/index.ts';
 import {
@@ -27,7 +27,6 @@ import {
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
 import { acquireFollowing } from './follow-limit.ts';
-import type { Levels } from './level-requests.ts';
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
@@ -44,7 +43,6 @@ export interface LockContext {
   readonly scope: OwnerScope;
   /** Asks the cluster whether a hold is current. */
   readonly verify: Verify;
-  readonly levels: Levels;
   /** Lets `close` wait for a release that cannot be sent yet. */
   readonly delayClose: <T>(release: Promise<T>) => Promise<T>;
 }
@@ -323,7 +321,7 @@ function givenUpError(
   { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
   { why, outcome, wait, unsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
   waitedMs: number,
-): TimeoutError | CancelledError | ShuttingDownError {
+): ReturnType<typeof timeLimitError> | CancelledError | ShuttingDownError {
   if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
   const isUnsent = unsent !== undefined;
   const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? neverLeft : ends[outcome]})`;
@@ -333,7 +331,7 @@ function givenUpError(
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     // Without a cause, the error would say that the lock was busy.
     const cause = outage ?? unsent ?? (isUnanswered ? unanswered : undefined);
-    return timeoutError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
+    return timeLimitError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
   }
   const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage ?? unsent);
   return new CancelledError(text, { outcome, cause: why.reason });

@@ -167,11 +167,10 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
     this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
-    const { levels } = this.#calls;
     this.#host = host;
     this.#pool = pool;
     const delayClose: LockContext['delayClose'] = (release) => this.#shutdown.outlast(release);
-    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, levels, delayClose };
+    this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify, delayClose };
     this.#measured = source;
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, ...stopping, shutDown, awaitsWork });
     const metrics: InboxReader['metrics'] = (format, type) => {
@@ -275,7 +274,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return new DistributedLease(checkName(name), id, {
       ...this.#context,
       clock: this.#host.clock,
-      inspect: (signal) => this.inspect(name, { signal }),
     });
   }
 
