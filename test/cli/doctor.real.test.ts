@@ -63,20 +63,15 @@ describe('a single node', () => {
     expect(findings.find(({ check }) => check === 'second-cluster')?.remedy).toContain('--sealed');
   });
 
-  it('that was upgraded is told to raise its level, unless that is frozen or raised', async () => {
+  it('that was upgraded from level 5 has raised its level, and is not told to', async () => {
     using copy = new DirectoriesCopy({ release: '0.4.0', name: 'one-node-stopped' });
     const [port] = await freePorts(1);
     const listen = `127.0.0.1:${port}`;
     await using node = await Holdfast.open({ nodeId: 'a', dataDir: copy.of('a'), listen });
-    const found = async () => (await doctor([listen])).findings.filter(({ check }) => check === 'level');
 
-    expect(await found()).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('at feature level 5') },
-    ]);
-    await node.holdLevel();
-    expect(await found()).toEqual([]);
-    await node.raiseLevel();
-    expect(await found()).toEqual([]);
+    const { findings } = await doctor([listen]);
+
+    expect([node.status().level, findings.filter(({ check }) => check === 'level')]).toEqual([knownLevels.max, []]);
   });
 
   it('beyond loopback is warned of plaintext and missing permissions', async () => {

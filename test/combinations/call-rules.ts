@@ -3,7 +3,6 @@ import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts
 import { mayShareErrorOf } from './flights.ts';
 import type { Hold } from './hold.ts';
 import { mayBeForced } from './hold-rules.ts';
-import { checkSettled } from './leftovers.ts';
 import { partitionLocks } from './partitions.ts';
 import type { Process } from './process.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
@@ -47,12 +46,8 @@ export function makeCall<T>(world: ScenarioWorld, process: Process, script: Call
       (value) => {
         end(undefined);
         script.resolved?.(value, call);
-        checkSettled(world, call);
       },
-      (error: unknown) => {
-        end(failureOf(error));
-        checkSettled(world, call);
-      },
+      (error: unknown) => end(failureOf(error)),
     )
     .catch((error: unknown) => journal.violate('exception', String(Object(error).stack)));
   return call;

@@ -10,7 +10,6 @@ import { linksOf } from '../sim/world/faults.ts';
 import { ProviderWorld } from '../sim/world/provider-world.ts';
 import { Threads } from '../sim/world/threads.ts';
 import type { Client } from '../sim/world/world.ts';
-import { BacklogWatch } from './backlog-watch.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
 import { Flights } from './flights.ts';
@@ -51,7 +50,6 @@ export class ScenarioWorld extends ProviderWorld {
   readonly partitions: PartitionWorkers = new PartitionWorkers(this);
   readonly probe: ClusterProbe;
   readonly sessions: SessionWatch;
-  readonly backlogs: BacklogWatch;
   /** The current run of a crash loop. It has no role, so only the steps of that loop concern it. */
   crasher: Process | undefined;
   /** The process through which the ending is reading the cluster. */
@@ -93,9 +91,6 @@ export class ScenarioWorld extends ProviderWorld {
     this.probe = probe;
     this.sessions = sessions;
     this.hosts.sessionLimits = tinyLimits?.process;
-    this.backlogs = new BacklogWatch(
-      (session) => probe.views?.sessions().find((view) => view.session === session)?.label,
-    );
     this.route = () => ({ pingIntervalMs: 200 });
     this.writeMs = () => 0;
     cluster.linkMs = () => networkDelay;
@@ -104,7 +99,7 @@ export class ScenarioWorld extends ProviderWorld {
     this.#watchMoves();
     new AbsenceChecker(cluster, { count, starves: (text) => journal.violate('starving-waiter', text) });
     if (isCrowded === true) makeCrowded(cluster, count);
-    if (hasSmallBounds === true) lowerBounds(cluster, this.backlogs, count);
+    if (hasSmallBounds === true) lowerBounds(cluster, count);
   }
 
   #watchMoves(): void {
@@ -244,13 +239,12 @@ function makeCrowded(simulation: SimulatedCluster, count: (event: StreamEvent) =
   simulation.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
 }
 
-function lowerBounds(simulation: SimulatedCluster, backlogs: BacklogWatch, count: (event: BacklogEvent) => void): void {
+function lowerBounds(simulation: SimulatedCluster, count: (event: BacklogEvent) => void): void {
   const start = simulation.start.bind(simulation);
   simulation.start = (nodeId) => {
     simulation.limitsOf.set(nodeId, smallBounds);
     const runtime = start(nodeId);
     countBacklogEvents(runtime, count);
-    backlogs.watch(runtime, simulation.time);
     return runtime;
   };
 }

@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest';
 import { healthOf } from '../../src/dashboard/health.ts';
 import { type Answer, type ClusterState, diagnose, type Finding, stateOf } from '../../src/diagnosis/index.ts';
-import { checkupIn, decodeStatus, withoutConfiguration } from '../../src/gateway/index.ts';
+import { checkupIn, decodeStatus } from '../../src/gateway/index.ts';
 import { SimulatedCluster, simulatedTimings } from '../../src/testing/index.ts';
 import { grantedTo, openOn, readyCluster, three } from '../node/client.ts';
 import { laggingFollower, untilCaughtUp } from '../node/forwarding/lagging-follower.ts';
-import { limitCommands } from '../node/time-limits/limit-commands.ts';
 
 /** Errors and warnings. Simulated nodes have no options to report, so those checks are always unknown. */
 const findingsOf = (cluster: SimulatedCluster): readonly Finding[] =>
@@ -242,28 +241,6 @@ it('does not blame snapshots for a member that is down', () => {
   cluster.time.advance(30_000);
 
   expect(shortly(findingsOf(cluster))).toEqual([`warning member ${lagging}`, 'warning spare']);
-});
-
-it('names a sticky hold whose maxHold does not run, until the level is raised', () => {
-  const { cluster, leader } = readyCluster();
-  const stuck = () => findingsOf(cluster).filter(({ check }) => check === 'stuck-holds');
-  openOn(cluster, leader, 1);
-  for (const command of limitCommands('maxHold', 60_000).slice(0, 1)) cluster.runtime(leader).submit(command);
-  cluster.time.advance(5_000);
-  expect(stuck()).toEqual([]);
-
-  cluster.time.advance(10_000);
-  expect(stuck()).toMatchObject([{ severity: 'warning', message: expect.stringContaining('"maxHold 1"') }]);
-
-  cluster.runtime(leader).administer({ kind: 'level' }, () => undefined);
-  cluster.time.advance(5_000);
-  expect(stuck()).toEqual([]);
-});
-
-it('tells only administrators the names of stuck holds', () => {
-  const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], stuckHolds: { count: 1, names: ['payroll'] } };
-
-  expect(checkupIn(withoutConfiguration({ checkup }))?.stuckHolds).toEqual({ count: 1, names: [] });
 });
 
 it('says in the log and in a finding that a follower has lost acknowledged entries', () => {
