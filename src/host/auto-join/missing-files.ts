@@ -2,7 +2,7 @@ import type { Clock } from '../../platform/index.ts';
 
 /**
  * How long a process waits for its files before it starts a blank node, in milliseconds. A longer time delays the replacement of a
- * lost disk. With a shorter one, a remount of all disks can end in a new cluster.
+ * lost disk. With a shorter one, a member whose disk is remounted is replaced needlessly.
  */
 const waitMs = 15_000;
 
@@ -13,12 +13,13 @@ const lookMs = 1_000;
  * Knows whether the files of a process's last member are missing from its directory, and since when.
  *
  * A folder that was renamed or unmounted looks like a deleted one, but may return. A blank node would make a new directory in its
- * place, and could found a new cluster. So the process first waits for its files, and it goes on looking for them afterwards.
+ * place, so the process first waits for its files. It goes on looking for them afterwards, and founds no new cluster meanwhile.
  */
 export class MissingFiles {
   readonly #clock: Clock;
   /** Undefined while they are there. */
   #awaitedUntil: number | undefined;
+  #haveVanished = false;
   #lookAt = 0;
 
   constructor(clock: Clock) {
@@ -29,6 +30,11 @@ export class MissingFiles {
     return this.#awaitedUntil !== undefined;
   }
 
+  /** Whether they are missing although this process has not moved them aside. They may return, with all that the cluster knew. */
+  get haveVanished(): boolean {
+    return this.#haveVanished;
+  }
+
   /** Whether it is too early for a blank node. */
   get areAwaited(): boolean {
     return this.#clock.now() < (this.#awaitedUntil ?? Number.NEGATIVE_INFINITY);
@@ -37,6 +43,7 @@ export class MissingFiles {
   /** The result of a look at the directory. */
   looked(areMissing: boolean): void {
     const now = this.#clock.now();
+    this.#haveVanished = areMissing && (this.#haveVanished || !this.areMissing);
     this.#awaitedUntil = areMissing ? (this.#awaitedUntil ?? now + waitMs) : undefined;
     this.#lookAt = now + lookMs;
   }

@@ -205,7 +205,8 @@ export class FleetProcess implements LockUser {
     else cluster.joining.add(name);
     const members = how.kind === 'found' ? founders : { ...founders, ...how.members };
     cluster.membersFor = () => members;
-    if (!this.directory.open()) return void this.clock.soon(() => done({ ok: false, failure: directoryChanged }));
+    if (!this.directory.open(how.kind === 'found'))
+      return void this.clock.soon(() => done({ ok: false, failure: directoryChanged }));
     this.#disk = cluster.disks.get(name);
     const runtime = cluster.runtime(name);
     const process = cluster.processes.get(name);

@@ -50,6 +50,9 @@ export class FolderFaults {
   bringBack({ name, disk, takenAt }: AwayFolder): void {
     const fleet = this.#fleet;
     fleet.count(fleet.now - takenAt < filesWaitMs ? 'files returned in time' : 'files returned late', name);
+    const isStranded = fleet.now - takenAt > filesWaitMs && !fleet.isFounded && fleet.leader() === undefined;
+    if (isStranded && fleet.isFounder(name) && fleet.processes.get(name)?.directory.hasVanishedFiles === true)
+      fleet.count('founders that have waited for vanished files', name);
     excuseQuickReturn(fleet, new Map([[name, disk.image]]), takenAt);
     fleet.oracle.hasOldDisks ||= fleet.histories.length > 1;
     // Its node may have ended while another folder was at the path.

@@ -4,9 +4,13 @@ import type { FleetSimulation } from './fleet-simulation.ts';
 /** How long a cluster must have had a leader before the disks of others are emptied, in virtual milliseconds. */
 const stableMs = 15_000;
 
+/** After this time without a leader, the log of a founder whose files have vanished has asked for a restart. */
+const strandedMs = 45_000;
+
 /**
  * Does what docs/fleets.md and the logs ask of a person after the faults, and no more. A fleet whose newest cluster can have
- * a majority, or whose founders have all lost their disks and may found another, must get a leader without help.
+ * a majority, or whose founders have all lost their disks and may found another, must get a leader without help. Only a founder
+ * whose files have vanished while it ran is restarted.
  */
 export class Operator {
   readonly #fleet: FleetSimulation;
@@ -38,6 +42,7 @@ export class Operator {
     if (fleet.leader() === undefined) this.#leaderlessAt = fleet.now;
     else this.#ledAt = fleet.now;
     if (fleet.now - this.#leaderlessAt >= stableMs) this.#emptyFormerDisks();
+    if (fleet.now - this.#ledAt >= strandedMs) this.#restartStranded();
     if (this.#intervenesAfterMs === undefined || fleet.now - this.#ledAt < this.#intervenesAfterMs) return;
     this.#intervenesAfterMs = undefined;
     fleet.journal.count('lost clusters emptied by the operator', fleet.names.join(' '));
@@ -51,6 +56,18 @@ export class Operator {
     const missing = Object.keys(fleet.founders).filter((name) => !fleet.names.includes(name));
     fleet.nodeIds = [...missing, ...fleet.names];
     this.#restartEmpty(missing);
+  }
+
+  #restartStranded(): void {
+    const fleet = this.#fleet;
+    const newest = fleet.mountedClusters.at(-1);
+    if (fleet.isFounded || (newest !== undefined && fleet.isViable(newest))) return;
+    for (const name of Object.keys(fleet.founders)) {
+      if (!fleet.isUp(name) || fleet.processes.get(name)?.directory.hasVanishedFiles !== true) continue;
+      fleet.journal.count('founders restarted after their files had vanished', name);
+      fleet.kill(name);
+      fleet.start(name);
+    }
   }
 
   #emptyFormerDisks(): void {

@@ -12,7 +12,7 @@ export const filesWaitMs = 15_000;
 const checkMs = 1_000;
 
 /**
- * Stands in for `OwnDirectory`, and checks J11 and J12 of README.md.
+ * Stands in for `OwnDirectory`, and checks J11, J12 and J14 of README.md.
  *
  * A `MemoryDisk` is a folder, and `cluster.disks` says which one is at the path. A node keeps writing to the one that it has opened.
  */
@@ -29,6 +29,8 @@ export class SimulatedDirectory {
   #lastRead = { isBlank: true, lacksOwnFiles: false };
   /** The files that the last read has not found. A later node of this process has other ones. */
   #missed: OwnFiles | undefined;
+  /** The own files that the process has moved aside itself. */
+  #movedAside: OwnFiles | undefined;
   /** Until then, no blank node may start. Undefined while the own files are in place. */
   #awaitedUntil: number | undefined;
 
@@ -46,6 +48,11 @@ export class SimulatedDirectory {
   /** Whether the process refuses data that are no copy: those of a member that a later node of this process has followed. */
   get refusesOriginal(): boolean {
     return this.#lacksOwnFiles && this.#data !== 'none' && !(this.#disk instanceof EarlierCopy);
+  }
+
+  /** Whether the last read has missed the own files, although the process has not moved them aside. */
+  get hasVanishedFiles(): boolean {
+    return areSame(this.#missed, this.#ownFiles) && !areSame(this.#movedAside, this.#ownFiles);
   }
 
   get hasDataFiles(): boolean {
@@ -68,16 +75,19 @@ export class SimulatedDirectory {
   setAside(): void {
     if (areSame(this.#missed, this.#ownFiles) && !this.#lacksOwnFiles) return;
     this.#journal.count('data set aside', this.#name);
+    if (!areSame(this.#missed, this.#ownFiles)) this.#movedAside = this.#ownFiles;
     if (this.#disk instanceof EarlierCopy) this.#journal.count('copies set aside');
     this.#awaitedUntil = Number.NEGATIVE_INFINITY;
     this.#empty();
   }
 
   /** Starts the node. Returns false if the directory has changed since it was read. */
-  open(): boolean {
+  open(founds: boolean): boolean {
     const cluster = this.#cluster;
     const { isBlank, lacksOwnFiles } = this.#lastRead;
     if (lacksOwnFiles && !isBlank) this.#fail('J11', 'tries to start a node on other data than its own');
+    if (founds && this.hasVanishedFiles) this.#fail('J14', 'would found a cluster, although its files have vanished');
+    if (founds && lacksOwnFiles) this.#journal.count('founders that have set their data aside', this.#name);
     if (cluster.time.now < (this.#awaitedUntil ?? 0)) this.#fail('J12', 'does not wait for its files');
     if (isBlank ? this.#data !== 'none' : this.#lacksOwnFiles) {
       this.#journal.count('starts in a changed directory', this.#name);

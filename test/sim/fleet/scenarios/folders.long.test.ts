@@ -31,6 +31,7 @@ const hostsOf = (fleet: FleetSimulation) => fleet.names.filter((name) => fleet.c
 describe('a fleet whose folders go away while its processes run', () => {
   it.each([
     ['10 s', 10_000, false],
+    ['five minutes', 300_000, false],
     ['a minute, with the option founded', 60_000, true],
   ])('serves with the same members after all were away for %s', (_, awayMs, isFounded) => {
     const { fleet, folders } = started(3, isFounded);
@@ -44,6 +45,28 @@ describe('a fleet whose folders go away while its processes run', () => {
     expectService(fleet);
     expect(membersOf(fleet)).toEqual(members);
     expect(fleet.histories).toHaveLength(1);
+  });
+
+  it('founds a new cluster only when the last founder whose files have vanished is restarted', () => {
+    const { fleet, folders } = started(3);
+    const away = folders.takeAway(fleet.names);
+
+    folders.restart(away.slice(1));
+    fleet.run(180_000);
+    expect(fleet.histories).toHaveLength(1);
+    expect(fleet.journal.lines.join('\n')).toMatch(/p0.*its files have vanished while it ran: put them back/);
+    folders.restart(away.slice(0, 1));
+
+    expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
+  });
+
+  it('founds a new cluster by itself after two of three founders have restarted blank', () => {
+    const { fleet, folders } = started(3);
+
+    folders.restart(folders.takeAway(['p1', 'p2']));
+
+    expect(fleet.run(240_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
+    expect(fleet.journal.countOf('founders that have set their data aside')).toBeGreaterThan(0);
   });
 
   it('refuses copies of all folders, and serves again when the own files follow', () => {
@@ -103,6 +126,7 @@ describe('a fleet whose folders go away while its processes run', () => {
   it('says that data belong to a former cluster if they return after a new one was founded', () => {
     const { fleet, folders } = started(3);
     const away = folders.takeAway(fleet.names);
+    folders.restart(away);
     expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
 
     for (const folder of away.slice(0, 1)) folders.bringBack(folder);
@@ -117,6 +141,8 @@ describe('a fleet whose folders go away while its processes run', () => {
     const process = fleet.processes.get('p3');
     expect(fleet.run(60_000, () => fleet.disks.clusterOf('p3') !== undefined)).toBe(true);
     const away = folders.takeAway(fleet.names);
+    fleet.run(16_000);
+    folders.restart(away.slice(0, 3));
     const isServedAgain = () => fleet.histories.length === 2 && process?.connection.gateway.outage === undefined;
     expect(fleet.run(60_000, isServedAgain)).toBe(true);
 
@@ -128,7 +154,9 @@ describe('a fleet whose folders go away while its processes run', () => {
 
   it('hosts a node again when the data of a former cluster, which lay in place of its own, are taken away', () => {
     const { fleet, folders } = started(3);
-    const [former] = folders.takeAway(fleet.names);
+    const away = folders.takeAway(fleet.names);
+    const [former] = away;
+    folders.restart(away);
     expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2 && fleet.areReady())).toBe(true);
     if (former === undefined) throw new Error('p0 has no folder');
     folders.bringBack(former);
