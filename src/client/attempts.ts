@@ -36,7 +36,7 @@ export interface Urgency {
  *
  * A TCP connect without an answer is in no queue. An endpoint has up to two: one with a limit that grows after each
  * timeout, in case the node is distant, and one with the first limit, in case the network was down. Both may be
- * bound to a backend that is gone, so further ones follow as the deadline of a session comes near.
+ * bound to a backend that is gone, so further ones follow while a session lasts.
  */
 export class Attempts {
   readonly #clock: Clock;
@@ -72,7 +72,10 @@ export class Attempts {
     const connecting = pending.filter(isConnecting).length;
     const pauseMs = Math.max(
       pauseMsBehindAccepted(pending.length - connecting, urgency),
-      limitedByDeadline(connecting < 2 ? dialling.pause.minMs : Number.POSITIVE_INFINITY, urgency.timeLeftMs),
+      limitedBySession(
+        limitedByDeadline(connecting < 2 ? dialling.pause.minMs : Number.POSITIVE_INFINITY, urgency.timeLeftMs),
+        connecting === pending.length ? urgency.timeLeftMs : Number.POSITIVE_INFINITY,
+      ),
     );
     return this.#clock.now() - newest.startedAt >= pauseMs;
   }
@@ -157,6 +160,10 @@ export class Attempts {
 /** Shortens a pause, so that several attempts fit into the time until the deadline of a session. */
 export const limitedByDeadline = (pauseMs: number, timeLeftMs: number): number =>
   Math.min(pauseMs, Math.max(dialling.lastPauseMs, dialling.shareOfTimeLeft * timeLeftMs));
+
+/** Shortens a pause while a session lasts, so that a node that comes back blank hears this client; see `FormerClients`. */
+export const limitedBySession = (pauseMs: number, timeLeftMs: number): number =>
+  Number.isFinite(timeLeftMs) ? Math.min(pauseMs, dialling.sessionPauseMsMax) : pauseMs;
 
 const isConnecting = ({ state }: Attempt): boolean => state === 'connecting';
 

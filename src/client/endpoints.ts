@@ -1,5 +1,6 @@
 import { type BackoffRange, backoffMs, type Clock, isAddress, jittered, type Random } from '../platform/index.ts';
 import type { ClusterView } from '../protocol/index.ts';
+import { limitedBySession } from './attempts.ts';
 import { dialling } from './choice/thresholds.ts';
 import type { LinkFailure } from './link.ts';
 
@@ -221,7 +222,8 @@ export class Endpoints {
     // Somebody with a wrong token should not wait long for the verdict.
     const isVerdictDue = this.#denials > 0 && this.#denials < refusalsForVerdict;
     const usualMs = backoffMs(range, isVerdictDue ? 0 : this.#rounds - 1);
-    return jittered(this.#random, Math.max(range.minMs, Math.min(usualMs, dialling.shareOfTimeLeft * timeLeftMs)));
+    const limitMs = limitedBySession(dialling.shareOfTimeLeft * timeLeftMs, timeLeftMs);
+    return jittered(this.#random, Math.max(range.minMs, Math.min(usualMs, limitMs)));
   }
 
   #shuffled(endpoints: readonly string[]): string[] {

@@ -154,9 +154,8 @@ export class PeerHandshakes implements PeerHandlers {
     return term > 0 && leaderTerm >= term;
   }
 
-  /** Forms the cluster if this node is its only first member. */
-  considerAlone(): void {
-    this.#deps.members.allowFoundingAlone();
+  /** Forms the cluster if this node is its only first member, or all others have agreed. */
+  considerFounding(): void {
     this.#consider(undefined, false);
   }
 

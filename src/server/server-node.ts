@@ -7,6 +7,8 @@ export interface ServerNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'b
   summary(): NodeSummary;
   /** Calls `watcher` when the status or the readiness may have changed. Returns a function that ends the watch. */
   watchStatus(watcher: () => void): () => void;
+  /** A client of that cluster has dialled this node, which is blank. It may still hold locks. */
+  dialledByClientOf(clusterId: string): void;
   /** The node is about to stop, and must not become the leader. */
   retire(): void;
 }

@@ -51,6 +51,8 @@ export const dialling = {
   pause: { minMs: 1_000, maxMs: 8_000 },
   /** Near the deadline of a session, that pause shrinks to this time. */
   lastPauseMs: 250,
+  /** The longest pause of a client with a session. A node that has lost its disk listens for a second for those who hold locks. */
+  sessionPauseMsMax: 500,
   /** Unless an attempt was accepted, a client pauses for at most this share of the time until that deadline. */
   shareOfTimeLeft: 0.25,
 } as const;
