@@ -1,5 +1,5 @@
 // At most one reminder for each user in a period, whichever process is asked. The lease is never released: it runs out.
-// Its time passes only while a node runs. For a script that starts its own node each time, use oncePerTick.
+// On Linux, a single node also counts the time between its runs, so this works in a script too.
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -11,6 +11,7 @@ import { KnownFiles } from './directory/known-files.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
 import { writeQuarantineReason } from './directory/quarantine.ts';
 import { StallWatch } from './directory/stall-watch.ts';
+import { readTimeMark, TimeMarkFile } from './directory/time-mark-file.ts';
 import { assertContract, StorageError } from './errors.ts';
 import type { Files } from './files/files.ts';
 import { poolFiles } from './files/pool-files.ts';
@@ -34,6 +35,7 @@ import type {
   SnapshotReader,
   SnapshotReceiver,
   Store,
+  TimeMark,
 } from './store.ts';
 import { LevelDbRowReader, LevelDbSnapshotReader, LevelDbSnapshotReceiver } from './table/snapshots.ts';
 import type { TableDatabase } from './table/table-database.ts';
@@ -117,6 +119,8 @@ export class LevelDbStore implements Store {
   readonly #space: DiskSpace;
   readonly #known: KnownFiles;
   readonly #directory: DirectoryWatch;
+  readonly #timeMarkFile: TimeMarkFile;
+  #timeMark: TimeMark | undefined;
   /** From then until the store fails, a write is acknowledged only when the watermark has it. */
   #hasLostFiles = false;
 
@@ -129,6 +133,7 @@ export class LevelDbStore implements Store {
     this.#known = new KnownFiles(options.dataDir, files, () => this.#member?.parts.log.currentFile);
     this.#known.addLock();
     this.#directory = new DirectoryWatch(this.#known, this.#after);
+    this.#timeMarkFile = new TimeMarkFile(this.#layout, files);
     const writeBufferBytes = options.writeBufferBytes ?? defaultDatabaseOptions.writeBufferBytes;
     this.#recovery = {
       files,
@@ -221,6 +226,15 @@ export class LevelDbStore implements Store {
     return new LevelDbRowReader(this.#living().table);
   }
 
+  get timeMark(): TimeMark | undefined {
+    return this.#timeMark;
+  }
+
+  writeTimeMark(mark: TimeMark): void {
+    if (this.#failure !== undefined || this.#identity === undefined) return;
+    this.#timeMarkFile.write(this.#identity.incarnation, mark);
+  }
+
   bytesFree(): number | undefined {
     return this.#space.free();
   }
@@ -261,6 +275,7 @@ export class LevelDbStore implements Store {
     // Reading the data can take long, and the directory may be replaced meanwhile.
     if (options.lock !== undefined) await this.#known.identify();
     const entered = await openDataDirectory(this.#layout, { ...options, previous: this.#options.reopening?.previous });
+    if (entered.kind === 'member') this.#timeMark = await readTimeMark(this.#layout, entered.identity.incarnation);
     // Queried at this point, so that the result is available when the first lock is requested.
     this.#space.free();
     // The open completed after its timeout. The caller has already received an error and may be gone.
@@ -411,6 +426,7 @@ export class LevelDbStore implements Store {
     const lock = this.#watch === undefined ? this.#options.lock : this.#lock;
     await closeAll([
       () => (isSound ? member?.watermark.close() : member?.watermark.abandon()),
+      () => this.#timeMarkFile.close(),
       () => member?.parts.log.close(),
       () => member?.table.close(),
       ...[...this.#spare].map((spare) => () => spare.close()),

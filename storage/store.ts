@@ -68,6 +68,20 @@ export type Opened =
   /** The data is damaged, lost or older than expected. This node must not vote, acknowledge or answer. */
   | { readonly kind: 'quarantined'; readonly identity: Identity; readonly reason: string };
 
+/** When a node had applied its log up to one entry, by the boot clock of its machine. */
+export interface TimeMark {
+  /** Names the boot and the time namespace. */
+  readonly clockId: string;
+  readonly sinceBootMs: number;
+  /** The entry. */
+  readonly index: number;
+  readonly chain: number;
+  /** At least so long before, the last start or extension of a time limit up to that entry was applied. */
+  readonly changeAgeMs: number;
+  /** The same for the last time record. */
+  readonly recordAgeMs: number;
+}
+
 /** A part of a snapshot: rows in key order with a checksum. Opaque outside the store. */
 export type Chunk = Uint8Array;
 
@@ -141,6 +155,10 @@ export interface Store {
   receiveSnapshot(head: SnapshotHead): SnapshotReceiver;
   /** Reads all rows of the current table, to rebuild the state machine after a snapshot was installed. */
   rows(): RowReader;
+  /** What `open` has found of the marks that were written with these data. It may be any of them, or none. */
+  readonly timeMark?: TimeMark | undefined;
+  /** Stores a mark in the background, without a sync. It may be lost, and that is no failure of the store. */
+  writeTimeMark?(mark: TimeMark): void;
   /** Free bytes for the files of this store; undefined if unknown. */
   bytesFree(): number | undefined;
   /** How many more files fit, measured along with `bytesFree`; undefined if unknown. Only for stores with files. */

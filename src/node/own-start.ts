@@ -6,7 +6,7 @@ import type { PendingRequests } from './requests/pending-requests.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
 
 interface OwnStartDeps {
-  readonly replica: Pick<Replica, 'applier' | 'driver' | 'views'>;
+  readonly replica: Pick<Replica, 'applier' | 'driver' | 'views' | 'owesDowntime'>;
   readonly pendingRequests: Pick<PendingRequests, 'begin'>;
   readonly statusWatchers: Pick<StatusWatchers, 'add'>;
   readonly logger: Logger;
@@ -19,6 +19,8 @@ interface OwnStartDeps {
  *
  * 1. the former incarnation has lost its vote, because it is still needed if the replacement is abandoned, and
  * 2. its sessions hold no locks, because its process may be cut off and rely on them until they expire.
+ *
+ * A single node first ends the time limits that have passed since its last run, so that its first request finds them ended.
  */
 export function recordStart(started: Started, deps: OwnStartDeps, done: (isCurrent: boolean) => void): void {
   const { replica, pendingRequests, statusWatchers, logger } = deps;
@@ -35,6 +37,7 @@ export function recordStart(started: Started, deps: OwnStartDeps, done: (isCurre
   let hasLogged = false;
   const isDue = (): boolean => {
     const { head, table } = replica.applier;
+    if (replica.owesDowntime) return false;
     if (replica.driver.isStopped || !hasOwnPlace(started, head.configuration.configuration)) return false;
     if (!table.views.isHeldAtOtherIncarnation(node, incarnation)) return true;
     if (!hasLogged)

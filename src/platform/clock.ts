@@ -3,6 +3,16 @@ export interface Timer {
   cancel(): void;
 }
 
+/** A reading of a clock that all processes of a machine share, and that nobody can set. */
+export interface BootTime {
+  /** Only readings with the same id can be compared. It changes with each boot, and with the time namespace. */
+  readonly clockId: string;
+  /** Milliseconds since boot, including suspended time, rounded down to a multiple of `bootClockStepMs`. */
+  readonly ms: number;
+}
+
+export const bootClockStepMs = 10;
+
 /** The clock of a node. `system-clock.ts` has the real one, the simulator a virtual one. */
 export interface Clock {
   /** Monotonic milliseconds with fractions, from an arbitrary start. All deadlines use it. */
@@ -11,6 +21,8 @@ export interface Clock {
   wall(): number;
   /** Seconds since boot, including suspended time. Used to detect that the machine was suspended. */
   uptime(): number;
+  /** Undefined if the system cannot tell one boot from another. */
+  sinceBoot?(): BootTime | undefined;
   /** For how many milliseconds the event loop has had nothing to do so far. Undefined if that is not known. */
   idleMs?(): number | undefined;
   /**

@@ -10,7 +10,7 @@ export { Backoff, type BackoffRange, backoffMs, GrowingLimit, isTimeout, jittere
 export { BoundAbortController } from './bound-abort-controller.ts';
 export { BoundedMap } from './bounded-map.ts';
 export { rethrow, withCallerStack, withoutStack } from './caller-stack.ts';
-export type { Clock, Random, Timer } from './clock.ts';
+export { type BootTime, bootClockStepMs, type Clock, type Random, type Timer } from './clock.ts';
 export {
   DescriptorReserve,
   type MeasureDescriptors,

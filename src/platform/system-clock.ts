@@ -2,6 +2,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import { outsideCallers } from './async-context.ts';
+import { readBootTime } from './boot-clock.ts';
 import type { Clock, Random, Timer } from './clock.ts';
 import { type Timers, unpatchedTimers } from './unpatched-timers.ts';
 
@@ -47,6 +48,7 @@ export const clockOf = (timers: Timers): Clock => ({
   now: timers.performanceNow,
   wall: timers.dateNow,
   uptime: () => uptime(),
+  sinceBoot: readBootTime,
   // Runtimes that do not measure it report a constant of 0 or 1.
   idleMs: () => {
     const ms = loopTiming?.idleTime ?? 0;

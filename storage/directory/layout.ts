@@ -22,6 +22,8 @@ export interface Layout {
   readonly lock: string;
   /** The id of the process that uses the directory. The thread that does so keeps the file open. */
   readonly claim: string;
+  /** The newest `TimeMark`. */
+  readonly timeMark: string;
   table(number: number): string;
 }
 
@@ -37,8 +39,9 @@ export function layoutOf(dataDir: string): Layout {
     quarantine,
     verdict: join(quarantine, 'verdict.json'),
     lock: join(root, 'lock'),
-    // The name begins with a dot, so that older versions, which ignore such files, accept the directory.
+    // These names begin with a dot, so that older versions, which ignore such files, accept the directory.
     claim: join(root, '.claim'),
+    timeMark: join(root, '.time'),
     table: (number) => join(root, `table-${number}`),
   };
 }

@@ -1,5 +1,5 @@
 import type { Entry, HardState, LogIndex, Position, SnapshotHead } from '../../raft/index.ts';
-import type { Identity, Row, RowChange } from '../store.ts';
+import type { Identity, Row, RowChange, TimeMark } from '../store.ts';
 
 /** Rows by key. The key is a latin1 string, so that it sorts in byte order. */
 export type MemoryRows = ReadonlyMap<string, Row>;
@@ -64,6 +64,8 @@ const blank: MemoryImage = {
 export class MemoryDisk {
   /** The result of `Store.bytesFree`. */
   bytesFree: number | undefined = undefined;
+  /** Not part of the image, because it is never synced. */
+  timeMark: TimeMark | undefined = undefined;
   #image: MemoryImage = blank;
   #pending: MemoryChange[] = [];
   #faults: MemoryFault[] = [];

@@ -12,6 +12,7 @@ import type {
   SnapshotReader,
   SnapshotReceiver,
   Store,
+  TimeMark,
 } from '../store.ts';
 import {
   changedRows,
@@ -157,6 +158,14 @@ export class MemoryStore implements Store {
 
   rows(): RowReader {
     return new MemoryRowReader(this.#table().rows);
+  }
+
+  get timeMark(): TimeMark | undefined {
+    return this.#disk.timeMark;
+  }
+
+  writeTimeMark(mark: TimeMark): void {
+    if (this.#failure === undefined) this.#disk.timeMark = mark;
   }
 
   bytesFree(): number | undefined {

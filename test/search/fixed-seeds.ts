@@ -41,5 +41,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
     required: ['pairs that were timed', ...majorityEvents],
   },
   limits: { seeds: [1, 2, 3, 977050212], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
+  downtime: { seeds: [4, 5, 6, 7], required: ['lease ends by counted downtime', 'keepFor ends by counted downtime'] },
+  blank: { seeds: [25, 26, 27, 28], required: [] },
   overload: { seeds: [1], required: ['calls that ended unsent'] },
 };

@@ -1,7 +1,9 @@
 import { combinationsLayer } from '../combinations/run.ts';
+import { blankLayer } from '../sim/blank/simulate.ts';
 import { coreLayer } from '../sim/core-layer.ts';
 import { fleetLayer } from '../sim/fleet/simulate.ts';
 import type { Layer } from '../sim/layer.ts';
+import { downtimeLayer } from '../sim/limits/downtime.ts';
 import { limitsLayer } from '../sim/limits/simulate.ts';
 import { lossesLayer } from '../sim/losses/simulate.ts';
 import { nodesLayer } from '../sim/nodes/simulate.ts';
@@ -37,6 +39,8 @@ export const layers: readonly Layer[] = [
   sickLayer,
   lossesLayer,
   limitsLayer,
+  downtimeLayer,
+  blankLayer,
   overloadLayer,
   storageLayer,
 ];

@@ -271,19 +271,15 @@ function checkInTurn(tick: Tick, consistency: Consistency): Promise<boolean> {
 
 /**
  * A holder for the same slot is no reason to skip it: if that one fails, this call must be there to repeat the work. Nor is a
- * holder for a slot whose work has ended, such as a waiter that has died.
+ * holder for a slot whose work has ended, such as a waiter that has died, or one that may be a killed run; see `Leftovers`.
  */
 async function isNeedless(tick: Tick, consistency: Consistency): Promise<boolean> {
-  const skipped = tick.skips ? tick.pool.leftovers?.begin([tick.lock.name]) : undefined;
   const record = await readRecord(tick, consistency);
   if (record.has(tick.due)) return true;
-  if (!tick.skips) return false;
+  if (!tick.skips || (await tick.pool.leftovers?.include([tick.lock.name])) === true) return false;
   const harmless = [tick.due, ...(tick.at === 'end' ? record.done : [])].map(metadataOf);
-  const isRunning = (await tick.inspectLock(tick.wait.ended)).holders.some(
-    ({ metadata }) => !harmless.some((text) => text === metadata),
-  );
-  if (isRunning) skipped?.();
-  return isRunning;
+  const { holders } = await tick.inspectLock(tick.wait.ended);
+  return holders.some(({ metadata }) => !harmless.some((text) => text === metadata));
 }
 
 const metadataOf = (slot: number): string => `slot ${slot}`;

@@ -134,7 +134,7 @@ export class LimitDeadlines implements Duty, TimeLimitWatcher {
 
   /**
    * Logs the time up to now and ends what is due, because no other node goes on counting. Returns whether there is something to
-   * wait for. `done` is then called within a turn.
+   * wait for. `done` is then called within a turn. A start that counts the time since the last run does the same.
    *
    * The first time record after a start counts nothing for that limit. So one reaches up to the latest start, and a second one has
    * the rest. That needs `isAllApplied`: a limit that starts ahead of them in the log would get time from before its start.

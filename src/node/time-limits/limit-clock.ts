@@ -1,6 +1,16 @@
 import { type Clock, invariant } from '../../platform/index.ts';
 import { type RunningLimits, SerialMap, type TimeLimit, type TimeLimitWatcher } from '../../table/index.ts';
 
+/** When an earlier run of this node has applied a part of the log at the latest, by the clock of this run. See `TimeMarks`. */
+export interface EarlierRun {
+  /** The last start or extension of a limit in that part. */
+  readonly changedAt: number;
+  /** The last time record in that part. */
+  readonly recordedAt: number;
+  /** Whether the entry that is being applied belongs to that part. The loaded table always does. */
+  hasAppliedNextEntry(): boolean;
+}
+
 /**
  * Counts the time limits of one table by the clock of this node, in every role. So a new leader goes on counting.
  *
@@ -15,10 +25,13 @@ import { type RunningLimits, SerialMap, type TimeLimit, type TimeLimitWatcher } 
  * Neither is early. An entry is applied only after it was proposed, so each way adds up periods that lie after the start
  * and do not overlap. Each period is measured by one clock, and the clocks of two nodes are never compared.
  * `LimitDeadlines.logBeforeStop` says why that also holds for the two time records of a stop.
+ *
+ * An entry that an `EarlierRun` has applied counts from then, and not from when this run applies it again.
  */
 export class LimitClock implements TimeLimitWatcher {
-  /** When this node loaded the table. Whatever the table had then counts as applied at this time. */
+  /** When this node loaded the table. Without an earlier run, whatever the table had then counts as applied at this time. */
   readonly loadedAt: number;
+  readonly #earlier: EarlierRun | undefined;
   readonly #limits: RunningLimits;
   readonly #clock: Pick<Clock, 'now'>;
   /** Without the limits that were loaded with the table. */
@@ -26,19 +39,32 @@ export class LimitClock implements TimeLimitWatcher {
   /** When this node applied the latest extension of a limit, and when all that it has applied will have passed. */
   readonly #extensions = new SerialMap<Readonly<TimeLimit>, { readonly latestAt: number; readonly endAt: number }>();
   #recordedAt: number;
+  #changedAt: number;
   #leader: TimeLimitWatcher | undefined;
 
-  constructor(limits: RunningLimits, clock: Pick<Clock, 'now'>) {
+  constructor(limits: RunningLimits, clock: Pick<Clock, 'now'>, earlier?: EarlierRun) {
     this.#limits = limits;
     this.#clock = clock;
     this.loadedAt = clock.now();
-    this.#recordedAt = this.loadedAt;
+    this.#earlier = earlier;
+    this.#recordedAt = earlier?.recordedAt ?? this.loadedAt;
+    this.#changedAt = earlier?.changedAt ?? this.loadedAt;
     limits.watch(this);
   }
 
   /** When this node applied the latest time record. */
   get recordedAt(): number {
     return this.#recordedAt;
+  }
+
+  /** When this node last applied a start or an extension. Unlike `latestChangeAt`, it includes limits that have ended. */
+  get changedAt(): number {
+    return this.#changedAt;
+  }
+
+  /** Whether no limit runs. */
+  get isIdle(): boolean {
+    return this.#limits.running[Symbol.iterator]().next().done === true;
   }
 
   isRunning(limit: Readonly<TimeLimit>): boolean {
@@ -49,7 +75,7 @@ export class LimitClock implements TimeLimitWatcher {
   startOf(limit: Readonly<TimeLimit>): number {
     const startedAt = this.#startedAt.get(limit);
     invariant(startedAt !== undefined || this.isRunning(limit), 'only a running time limit is counted');
-    return startedAt ?? this.loadedAt;
+    return startedAt ?? this.#earlier?.changedAt ?? this.loadedAt;
   }
 
   /** When a running limit will certainly have passed. */
@@ -88,7 +114,8 @@ export class LimitClock implements TimeLimitWatcher {
   }
 
   started(limit: Readonly<TimeLimit>): void {
-    this.#startedAt.set(limit, this.#clock.now());
+    this.#changedAt = this.#appliedAt('changedAt');
+    this.#startedAt.set(limit, this.#changedAt);
     this.#leader?.started(limit);
   }
 
@@ -97,7 +124,8 @@ export class LimitClock implements TimeLimitWatcher {
   }
 
   extended(limit: Readonly<TimeLimit>, ms: number): void {
-    const now = this.#clock.now();
+    const now = this.#appliedAt('changedAt');
+    this.#changedAt = now;
     this.#extensions.set(limit, {
       latestAt: now,
       endAt: Math.max(now + ms, this.#extensions.get(limit)?.endAt ?? now),
@@ -112,7 +140,11 @@ export class LimitClock implements TimeLimitWatcher {
   }
 
   timeLogged(): void {
-    this.#recordedAt = this.#clock.now();
+    this.#recordedAt = this.#appliedAt('recordedAt');
     this.#leader?.timeLogged();
+  }
+
+  #appliedAt(kind: 'changedAt' | 'recordedAt'): number {
+    return this.#earlier?.hasAppliedNextEntry() === true ? this.#earlier[kind] : this.#clock.now();
   }
 }
