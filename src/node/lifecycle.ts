@@ -13,6 +13,7 @@ import { type RuntimeOptions, storeCloseMs } from './options.ts';
 import { recordStart } from './own-start.ts';
 import { PeerHandshakes } from './peer-handshakes.ts';
 import { warnOfOtherMembers } from './peers/first-members.ts';
+import { FormerClients } from './peers/former-clients.ts';
 import { LostCluster } from './peers/lost-cluster.ts';
 import { PeerRegistry } from './peers/peer-registry.ts';
 import { Replica } from './replica.ts';
@@ -59,6 +60,7 @@ export class NodeLifecycle {
   readonly #watches: ContentionWatches;
   readonly #joined: (replica: Replica) => void;
   readonly #boot: string;
+  readonly #formerClients: FormerClients;
   #readyWaiters: Done[] = [];
   #state: LifecycleState = { kind: 'new' };
   #isStoreClosed = false;
@@ -77,6 +79,10 @@ export class NodeLifecycle {
     this.#queries = queries;
     this.#watches = watches;
     this.#boot = options.random.hex(16);
+    const allowed = (): void => {
+      if (this.#state.kind === 'blank') this.#state.links.handshakes.considerFounding();
+    };
+    this.#formerClients = new FormerClients({ clock: options.clock, logger: options.logger, allowed });
   }
 
   get phase(): LifecycleState['kind'] {
@@ -90,7 +96,9 @@ export class NodeLifecycle {
 
   /** Why this node does not serve any more, or what it waits for while it is blank. */
   get reason(): string | undefined {
-    return this.#state.kind === 'blank' ? this.#state.links.handshakes.blankReason : this.failure?.text;
+    if (this.#state.kind !== 'blank') return this.failure?.text;
+    const { members, links } = this.#state;
+    return (members.claimedFrom.length === 0 ? this.#formerClients.reason : undefined) ?? links.handshakes.blankReason;
   }
 
   get isRefusedAsRemoved(): boolean {
@@ -159,6 +167,16 @@ export class NodeLifecycle {
       this.#options.store.watchDirectory?.((error) => this.#fail(failureOf(error)));
       this.#opened(outcome.value, table, done);
     });
+  }
+
+  dialledByClientOf(clusterId: string): void {
+    if (this.phase === 'blank' && this.#heedsFormerClients) this.#formerClients.heard(clusterId);
+  }
+
+  /** Other nodes found no cluster, or one that grants nothing at first: a sealed one, or a fleet, which waits for its longest TTL. */
+  get #heedsFormerClients(): boolean {
+    const { joins, isSealed, founders, foundsAfterMs = 0 } = this.#options;
+    return foundsAfterMs > 0 && joins !== true && isSealed !== true && founders === undefined;
   }
 
   whenReady(done: Done): void {
@@ -230,6 +248,7 @@ export class NodeLifecycle {
       servedLevel: this.#options.servedLevel,
       // The members of a lost cluster give up when they notice that.
       now: founders && (() => clock.now()),
+      mayFound: (isAlone) => this.#formerClients.allowFounding || !(isAlone || this.#heedsFormerClients),
       checkMemo: this.#options.checkMemo,
     });
     if (opened.kind === 'quarantined') this.#quarantine(opened.reason, members);
@@ -243,8 +262,8 @@ export class NodeLifecycle {
       const waitsFor = joins === true ? 'its cluster to admit it' : 'all first members to meet';
       logger.info({ nodeId, members: self.first }, `this node is blank: it waits for ${waitsFor}`);
       this.#setPeers();
-      // If this node was a member of a cluster and has lost its disk, the other members contact it meanwhile.
-      clock.after(this.#options.foundsAfterMs ?? 0, () => this.phase === 'blank' && links.handshakes.considerAlone());
+      // If this node was a member of a cluster and has lost its disk, the other members and its clients contact it meanwhile.
+      this.#formerClients.listen(this.#options.foundsAfterMs ?? 0);
     }
     done({ ok: true });
   }

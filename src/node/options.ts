@@ -118,7 +118,7 @@ export interface RuntimeOptions {
   readonly founders?: Founders | undefined;
   /** While this node leads a fleet, it gives votes only to founders, and takes those of other members. */
   readonly onlyFoundersVote?: boolean | undefined;
-  /** How long a blank node waits before it forms a cluster alone, in milliseconds. Default 0. */
+  /** How long a blank node listens for an earlier cluster before it founds one, in milliseconds. Default 0; see `FormerClients`. */
   readonly foundsAfterMs?: number | undefined;
   /** A new cluster begins with a token that follows from the time, not with 1. */
   readonly hasTimedTokens?: boolean | undefined;

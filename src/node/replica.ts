@@ -45,6 +45,7 @@ import { QuotaWatch } from './status/quota-watch.ts';
 import { RoleReports } from './status/role-reports.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
 import { LimitClock } from './time-limits/limit-clock.ts';
+import { TimeMarks } from './time-limits/time-marks.ts';
 import type { WorkingVoters } from './voters/working-voters.ts';
 
 export interface ReplicaDeps {
@@ -101,6 +102,8 @@ export class Replica {
   /** As of the last change of leader, term or members. */
   #status: CoreStatus;
   #limitClock: LimitClock;
+  readonly #timeMarks: TimeMarks;
+  #owesDowntime = false;
   #sweptAt = 0;
   #heardAt: number | undefined;
   /** A snapshot was received, and the core has not yet decided whether to install it. */
@@ -113,7 +116,8 @@ export class Replica {
     this.roles = new RoleReports(options);
     this.#core = coreOf(members.self, options, restored);
     this.#status = this.#core.status;
-    this.#limitClock = new LimitClock(table.timeLimits, clock);
+    this.#timeMarks = new TimeMarks({ store, clock });
+    this.#limitClock = this.#firstLimitClock(restored, table);
     this.#applier = new Applier(
       { head: restored.checkpoint, table },
       {
@@ -230,6 +234,11 @@ export class Replica {
     return this.#limitClock;
   }
 
+  /** Whether the time since the last run is known, and not logged yet. Status watchers are told when that ends. */
+  get owesDowntime(): boolean {
+    return this.#owesDowntime;
+  }
+
   start(): void {
     this.#recordLevel();
     const { pendingRequests, watches, queries } = this.#deps;
@@ -339,6 +348,30 @@ export class Replica {
 
   #recordLevel(): void {
     this.#levelRecord.require(this.#applier.table.level, () => this.driver.wake());
+  }
+
+  get #isOnlyVoter(): boolean {
+    const { voters, outgoing } = this.#core.configuration;
+    return voters.length === 1 && outgoing.length === 0 && voters[0]?.id === this.#deps.members.self;
+  }
+
+  #firstLimitClock(restored: Restored, table: Table): LimitClock {
+    const appliedIndex = (): number => this.#applier.position.index;
+    const earlier = this.#isOnlyVoter ? this.#timeMarks.earlierRun(restored, appliedIndex) : undefined;
+    this.#owesDowntime = earlier !== undefined;
+    return new LimitClock(table.timeLimits, this.#deps.options.clock, earlier);
+  }
+
+  /** Logs the time since the last run, and leaves marks for the next one. */
+  #countAcrossRuns(isSweepDue: boolean): void {
+    if (this.#owesDowntime) {
+      this.#owesDowntime = false;
+      this.logTimeBeforeStop(() => undefined);
+      this.#deps.statusWatchers.notify();
+    }
+    if (!this.#isOnlyVoter) return;
+    this.#timeMarks.turnEnded(this.#applier.position, this.#limitClock);
+    if (isSweepDue) this.#timeMarks.sweep(this.#applier.position, this.#limitClock);
   }
 
   #newLeadershipServices(deps: ReplicaDeps): LeadershipServices {
@@ -467,7 +500,9 @@ export class Replica {
     if (configIndex !== former.configIndex) this.#deps.changed();
     if (configIndex !== this.#departures.configIndex || this.#deps.members.hasUnverified) this.#disconnectDeparted();
     if (this.#checkpoints.hasWork(this.#applier)) this.#saveTable();
-    if (now - this.#sweptAt >= this.#deps.options.timings.heartbeatIntervalMs) this.#sweep(now);
+    const isSweepDue = now - this.#sweptAt >= this.#deps.options.timings.heartbeatIntervalMs;
+    if (this.#core.leads) this.#countAcrossRuns(isSweepDue);
+    if (isSweepDue) this.#sweep(now);
   }
 
   #disconnectDeparted(): void {

@@ -52,6 +52,9 @@ import { hasPlace, roleOf, sicknessField, statusOf } from './status/node-status.
 /** After this many election timeouts without a confirmation, a linearizable query fails. */
 const queryElections = 5;
 
+/** Tries wait for a leftover lock this much longer than its TTL at most, in milliseconds. A disk that hangs ends no session. */
+const leftoverMarginMs = 10_000;
+
 /** For how many milliseconds the route is taken to stay as it is, unless the status changes. */
 const routeEveryMs = 10;
 
@@ -236,6 +239,11 @@ export class Runtime implements Gateway {
   /** Milliseconds since the start of the current write to the log; 0 if there is none. */
   get writeMs(): number {
     return this.#replica?.driver.writeMs ?? 0;
+  }
+
+  /** A client that belongs to this cluster has dialled this node, which is blank. */
+  dialledByClientOf(clusterId: string): void {
+    this.#lifecycle.dialledByClientOf(clusterId);
   }
 
   /** This node is about to stop, so it does not accept a transfer of leadership any more. */
@@ -502,11 +510,15 @@ export class Runtime implements Gateway {
     return this.#replica?.views.finalAnswerTo(request);
   }
 
-  /** See `LeftoverWarning`. With other members, a session may be attached there. */
+  /** See `Leftovers`. With other members, a session may be attached there. */
   #leftovers(): { readonly leftoverLocks?: readonly string[] } {
     if (this.#options.isShared !== true || this.#replica?.hasPeers !== false) return {};
-    const isAway = (session: SessionId): boolean => this.#pendingRequests.listenerOf(session) === undefined;
-    return { leftoverLocks: this.#replica.views.locksOfSessionsBefore(this.#startedAtWall, isAway) };
+    const { views, limitClock } = this.#replica;
+    const ranMs = this.#options.clock.now() - limitClock.loadedAt;
+    const isAway = (session: SessionId): boolean =>
+      this.#pendingRequests.listenerOf(session) === undefined &&
+      ranMs < (views.session(session)?.ttlMs ?? 0) + leftoverMarginMs;
+    return { leftoverLocks: views.locksOfSessionsBefore(this.#startedAtWall, isAway) };
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {

@@ -84,9 +84,11 @@ export function acquireHandle<H>(
   options: AcquireOptions | undefined,
 ): Promise<H> {
   const asked = checkAcquireOptions(options);
-  const waits = asked.timeout !== 0;
-  const limitMs = waits ? asked.timeout : context.pool.ttlMs;
-  return acquire(context, target, { asked, waits, limitMs }).then(
+  const acquired =
+    asked.timeout === 0
+      ? attempt(context, target, asked)
+      : acquire(context, target, { asked, waits: true, limitMs: asked.timeout });
+  return acquired.then(
     (handle) => {
       if (handle !== null) return handle;
       const text = `${target.shown()} is held or waited for by others, and no time was given to wait`;
@@ -102,8 +104,10 @@ export function acquireHandle<H>(
   );
 }
 
-const holdersOf = <H>({ pool }: LockContext, { name, parts }: AcquireTarget<H>): Promise<WaitReport> | undefined =>
-  pool.surveys.holdersOf(parts?.map((part) => part.name) ?? [name]);
+const namesOf = <H>({ name, parts }: AcquireTarget<H>): readonly string[] => parts?.map((part) => part.name) ?? [name];
+
+const holdersOf = <H>({ pool }: LockContext, target: AcquireTarget<H>): Promise<WaitReport> | undefined =>
+  pool.surveys.holdersOf(namesOf(target));
 
 async function refuseWithHolders(report: Promise<WaitReport> | undefined, why: string): Promise<never> {
   const { text, holders } = accountOf(await report);
@@ -118,9 +122,22 @@ export function tryAcquireHandle<H>(
   target: AcquireTarget<H>,
   options: AcquireOptions | undefined,
 ): Promise<H | null> {
-  const asked = checkAcquireOptions(options);
-  const limitMs = asked.timeout || context.pool.ttlMs;
-  return acquire(context, target, { asked, waits: false, limitMs }).catch(rethrow);
+  return attempt(context, target, checkAcquireOptions(options)).catch(rethrow);
+}
+
+/** Asks without queueing. It asks once more if a killed run was in the way; see `Leftovers`. */
+function attempt<H>(context: LockContext, target: AcquireTarget<H>, asked: CheckedOptions): Promise<H | null> {
+  const { pool, now } = context;
+  const first = acquire(context, target, { asked, waits: false, limitMs: asked.timeout || pool.ttlMs });
+  const { leftovers } = pool;
+  if (leftovers === undefined) return first;
+  const deadline = now() + (asked.timeout || Number.POSITIVE_INFINITY);
+  return first.then(async (handle) => {
+    if (handle !== null || !(await leftovers.outlast(namesOf(target), { deadline, signal: asked.signal })))
+      return handle;
+    const limitMs = asked.timeout ? Math.max(1, deadline - now()) : pool.ttlMs;
+    return await acquire(context, target, { asked, waits: false, limitMs });
+  });
 }
 
 interface WaitPolicy {

@@ -47,6 +47,9 @@ export interface JoiningProcessDeps {
 /** Continues a sentence which says that no cluster was found. */
 export const foundingIsForbidden: string = `the option founded (--founded) forbids a new one: start its members. ${mayBeCutOff}`;
 
+const filesHaveVanished =
+  'it founds no new one, because its files have vanished while it ran: put them back. If they are lost for good, restart the process';
+
 /** When a process with `founded` first logs that it finds no cluster, and how often after that, in milliseconds. */
 const adviceMs = { first: 30_000, again: 60_000 } as const;
 
@@ -85,7 +88,8 @@ interface Hosting {
  *
  * - A member starts its node again, unless another cluster has taken the place of its own. A founder without data starts one
  *   that founds a cluster with the other founders, but only while no cluster is found, and never with `founded`.
- * - A member whose files are missing waits for them, and never starts on others.
+ * - A member whose files are missing waits for them, and never starts on others. Nor does it found a cluster, unless it has moved
+ *   them aside itself.
  * - Any other process uses the cluster as a client, and hosts a node if the leader has a place for it.
  */
 export class JoiningProcess {
@@ -295,17 +299,18 @@ export class JoiningProcess {
     else this.#considerGivingUp(this.#hosting);
   }
 
-  /** With `founded`, a process without data hosts no node until there is a leader, so no node says what it waits for. */
+  /** With `founded`, or after its files have vanished, a process without data hosts no node until there is a leader, so no node says what it waits for. */
   #advise(): void {
     const { clock, logger, mayFound } = this.#deps;
     const { cluster, lastSearch } = this.#follower;
     const isAlone = this.#hosting === undefined && cluster === undefined && lastSearch?.foreign === undefined;
-    const isStranded = !mayFound && isAlone && this.#data === 'none';
+    const isStranded = (!mayFound || this.#files.haveVanished) && isAlone && this.#data === 'none';
     if (isStranded) this.#adviseAt ??= clock.now() + adviceMs.first;
     else this.#adviseAt = undefined;
     if (this.#adviseAt === undefined || clock.now() < this.#adviseAt) return;
     this.#adviseAt = clock.now() + adviceMs.again;
-    logger.error({}, `this process has no data and finds no cluster with a leader, and ${foundingIsForbidden}`);
+    const why = mayFound ? filesHaveVanished : foundingIsForbidden;
+    logger.error({}, `this process has no data and finds no cluster with a leader, and ${why}`);
   }
 
   /** The node can serve, so this process uses it. */
@@ -443,7 +448,7 @@ export class JoiningProcess {
   }
 
   get #founds(): boolean {
-    return this.#deps.isFounder && this.#deps.mayFound;
+    return this.#deps.isFounder && this.#deps.mayFound && !this.#files.haveVanished;
   }
 
   get #joining(): StartNode {

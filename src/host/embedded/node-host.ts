@@ -74,7 +74,7 @@ interface HostParts {
   readonly journal: ApplyTrace | undefined;
 }
 
-/** Longer than other members of a cluster need to find a restarted node. */
+/** Longer than other members of a cluster, and clients with a session, need to find a restarted node. */
 const foundsAfterMs = 1_000;
 
 /** A node in this process with its resources: store, transport, client service and health checks. */

@@ -32,6 +32,8 @@ export interface PeerRegistryDeps {
   /** Undefined if this node knows no leader. */
   leader(): MemberId | undefined;
   isQuarantined(): boolean;
+  /** Whether this blank node has listened long enough for an earlier cluster. `isAlone`: it is the only first member. Default: true. */
+  mayFound?(isAlone: boolean): boolean;
   /** The feature level of the cluster. */
   level(): number;
   /** See `RuntimeOptions`. */
@@ -57,7 +59,6 @@ export class PeerRegistry {
   readonly #deps: PeerRegistryDeps;
   readonly #agreement: FoundingAgreement;
   readonly #claims: Claims;
-  #mayFoundAlone = false;
   /** Peers that may not be members, with the index of their newest configuration. */
   readonly #unverified = new Map<MemberId, LogIndex>();
   readonly #leaders = new NamedLeaders();
@@ -113,7 +114,7 @@ export class PeerRegistry {
       address: this.#own.address,
       // While it is blank, the set that it announces. Later the first configuration, for a first member that has not
       // joined yet.
-      genesis: (this.isBlank ? this.#agreement.announced : genesisOf(configuration)).map(genesisRow),
+      genesis: (this.isBlank ? this.#announced : genesisOf(configuration)).map(genesisRow),
       levels: this.#own.levels,
     };
   }
@@ -156,11 +157,6 @@ export class PeerRegistry {
   /** Where members of a cluster that exists are, if they have connected to this blank node lately. */
   get claimedFrom(): readonly string[] {
     return this.isBlank ? this.#claims.nodeIds.flatMap((nodeId) => this.#addresses.ofNode(nodeId)) : [];
-  }
-
-  /** From now on this node may form a cluster alone, if it is the only first member. */
-  allowFoundingAlone(): void {
-    this.#mayFoundAlone = true;
   }
 
   /** The stored log has these starts, which the lock table shows only once there is a leader. */
@@ -308,6 +304,12 @@ export class PeerRegistry {
     return [...new Set(addresses)].filter(isElsewhere);
   }
 
+  /** The other first members would found the cluster as soon as they have this, and be a majority without this node. */
+  get #announced(): readonly Member[] {
+    const { announced } = this.#agreement;
+    return announced.length === 1 || this.#deps.mayFound?.(false) !== false ? announced : [];
+  }
+
   #known(): readonly Member[] {
     const at = this.#deps.configuration();
     return at === undefined ? [] : membersOf(at.configuration);
@@ -449,7 +451,7 @@ export class PeerRegistry {
   #founded(): Genesis | undefined {
     const voters = this.#agreement.agreed;
     if (voters === undefined || !this.#claims.allowFounding) return undefined;
-    if (voters.length === 1 && !this.#mayFoundAlone) return undefined;
+    if (this.#deps.mayFound?.(voters.length === 1) === false) return undefined;
     return { clusterId: clusterIdOf(voters), configuration: { voters, outgoing: [], learners: [] } };
   }
 }

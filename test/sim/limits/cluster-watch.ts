@@ -50,7 +50,10 @@ export class ClusterWatch {
   /** How many short time records may still come. A single node has two from its stop until its next start is logged. */
   #stopTimeRecords = 0;
 
-  constructor(world: LimitWorld) {
+  /** The latest run of a single node that logs its downtime, with two more such records before its start. */
+  #run = 0;
+
+  constructor(world: LimitWorld, { countsDowntime = false } = {}) {
     this.#world = world;
     this.limits = new LimitOracle(world);
     this.#sessions = new SessionOracle(world);
@@ -60,7 +63,10 @@ export class ClusterWatch {
         if (role === 'leader' && term > (this.#leader?.term ?? 0)) this.#leader = { nodeId, term };
         else if (role !== 'leader' && this.#leader?.nodeId === nodeId) this.#leader = undefined;
       },
-      began: (_, { checkpoint }) => this.#reload(nodeId, 'a restart', checkpoint.position.index),
+      began: (_, { checkpoint }, run) => {
+        if (countsDowntime) [this.#run, this.#stopTimeRecords] = [run, this.#stopTimeRecords + 2];
+        this.#reload(nodeId, 'a restart', checkpoint.position.index);
+      },
       installed: ({ position }) => this.#reload(nodeId, 'a snapshot', position.index),
       applied: (entry, events, table) => {
         this.#applied.set(nodeId, entry.index);
@@ -114,7 +120,10 @@ export class ClusterWatch {
     this.#hadLimit ||= this.limits.running.length > 0;
     const commands = decodeBatch(entry.payload).commands.map(withoutGuard);
     for (const command of commands) if (command.kind === 'time-passed') this.#onTimeRecord(command);
-    if (this.#world.faults.stopping.size === 0 && commands.some(({ kind }) => kind === 'started'))
+    if (
+      this.#world.faults.stopping.size === 0 &&
+      commands.some((each) => each.kind === 'started' && each.run >= this.#run)
+    )
       this.#stopTimeRecords = 0;
     const effective = commands.filter((command) => !hasMissedItsHold(command, commands, events));
     for (const event of events) this.#onEvent(event, effective, table);
@@ -135,7 +144,8 @@ export class ClusterWatch {
     const isUsual = ms >= 1_000 && this.#hadLimit;
     const isOfStop = !isUsual && this.#stopTimeRecords > 0 && (this.#hadLimit || this.limits.running.length > 0);
     if (isOfStop) this.#world.count('time records at the stop of a single node');
-    this.#stopTimeRecords = Math.max(0, this.#stopTimeRecords - 1);
+    // A usual one can become due while the node closes its sessions.
+    if (isOfStop) this.#stopTimeRecords -= 1;
     if (fromMs !== this.#loggedMs || !(isUsual || isOfStop)) {
       this.#world.journal.violate('T2', `a time record of ${ms} ms from ${fromMs} ms was needless`);
     }
