@@ -142,7 +142,8 @@ function memberState(
 ): MemberState {
   const best = source.status;
   const { id, address, voter: isVoter } = member;
-  const hasLeaderView = best.role === 'leader';
+  // Release 0.1.0 does not say whom it reaches.
+  const hasLeaderView = best.role === 'leader' && best.members.some(({ levels }) => levels !== undefined);
   const isHeard = isHeardBy(source, member);
   const witness = hasLeaderView ? (isHeard ? best.nodeId : undefined) : connectedTo(id, replies);
   const named = replies.filter(({ status }) => status.nodeId === id);
@@ -165,7 +166,7 @@ function stateWithoutReply({ id, silence, witness }: Omit<MemberState, 'state'>,
   // Connections to a process that hangs stay open for a while.
   if (best.leader === undefined && silence?.cause === 'timeout') return 'down';
   // A follower names its leader for a moment after that has died.
-  const isFollowed = id === best.leader && silence?.cause !== 'refused';
+  const isFollowed = id === best.leader && (silence?.cause !== 'refused' || best.levels === undefined);
   return witness !== undefined || isFollowed ? 'running' : 'down';
 }
 

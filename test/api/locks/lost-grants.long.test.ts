@@ -21,7 +21,7 @@ async function setUp(when = 'at once') {
   return { cluster, app, other };
 }
 
-/** The report of a lost hold takes 1.5 s, and that of a lost session never arrives. */
+/** The report of a lost hold or session takes 1.5 s. */
 function delayReports({ time }: SimulatedCluster): void {
   for (const gateway of [RemoteGateway.prototype, Runtime.prototype] as Pick<Gateway, 'submit' | 'end'>[]) {
     const { submit, end } = gateway;
@@ -30,8 +30,9 @@ function delayReports({ time }: SimulatedCluster): void {
         if (given[0].kind !== 'abandon' || this instanceof Runtime) submit.apply(this, given);
         else time.at(1_500, () => submit.apply(this, given));
       }),
-      vi.spyOn(gateway, 'end').mockImplementation(function dropped(this: Gateway, session, isLost) {
-        if (!isLost) end.call(this, session, isLost);
+      vi.spyOn(gateway, 'end').mockImplementation(function delayed(this: Gateway, session, isLost) {
+        if (isLost) time.at(1_500, () => end.call(this, session, isLost));
+        else end.call(this, session, isLost);
       }),
     ];
     onTestFinished(() => spies.forEach((spy) => void spy.mockRestore()));

@@ -53,6 +53,7 @@ describe('a reentrant acquire whose grant enters an overdue hold', () => {
       isIdle = true;
     });
     cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
+    first?.release(() => {});
 
     enter();
     other?.release(() => {});
@@ -85,6 +86,7 @@ it('frees the hold of an aborted take-over at the deadline of a reentry, althoug
   cluster.time.advance(500);
   const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000 })]);
   cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
+  first?.release(() => {});
 
   const next = ask(pool, [reentrant]);
   cluster.time.advance(ttlMs);

@@ -145,6 +145,7 @@ describe('a reentrant acquire after an overdue hold with a lock delay', () => {
     const { cluster, pool } = setUp();
     const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 3_000 })]);
     cluster.time.until(() => first?.isGone === true, 60_000, 'the deadline');
+    first?.release(() => {});
     return { cluster, pool, token: first?.token ?? 0 };
   }
 
@@ -205,6 +206,9 @@ describe('a reentrant acquire after an overdue hold with a lock delay', () => {
       cluster.time.advance(4_000);
       cluster.heal();
       cluster.time.advance(3_000);
+      // This one tells the owner of the loss.
+      pool.acquire(acquireParams(reentrant), () => {});
+      cluster.time.advance(10);
 
       const [next] = holdsOf(cluster, pool, [reentrant]);
 
