@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
 import { type RequestOptions, request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -57,7 +57,8 @@ export function manualBlock(comment: string): string {
   return block.code;
 }
 
-/** Writes the Python files of the manual into a folder. */
+/** Writes the Python module, and the manual's program that uses it, into a folder. */
 export function writePythonExample(folder: string): void {
-  for (const name of ['holdfast.py', 'report.py']) writeFileSync(join(folder, name), manualBlock(`file ${name}`));
+  copyFileSync(new URL('../../examples/python/holdfast.py', import.meta.url), join(folder, 'holdfast.py'));
+  writeFileSync(join(folder, 'report.py'), manualBlock('file report.py'));
 }

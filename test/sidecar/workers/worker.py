@@ -1,4 +1,4 @@
-# Takes locks with the module of the manual, and prints for how long each hold is certain. Usage: worker.py SOCKET SEED
+# Takes locks with examples/python/holdfast.py, and prints for how long each hold is certain. Usage: worker.py SOCKET SEED
 import http.client, json, os, random, sys, time
 from holdfast import Hold, HoldError, now
 
