@@ -1,5 +1,6 @@
 // The statements that fence a transaction. Libraries differ in how they report counts and 64-bit numbers, so every
-// answer is one text that the database puts together, such as `holdfast,42,7`.
+// answer is one text that the database puts together, such as `holdfast,42,7`. The rows are a documented format, which
+// examples/python/holdfast.py writes too: see docs/fence-table.md.
 
 import { FencedError, wrongType } from '../errors.ts';
 import type { SqlDialect } from './dialect.ts';
@@ -21,7 +22,7 @@ export type Steps = Generator<string, void, unknown>;
 
 export const stepsOf: Readonly<Record<SqlDialect | 'mysql', (row: FenceRow) => Steps>> = {
   postgresql: postgresqlSteps,
-  mysql: mysqlSteps,
+  mysql: (row) => withSnapshotError(mysqlSteps(row), row),
   sqlite: sqliteSteps,
 };
 
@@ -29,9 +30,11 @@ export const stepsOf: Readonly<Record<SqlDialect | 'mysql', (row: FenceRow) => S
 function* postgresqlSteps(row: FenceRow): Steps {
   const { hex, token, table } = row;
   const bytes = `decode('${hex}', 'hex')`;
+  // Only people read the name, and another encoding may lack its characters.
+  const name = `CASE getdatabaseencoding() WHEN 'UTF8' THEN convert_from(${bytes}, 'UTF8') ELSE encode(${bytes}, 'escape') END`;
   const [stored, transaction] = yield* ask(
     `INSERT INTO ${table} AS kept (id, name, token, version) ` +
-      `VALUES (encode(sha256(${bytes}), 'hex'), convert_from(${bytes}, 'UTF8'), ${token}, 1) ` +
+      `VALUES (encode(sha256(${bytes}), 'hex'), ${name}, ${token}, 1) ` +
       'ON CONFLICT (id) DO UPDATE SET token = GREATEST(kept.token, excluded.token), version = kept.version + 1 ' +
       `RETURNING ${joined('token', 'txid_current()')}`,
     2,
@@ -48,8 +51,7 @@ function* mysqlSteps(row: FenceRow): Steps {
   const fromRow = `FROM ${table} WHERE id = ${id}`;
   yield 'SAVEPOINT holdfast_fence';
   // This locks the row without changing it. After a change of our own, the snapshot would show the newest version.
-  yield `INSERT INTO ${table} (id, name, token, version) VALUES (${id}, CONVERT(X'${hex}' USING utf8mb4), 0, 0) ` +
-    'ON DUPLICATE KEY UPDATE id = id';
+  yield `INSERT INTO ${table} (id, name, token, version) VALUES (${id}, X'${hex}', 0, 0) ON DUPLICATE KEY UPDATE id = id`;
   // `FOR UPDATE` reads the newest version, and a subquery without it reads the transaction's snapshot.
   const snapshotVersion = `COALESCE((SELECT version ${fromRow}), -1)`;
   const [version, versionInSnapshot, otherEngines] = yield* ask(
@@ -72,22 +74,37 @@ function* mysqlSteps(row: FenceRow): Steps {
   if (versionInSnapshot !== version) throw outdatedSnapshot(row);
 }
 
+/** With `innodb_snapshot_isolation`, MariaDB itself refuses an outdated snapshot, at any of the statements. */
+function* withSnapshotError(steps: Steps, row: FenceRow): Steps {
+  try {
+    yield* steps;
+  } catch (cause) {
+    throw isChangedRecord(cause, 4) ? outdatedSnapshot(row, { cause }) : cause;
+  }
+}
+
+/** The fields in which libraries keep the error of their driver. */
+const innerErrors = ['cause', 'original', 'meta', 'driverAdapterError'];
+
+/** Whether the server has sent its error 1020, `ER_CHECKREAD`. Prisma has the number as text. */
+function isChangedRecord(error: unknown, depthMax: number): boolean {
+  if (typeof error !== 'object' || error === null || depthMax === 0) return false;
+  if (Reflect.get(error, 'errno') === 1020 || Reflect.get(error, 'originalCode') === '1020') return true;
+  return innerErrors.some((field) => isChangedRecord(Reflect.get(error, field), depthMax - 1));
+}
+
 /** It has the code of SQL's serialization failure, which PostgreSQL reports in the same case. */
-function outdatedSnapshot({ resource }: FenceRow): Error {
+function outdatedSnapshot({ resource }: FenceRow, options?: ErrorOptions): Error {
   const text =
     `another transaction on ${JSON.stringify(resource)} has committed since this one first read or fenced, and MySQL would ` +
     'hide its changes: roll back, and run the transaction again. Take the lock before the transaction, and call ' +
     'fenceTransaction before any read';
-  return Object.assign(new Error(text), { code: '40001' });
+  return Object.assign(new Error(text, options), { code: '40001' });
 }
 
-/**
- * SQLite has no hash and no limit for keys, so the key is the name in hex. SQL cannot ask it whether a transaction is
- * open, but it switches `defer_foreign_keys` off at each commit.
- */
+/** SQLite has no hash and no limit for keys, so the key is the name in hex. */
 function* sqliteSteps(row: FenceRow): Steps {
   const { hex, token, table } = row;
-  const readFlag = `SELECT ${joined('defer_foreign_keys')} FROM pragma_defer_foreign_keys`;
   // The write comes first: after a read, SQLite would fail at once instead of waiting for another writer.
   const [stored] = yield* ask(
     `INSERT INTO ${table} (id, name, token, version) VALUES ('${hex}', CAST(X'${hex}' AS TEXT), ${token}, 1) ` +
@@ -95,19 +112,28 @@ function* sqliteSteps(row: FenceRow): Steps {
       `RETURNING ${joined('token')}`,
     1,
   );
-  const [wasDeferred] = yield* ask(readFlag, 1);
-  if (wasDeferred === 0n) {
-    yield 'PRAGMA defer_foreign_keys = ON';
-    yield `SELECT COUNT(*) FROM ${table} WHERE id = '${hex}'`;
-    const [isStillDeferred] = yield* ask(readFlag, 1);
-    if (isStillDeferred !== 1n) throw outsideTransaction();
-    // Switching it off also makes SQLite forget violations of deferred keys. The rollback restores their count, but not the flag.
-    yield 'SAVEPOINT holdfast_fence';
-    yield 'PRAGMA defer_foreign_keys = OFF';
-    yield 'ROLLBACK TO holdfast_fence';
-    yield 'RELEASE holdfast_fence';
+  if (yield* beginsTransaction()) {
+    // A rollback could undo what others have meanwhile written on this connection.
+    yield 'COMMIT';
+    throw outsideTransaction();
   }
   checkStored(stored, row);
+}
+
+/**
+ * SQL cannot ask SQLite whether a transaction is open, but `BEGIN` fails within one, and leaves it as it is. A flag that
+ * ends with the transaction would tell too, but setting one aborts the connection's running queries.
+ */
+function* beginsTransaction(): Generator<string, boolean, unknown> {
+  try {
+    yield 'BEGIN';
+    return true;
+  } catch {
+    // These fail too if the connection is broken, or if the library allows no statements about transactions.
+    yield 'SAVEPOINT holdfast_fence';
+    yield 'RELEASE holdfast_fence';
+    return false;
+  }
 }
 
 const joined = (...numbers: readonly string[]): string => `'holdfast,' || ${numbers.join(" || ',' || ")} AS fence`;

@@ -1,5 +1,6 @@
+import { DatabaseSync } from 'node:sqlite';
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { fenceTransaction, type TransactionFence } from '../../src/fencing/index.ts';
 
 // What the statements do in real databases is tested in test/stacks/sql.
@@ -11,7 +12,7 @@ const dialects = ['postgresql', 'mysql', 'sqlite'] as const;
 const admitting = {
   postgresql: ['8,70', '70'],
   mysql: [undefined, undefined, '3,3,0', undefined, undefined, '8'],
-  sqlite: ['8', '0', undefined, undefined, '1', undefined, undefined, undefined, undefined],
+  sqlite: ['8', new Error('within a transaction'), undefined, undefined],
 } as const;
 
 type Answer = string | Error | undefined;
@@ -69,7 +70,7 @@ describe('a fenced transaction', () => {
   it.each([
     ['postgresql', 'its statements were in different transactions', 1, '71', 'outside a transaction'],
     ['mysql', 'its savepoint is gone', 4, new Error('1305'), 'outside a transaction'],
-    ['sqlite', 'there was a commit between its statements', 4, '0', 'outside a transaction'],
+    ['sqlite', 'it can begin a transaction', 1, undefined, 'outside a transaction'],
     ['mysql', 'the table locks no rows', 2, '3,3,1', 'InnoDB'],
     ['mysql', 'a lower token was stored', 5, '7', 'BIGINT'],
   ] as const)('is refused in %s if %s', async (dialect, _, at, answer, advice) => {
@@ -91,12 +92,63 @@ describe('a fenced transaction', () => {
     }
   });
 
-  it('leaves foreign keys deferred in SQLite if the transaction had deferred them', () => {
-    const { sent, query } = script(['8', '1']);
+  it.each([
+    ['mysql2', { errno: 1020 }],
+    ['Drizzle', { cause: { errno: 1020 } }],
+    ['Sequelize', { original: { errno: 1020 } }],
+    ['Prisma', { meta: { driverAdapterError: { cause: { originalCode: '1020' } } } }],
+  ])(
+    'is refused like a serialization failure if %s reports that MariaDB has refused the snapshot',
+    async (_, fields) => {
+      const cause = Object.assign(new Error('changed'), fields);
 
-    expect(fenceTransaction(query, { ...fence, dialect: 'sqlite' })).toBeUndefined();
+      for (const at of [1, 2, 3])
+        await expect(withAnswer('mysql', at, cause)).rejects.toMatchObject({ code: '40001', cause });
+    },
+  );
 
-    expect(sent.filter((sql) => sql.startsWith('PRAGMA'))).toEqual([]);
+  describe('in a real SQLite', () => {
+    function open(encoding = 'UTF-8') {
+      const db = new DatabaseSync(':memory:');
+      onTestFinished(() => db.close());
+      db.exec(`PRAGMA encoding = '${encoding}';
+        CREATE TABLE holdfast_fences (id CHAR(64) PRIMARY KEY, name TEXT NOT NULL, token BIGINT NOT NULL, version BIGINT NOT NULL)`);
+      const query = (sql: string): unknown => db.prepare(sql).all();
+      return {
+        db,
+        call: (resource: string, token: number) => fenceTransaction(query, { dialect: 'sqlite', resource, token }),
+      };
+    }
+
+    it('lets an open query of the connection go on', () => {
+      const { db, call } = open();
+      db.exec(
+        'CREATE TABLE due (id); INSERT INTO due VALUES (1), (2); CREATE TABLE late (id); INSERT INTO late VALUES (3)',
+      );
+
+      for (const { id } of db.prepare('SELECT id FROM due UNION ALL SELECT id FROM late').iterate()) {
+        db.exec('BEGIN');
+        call(`account/${id}`, 8);
+        db.exec('COMMIT');
+      }
+
+      expect(db.prepare('SELECT name FROM holdfast_fences').all()).toHaveLength(3);
+    });
+
+    it('leaves no transaction open when it refuses to run outside one', () => {
+      const { db, call } = open();
+
+      expect(() => call('a', 8)).toThrow('outside a transaction');
+      expect(db.isTransaction).toBe(false);
+    });
+
+    it('works in a database of UTF-16', () => {
+      const { db, call } = open('UTF-16');
+      db.exec('BEGIN');
+      call('Łukasz', 8);
+
+      expect(() => call('Łukasz', 7)).toThrow(expect.objectContaining({ code: 'FENCED' }));
+    });
   });
 
   it('is never admitted by a result without the answer, such as nothing or a statement that has not run', async () => {

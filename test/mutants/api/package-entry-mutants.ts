@@ -107,8 +107,16 @@ export const packageEntryMutants: readonly Mutant[] = [
     id: 'transaction-sqlite-pool',
     guard: 'a fence in SQLite is refused outside a transaction',
     in: 'sqliteSteps',
-    find: 'isStillDeferred !== 1n',
-    plant: 'false',
+    find: 'throw outsideTransaction();\n  }',
+    plant: '}',
+    killer: quickFencing,
+  },
+  {
+    id: 'transaction-sqlite-broken',
+    guard: 'a BEGIN that fails for another reason does not count as an open transaction in SQLite',
+    in: 'beginsTransaction',
+    find: "yield 'SAVEPOINT holdfast_fence';\n    yield 'RELEASE holdfast_fence';",
+    plant: '',
     killer: quickFencing,
   },
   {
