@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # The tests install MySQL and MongoDB with it, and would be skipped without it.
+      # The tests install MySQL, MongoDB and Python's drivers with it, and would be skipped without it.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

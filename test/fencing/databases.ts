@@ -2,7 +2,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SqlDialect, SqlStatement } from '../../src/fencing/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
-import { findProgram, postgresPrograms, postgresServer } from '../support/servers.ts';
+import { findProgram } from '../support/find-program.ts';
+import { postgresPrograms, postgresServer } from '../support/servers.ts';
 import { Subprocess } from '../support/subprocess.ts';
 
 /** A database of a test, gone after it. */

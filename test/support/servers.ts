@@ -1,8 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { chownSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { userInfo } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fromCondaForge } from './conda-forge.ts';
 import { temporaryDirectory } from './directory.ts';
+import { findProgram } from './find-program.ts';
 import { freePorts } from './ports.ts';
 import { runToEnd, Subprocess, type SubprocessOptions } from './subprocess.ts';
 import { until } from './waiting.ts';
@@ -23,12 +25,6 @@ export interface ServerKind {
   /** Rejects if it is missing or does not start. No process or file is left then. */
   start(): Promise<Server>;
 }
-
-/** Debian keeps servers outside of a user's path. */
-export const findProgram = (name: string): string | undefined =>
-  [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']
-    .map((folder) => join(folder, name))
-    .find((path) => existsSync(path));
 
 const postgresHome = '/usr/lib/postgresql';
 
@@ -83,8 +79,8 @@ export const mysqlServer: ServerKind = serverKind('MySQL', {
   needs: 'micromamba',
   ready: 'ready for connections',
   url: (port) => `mysql://root@127.0.0.1:${port}/shop`,
-  async prepare(micromamba, folder, port) {
-    const program = join(await fromCondaForge(micromamba, 'mysql-server'), 'mysqld');
+  async prepare(_micromamba, folder, port) {
+    const program = join(await fromCondaForge(['mysql-server']), 'mysqld');
     await run([...mysqlFiles(folder), '--initialize-insecure'], { program, cwd: folder });
     return { program, args: [...mysqlArguments(folder, port), '--mysqlx=OFF', '--skip-log-bin'] };
   },
@@ -95,8 +91,8 @@ export const mongoServer: ServerKind = serverKind('MongoDB', {
   needs: 'micromamba',
   ready: 'Waiting for connections',
   url: (port) => `mongodb://127.0.0.1:${port}/shop`,
-  prepare: async (micromamba, folder, port) => ({
-    program: join(await fromCondaForge(micromamba, 'mongodb'), 'mongod'),
+  prepare: async (_micromamba, folder, port) => ({
+    program: join(await fromCondaForge(['mongodb']), 'mongod'),
     args: ['--dbpath', folder, '--bind_ip', '127.0.0.1', '--port', String(port), '--nounixsocket'],
   }),
 });
@@ -174,15 +170,4 @@ function mysqlArguments(folder: string, port: number): readonly string[] {
     `--init-file=${join(folder, 'init.sql')}`,
     '--innodb-flush-log-at-trx-commit=0',
   ];
-}
-
-/** Installs a package below the temporary folder, keeps it for the next run, and returns the folder of its programs. */
-async function fromCondaForge(micromamba: string, name: string): Promise<string> {
-  const prefix = join(tmpdir(), `holdfast-conda-${name}`);
-  const stamp = join(prefix, '.complete');
-  if (!existsSync(stamp)) {
-    await run(['create', '-y', '-p', prefix, '-c', 'conda-forge', name], { program: micromamba });
-    writeFileSync(stamp, '');
-  }
-  return join(prefix, 'bin');
 }

@@ -1,3 +1,4 @@
+import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import type { Server } from '../../support/servers.ts';
 import { blockNamed, load } from './installed.ts';
 
@@ -7,6 +8,15 @@ export interface Connection extends AsyncDisposable {
   /** Resolves to the library's own result. */
   query(sql: string, values?: unknown[]): Promise<unknown>;
   rows(sql: string, values?: unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>;
+}
+
+/** A connection to a server, or to a file of SQLite. */
+export type AnyConnection = Omit<Connection, 'dialect'> & { readonly dialect: Connection['dialect'] | 'sqlite' };
+
+export function sqliteAt(path: string): AnyConnection {
+  const db = new DatabaseSync(path);
+  const rows = async (sql: string, values: unknown[] = []) => db.prepare(sql).all(...(values as SQLInputValue[]));
+  return { dialect: 'sqlite', query: rows, rows, [Symbol.asyncDispose]: async () => db.close() };
 }
 
 export async function connectTo({ url }: Server): Promise<Connection> {

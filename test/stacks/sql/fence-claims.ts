@@ -2,10 +2,11 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { assertAdmitted, fenceTransaction, guardedUpdate } from '../../../src/fencing/index.ts';
 import { expectStoredFences } from '../../formats/fences.ts';
-import type { Server, ServerKind } from '../../support/servers.ts';
+import { mariadbServer, type Server, type ServerKind } from '../../support/servers.ts';
 import { until } from '../../support/waiting.ts';
 import { type Connection, connectTo, createTables } from './connections.ts';
 import { blockNamed, run } from './installed.ts';
+import { committed, expectSharedRows, printedFence } from './printed-fence.ts';
 
 type Connect = () => Promise<Connection>;
 
@@ -22,8 +23,10 @@ export function describeFences(kind: ServerKind, dialect: Connection['dialect'])
 
     claimsOfTokens(connect);
     claimsOfTransactions(connect);
-    if (dialect !== 'mysql') return;
+    claimsOfFormat(connect);
+    if (dialect !== 'mysql') return claimsOfPostgresql(() => server);
     claimsOfMysql(connect);
+    if (kind === mariadbServer) claimsOfMariadb(() => server);
     it('work through the raw query of each library', () => expectLibraries('mysql', server.url, 6));
   });
 }
@@ -184,7 +187,67 @@ function claimsOfTransactions(connect: Connect): void {
   });
 }
 
+function claimsOfFormat(connect: Connect): void {
+  it('share their rows with the statements that the manual prints', async () => {
+    await using tx = await connect();
+
+    await expectSharedRows(tx, committed(tx, printedFence(tx)));
+  });
+
+  it('and the printed statements each notice a snapshot that lacks a commit of the other', async () => {
+    await using first = await connect();
+    await using next = await connect();
+    const ours = (tx: Connection) => (name: string, token: number) => fence(tx, name, token);
+    for (const [fenceOfFirst, fenceOfNext] of [
+      [ours(first), printedFence(next)],
+      [printedFence(first), ours(next)],
+    ] as const) {
+      await commit(first, 'printed snapshot', 8);
+      await next.query(next.dialect === 'mysql' ? 'BEGIN' : 'BEGIN ISOLATION LEVEL REPEATABLE READ');
+      await next.query('SELECT * FROM account');
+      await first.query('BEGIN');
+      await fenceOfFirst('printed snapshot', 8);
+      await first.query('COMMIT');
+
+      await expect(fenceOfNext('printed snapshot', 9)).rejects.toMatchObject({ code: '40001' });
+      await next.query('ROLLBACK');
+    }
+  });
+}
+
+function claimsOfPostgresql(server: () => Server): void {
+  it.each(['LATIN1', 'SQL_ASCII'])('take any name in a database of the encoding %s', async (encoding) => {
+    await using admin = await connectTo(server());
+    await admin.query(`CREATE DATABASE "${encoding}" ENCODING '${encoding}' LOCALE 'C' TEMPLATE template0`);
+    await using tx = await connectTo({ ...server(), url: server().url.replace(/postgres$/, encoding) });
+    await tx.query(blockNamed('table of fences'));
+    await commit(tx, 'Łukasz', 9);
+
+    await expect(commit(tx, 'Łukasz', 8)).rejects.toMatchObject({ code: 'FENCED' });
+    expect(await tx.rows('SELECT name FROM holdfast_fences')).toEqual([{ name: '\\305\\201ukasz' }]);
+  });
+}
+
+/** Current releases of MariaDB have `innodb_snapshot_isolation` on by default. */
+function claimsOfMariadb(server: () => Server): void {
+  it('report the code 40001 through each library if the server itself refuses the snapshot', async () => {
+    const codes = JSON.parse(await run(['libraries.mjs', 'mysql', server().url, 'snapshot']));
+
+    expect(Object.values(codes), JSON.stringify(codes)).toEqual(Array(6).fill('40001 from the server'));
+  });
+}
+
 function claimsOfMysql(connect: Connect): void {
+  it('take any name in a table of latin1', async () => {
+    await using tx = await connect();
+    await tx.query(
+      blockNamed('table of fences in MySQL').replace('holdfast_fences', 'latin').replace('utf8mb4', 'latin1'),
+    );
+    await commit(tx, 'Łukasz', 9, 'latin');
+
+    await expect(commit(tx, 'Łukasz', 8, 'latin')).rejects.toMatchObject({ code: 'FENCED' });
+  });
+
   it.each([
     ['myisam', ');', ') ENGINE=MyISAM', 'ENGINE=InnoDB'],
     ['narrow', 'token BIGINT', 'token INT', 'must be a BIGINT'],

@@ -11,7 +11,9 @@ export const project = userProject('stacks-sql', new URL('project', import.meta.
 /** Loads a package of the project into this process. */
 export const load = createRequire(join(project.path, 'package.json'));
 
-const blocks = ['docs/fencing.md', 'docs/databases.md'].flatMap((path) => blocksOf(document(path)));
+const blocks = ['docs/fencing.md', 'docs/databases.md', 'docs/fence-table.md'].flatMap((path) =>
+  blocksOf(document(path)),
+);
 
 /** The code of the manual that follows the comment `<!-- name -->`. */
 export function blockNamed(name: string): string {

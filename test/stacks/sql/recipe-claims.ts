@@ -22,6 +22,18 @@ const slowWork: Fault = [
   }`,
 ];
 
+/** A request loads the row, and another holder adds 10 before the deposit. `fork` stands for that call of the recipe. */
+const loadedBefore = (fork: string): Fault => [
+  /export const deposit = (.*)(\.fork\(\))/s,
+  `import { RequestContext } from '@mikro-orm/postgresql';
+  export const deposit = (handle, id, cents) => RequestContext.create(db.em, async () => {
+    await db.em.findOneOrFail(Account, id);
+    await db.em.execute('UPDATE account SET cents = cents + 10 WHERE id = ?', [id]);
+    await depositOfRecipe(handle, id, cents);
+  });
+  const depositOfRecipe = $1${fork}`,
+];
+
 /** What the recipes set, and what a successor may need beyond it for its own work on a busy machine. */
 const [idleLimitMs, workMs] = [5_000, 4_000];
 
@@ -40,6 +52,7 @@ const throughPool: Readonly<Record<string, string>> = {
   Knex: 'db.raw(sql)',
   TypeORM: 'db.query(sql)',
   Sequelize: 'db.query(sql)',
+  MikroORM: 'db.em.getConnection().execute(sql)',
 };
 
 /** What the recipes of the manual must do with a server. `buildRecipes` must have run. */
@@ -71,6 +84,15 @@ export function describeRecipes(kind: ServerKind, recipes: readonly string[]): v
         const loneBind = /^B\0/;
 
         await expect(pausing('postgres.js', loneBind)).rejects.toThrow('never paused, and ended with done');
+      });
+    }
+
+    if (recipes.includes('MikroORM')) {
+      it('MikroORM reads past the identity map of its request, and loses updates without its fork', async () => {
+        const balanceWith = async (fork: string) =>
+          (await bank.depositTwice('MikroORM', accounts, loadedBefore(fork))).balance;
+
+        expect([await balanceWith('$2'), await balanceWith('')]).toEqual([22, 2]);
       });
     }
 

@@ -3,12 +3,14 @@ import { mongoServer, mysqlServer, type Server } from '../../support/servers.ts'
 import { type Accounts, Bank } from './bank.ts';
 import { describeFences } from './fence-claims.ts';
 import { buildRecipes, run } from './installed.ts';
+import { describePython } from './python-claims.ts';
 import { describeRecipes } from './recipe-claims.ts';
 
 beforeAll(buildRecipes);
 
 describeRecipes(mysqlServer, ['mysql2']);
 describeFences(mysqlServer, 'mysql');
+describePython(mysqlServer);
 
 describe.skipIf(mongoServer.missing)('in MongoDB', () => {
   let server: Server;

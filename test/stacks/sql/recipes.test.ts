@@ -1,10 +1,14 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { pythonMissing } from '../../support/conda-forge.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { mariadbServer, postgresServer } from '../../support/servers.ts';
 import { Bank } from './bank.ts';
+import { sqliteAt } from './connections.ts';
 import { describeFences, expectLibraries } from './fence-claims.ts';
 import { blockNamed, buildRecipes, recipeNames, run } from './installed.ts';
+import { committed, expectSharedRows, printedFence } from './printed-fence.ts';
+import { describePython, expectPythonFence } from './python-claims.ts';
 import { describeRecipes } from './recipe-claims.ts';
 
 beforeAll(buildRecipes);
@@ -17,6 +21,9 @@ describeRecipes(mariadbServer, ['mysql2']);
 
 describeFences(postgresServer, 'postgresql');
 describeFences(mariadbServer, 'mysql');
+
+describePython(postgresServer);
+describePython(mariadbServer);
 
 describe('in SQLite', () => {
   async function newDatabase() {
@@ -45,6 +52,21 @@ describe('in SQLite', () => {
 
     const refused = expect.stringMatching(/^FENCED/);
     expect(await bank.depositTwice('better-sqlite3', accounts)).toEqual({ outcomes: [refused, refused], balance: 0 });
+  });
+
+  it('fences share their rows with the statement that the manual prints', async () => {
+    await using tx = sqliteAt((await newDatabase()).url);
+
+    await expectSharedRows(tx, committed(tx, printedFence(tx)));
+  });
+
+  describe.skipIf(pythonMissing)('the fence of Python', () => {
+    it('shares its rows with fenceTransaction, and refuses to run outside a transaction', async () => {
+      const { url } = await newDatabase();
+      await using tx = sqliteAt(url);
+
+      await expectPythonFence(tx, url);
+    });
   });
 
   it('a fence leaves immediate and deferred foreign keys in force', async () => {

@@ -54,13 +54,19 @@ export interface Pause extends AsyncDisposable {
   readonly url: string;
   readonly begun: Promise<void>;
   end(): void;
+  /** Closes the connections, as the death of the worker would without the proxy. */
+  cut(): void;
 }
 
 /**
  * Stops a worker with SIGSTOP when it first sends a statement that matches `before`. A proxy holds that statement back
  * until the worker goes on, so the recipe needs no hook.
  */
-export async function pauseOf({ process }: Worker, url: string, before: RegExp): Promise<Pause> {
+export async function pauseOf(
+  { process }: { readonly process: Pick<Subprocess, 'signal'> },
+  url: string,
+  before: RegExp,
+): Promise<Pause> {
   const target = new URL(url);
   const sockets: Socket[] = [];
   let resume: (() => void) | undefined;
@@ -77,6 +83,9 @@ export async function pauseOf({ process }: Worker, url: string, before: RegExp):
       server.emit('paused');
     });
   });
+  const cut = (): void => {
+    for (const socket of sockets) socket.destroy();
+  };
   const [port = 0] = await freePorts(1);
   await once(server.listen(port, '127.0.0.1'), 'listening');
   return {
@@ -86,9 +95,10 @@ export async function pauseOf({ process }: Worker, url: string, before: RegExp):
       resume?.();
       process.signal('SIGCONT');
     },
+    cut,
     async [Symbol.asyncDispose]() {
       process.signal('SIGCONT');
-      for (const socket of sockets) socket.destroy();
+      cut();
       await once(server.close(), 'close');
     },
   };

@@ -1,4 +1,5 @@
 // Fences transactions through each library in MySQL or SQLite, and prints the outcomes. Arguments: the dialect and the address.
+// With a third argument, each transaction has an outdated snapshot instead, which MariaDB refuses.
 import { DatabaseSync } from 'node:sqlite';
 import { PrismaMariaDb } from '@prisma/adapter-mariadb';
 import Database from 'better-sqlite3';
@@ -11,7 +12,7 @@ import { Sequelize } from 'sequelize';
 import { DataSource } from 'typeorm';
 import { PrismaClient } from './built/Prisma-mysql/generated/client.js';
 
-const [dialect, url] = process.argv.slice(2);
+const [dialect, url, snapshot] = process.argv.slice(2);
 const isMysql = dialect === 'mysql';
 
 /** Each gives the library's object, a way to begin a transaction, and the raw query of either. */
@@ -93,8 +94,20 @@ async function outcomeOf(call) {
 const outcomes = {};
 for (const [library, open] of Object.entries({ ...ofBoth, ...(isMysql ? ofMysql : ofSqlite) })) {
   const [db, inTransaction, raw] = await open();
-  const fence = (tx, token) => fenceTransaction((text) => raw(tx, text), { dialect, resource: `${library}?:a`, token });
+  const fence = (tx, token) =>
+    fenceTransaction((text) => raw(tx, text), { dialect, resource: `${library}?:a${snapshot ?? ''}`, token });
   const attempt = (token) => outcomeOf(() => inTransaction(db, (tx) => fence(tx, 2 ** 50 + token)));
+  if (snapshot !== undefined) {
+    const outdated = async (tx) => {
+      await raw(tx, 'SET SESSION innodb_snapshot_isolation = ON');
+      await raw(tx, 'SELECT id FROM holdfast_fences');
+      await attempt(9);
+      await fence(tx, 2 ** 50 + 9);
+    };
+    const describe = ({ code, cause }) => `${code} from ${cause === undefined ? 'the fence' : 'the server'}`;
+    outcomes[library] = await inTransaction(db, outdated).then(() => 'admitted', describe);
+    continue;
+  }
   outcomes[library] = {
     first: await attempt(8),
     same: await attempt(8),
