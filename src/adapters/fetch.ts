@@ -1,15 +1,16 @@
 /** Runs handlers of the Fetch standard under locks, as in Hono, Next.js, Bun and Deno: `holdfast/fetch`. */
 
-import type { LockHandle } from '../api/locks/index.ts';
+import { type LockHandle, lockErrorIn } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
-import { LockError, wrongType } from '../errors.ts';
+import { wrongType } from '../errors.ts';
 import { isAbortSignal, messageOf } from '../platform/index.ts';
 import { neutralResponse, runHandler } from './fetch-handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
 import { fieldOf } from './name-template.ts';
+import type { RequestLock } from './request-lock.ts';
 import { refusalStatus } from './route-lock.ts';
 import { warn } from './warning.ts';
-import { acquirer, checkProvider, RequestLock } from './wrapped-handler.ts';
+import { acquirer, checkProvider } from './wrapped-handler.ts';
 
 export type { HandlerLock } from './handler-lock.ts';
 
@@ -46,19 +47,20 @@ export function withLock<Args extends readonly unknown[]>(
   const acquire = acquirer(lock, handler, paramsOf);
   const wrapped = async (...args: Args): Promise<Response> => {
     const request = requestOf(args);
-    let handle: LockHandle;
+    let held: RequestLock;
     try {
       const opened = typeof provider === 'function' ? await provider() : provider;
       checkProvider(opened);
-      handle = await acquire(opened, args, request.signal);
-    } catch (error) {
-      if (!(error instanceof LockError)) throw error;
+      held = await acquire(opened, args, request.signal);
+    } catch (thrown) {
+      const error = lockErrorIn(thrown);
+      if (error === undefined) throw thrown;
       const status = refusalStatus(error);
       // The answer does not say why, and such a cause does not pass by itself.
       if (status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });
       return neutralResponse(status);
     }
-    return await runHandler(() => handler(handle, ...args), new RequestLock(handle), request);
+    return await held.guard(() => runHandler(() => handler(held.handle, ...args), held, request));
   };
   // Deno passes only as many arguments as a handler declares.
   return Object.defineProperty(wrapped, 'length', { value: 2 });
