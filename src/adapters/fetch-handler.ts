@@ -5,17 +5,22 @@ import { holdForBody } from './fetch-body.ts';
 import { isResponse } from './lazy-result.ts';
 import { neutralized } from './neutral-error.ts';
 import type { RequestLock } from './request-lock.ts';
+import { headOf } from './response-head.ts';
 import { afterHandler, chosenStatus } from './route-lock.ts';
-import { neutralAnswer } from './wrapped-handler.ts';
 
-/** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. */
-export async function runHandler(handler: () => unknown, lock: RequestLock, request: Request): Promise<Response> {
+/** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. `failure` answers a loss. */
+export async function runHandler(
+  handler: () => unknown,
+  lock: RequestLock,
+  request: Request,
+  failure: () => Response,
+): Promise<Response> {
   let response: Response;
   let head: ResponseInit;
   try {
     response = checkResponse(checkWorkResult(await handler(), 'a handler'));
     // Bun derives the content type from the body, but only until that has been read as a stream.
-    head = { status: response.status, statusText: response.statusText, headers: response.headers };
+    head = headOf(response);
     if (response.bodyUsed || response.body?.locked === true)
       throw wrongType('the body of this Response has a reader already: return a new Response for each request');
   } catch (error) {
@@ -23,21 +28,16 @@ export async function runHandler(handler: () => unknown, lock: RequestLock, requ
     if (loss === undefined) throw neutralized(afterHandler(error), chosenStatus(error));
     // Frameworks turn some thrown values into a success, as Next.js does for `redirect`.
     if (error !== loss && !isAbortOf(lock.handle.signal, error)) lock.logThrown(error);
-    return neutralResponse(500);
+    return failure();
   }
-  if (response.body === null) return (await lock.release()) === undefined ? response : neutralResponse(500);
+  if (response.body === null) return (await lock.release()) === undefined ? response : failure();
 
   const body = holdForBody(response.body, lock, request);
   const isLost = lock.loss !== undefined;
   // Frameworks drop the body of an answer to HEAD, and do not cancel it.
   if (!isLost && request.method !== 'HEAD') return new Response(body.value, head);
   body.stop();
-  return isLost ? neutralResponse(500) : new Response(null, head);
-}
-
-export function neutralResponse(status: number): Response {
-  const { text, ...head } = neutralAnswer(status);
-  return new Response(text, head);
+  return isLost ? failure() : new Response(null, head);
 }
 
 function checkResponse(value: unknown): Response {

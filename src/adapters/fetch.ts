@@ -1,18 +1,20 @@
-/** Runs handlers of the Fetch standard under locks, as in Hono, Next.js, Bun and Deno: `holdfast/fetch`. */
+/** Runs handlers of the Fetch standard under locks, as in Hono, Next.js, SvelteKit, Bun and Deno: `holdfast/fetch`. */
 
 import { type LockHandle, lockErrorIn } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
 import { isAbortSignal, messageOf } from '../platform/index.ts';
-import { neutralResponse, runHandler } from './fetch-handler.ts';
+import { prepareFailure } from './fetch-failure.ts';
+import { runHandler } from './fetch-handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
 import { fieldOf } from './name-template.ts';
+import { refusalOf } from './refusal.ts';
 import type { RequestLock } from './request-lock.ts';
-import { refusalStatus } from './route-lock.ts';
 import { warn } from './warning.ts';
 import { acquirer, checkProvider } from './wrapped-handler.ts';
 
 export type { HandlerLock } from './handler-lock.ts';
+export { type Refusal, refusalOf, refusalStatusOf } from './refusal.ts';
 
 /**
  * Returns a handler that runs `handler` under a lock. `handler` gets the handle, and then the arguments of the framework,
@@ -47,29 +49,29 @@ export function withLock<Args extends readonly unknown[]>(
   const acquire = acquirer(lock, handler, paramsOf);
   const wrapped = async (...args: Args): Promise<Response> => {
     const request = requestOf(args);
+    const failure = prepareFailure(args[0]);
     let held: RequestLock;
     try {
       const opened = typeof provider === 'function' ? await provider() : provider;
       checkProvider(opened);
       held = await acquire(opened, args, request.signal);
     } catch (thrown) {
-      const error = lockErrorIn(thrown);
-      if (error === undefined) throw thrown;
-      const status = refusalStatus(error);
+      const [error, refusal] = [lockErrorIn(thrown), refusalOf(thrown)];
+      if (error === undefined || refusal === undefined) throw thrown;
       // The answer does not say why, and such a cause does not pass by itself.
-      if (status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });
-      return neutralResponse(status);
+      if (refusal.status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });
+      return new Response(refusal.body, refusal);
     }
-    return await held.guard(() => runHandler(() => handler(held.handle, ...args), held, request));
+    return await held.guard(() => runHandler(() => handler(held.handle, ...args), held, request, failure));
   };
   // Deno passes only as many arguments as a handler declares.
   return Object.defineProperty(wrapped, 'length', { value: 2 });
 }
 
-/** Hono has the request in `req.raw` of its context, and Nitro in `req` of its event. */
+/** Hono has the request in `req.raw` of its context, Nitro in `req` of its event, and SvelteKit in `request`. */
 function requestOf([first]: readonly unknown[]): Request {
   const inner = fieldOf(first, 'req');
-  const request = [first, fieldOf(inner, 'raw'), inner].find(isRequest);
+  const request = [first, fieldOf(inner, 'raw'), inner, fieldOf(first, 'request')].find(isRequest);
   if (request !== undefined) return request;
   throw wrongType(
     'a handler of holdfast/fetch needs a Request or a context with one; for Express, use holdfast/express',
@@ -80,7 +82,7 @@ function requestOf([first]: readonly unknown[]): Request {
 const isRequest = (value: unknown): value is Request =>
   isAbortSignal(fieldOf(value, 'signal')) && typeof fieldOf(value, 'arrayBuffer') === 'function';
 
-/** The parameters of the route: from the context of Hono, the request of Bun, or as a promise from Next.js. */
+/** The parameters of the route: from the context of Hono, the request of Bun, the event of SvelteKit, or as a promise from Next.js. */
 function paramsOf([first, second]: readonly unknown[]): unknown {
   const inner = fieldOf(first, 'req');
   const param = fieldOf(inner, 'param');

@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { types } from 'node:util';
 import { bindContext } from '../platform/index.ts';
+import { headOf } from './response-head.ts';
 import { WebReader } from './web-reader.ts';
 
 /** A result whose work happens while it is read, after the function that made it has returned. */
@@ -50,7 +51,7 @@ export function followResult(value: unknown): LazyResult | undefined {
   if (isAsyncGenerator(value)) return followGenerator(value);
   if (!isResponse(value) || value.bodyUsed || !isWebStream(value.body)) return undefined;
   const body = followWebStream(new WebReader(value.body));
-  return { ...body, value: new Response(body.value, value) };
+  return { ...body, value: new Response(body.value, headOf(value)) };
 }
 
 /** Also true for the streams of packages such as `readable-stream`. */

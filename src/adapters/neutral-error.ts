@@ -1,12 +1,6 @@
 import { STATUS_CODES } from 'node:http';
 import { lockErrorIn } from '../api/locks/index.ts';
-import { InvalidNameError, type LockError, ShuttingDownError } from '../errors.ts';
-
-/** The status for a request that did not get its lock. 503: the work under that lock has not begun. */
-export function statusOf(error: LockError): number {
-  if (error instanceof InvalidNameError) return 400;
-  return error.retryable || error instanceof ShuttingDownError ? 503 : 500;
-}
+import type { LockError } from '../errors.ts';
 
 const neutralErrors = new WeakSet<Error>();
 

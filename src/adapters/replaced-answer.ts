@@ -1,5 +1,5 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
-import { neutralAnswer } from './wrapped-handler.ts';
+import { neutralAnswer } from './refusal.ts';
 
 /**
  * Answers with 500 if `failure` returns an error at the first output of a handler of Express. Its writes then fail with that
@@ -12,7 +12,7 @@ export function replaceAnswerIf(
 ): void {
   const headersBefore = response.getHeaders();
   const { end, write, writeHead } = response;
-  const { status, headers, text } = neutralAnswer(500);
+  const { status, headers, body } = neutralAnswer(500);
   let isOpen = !response.headersSent;
   let error: Error | undefined;
 
@@ -22,7 +22,7 @@ export function replaceAnswerIf(
     error = failure();
     if (error === undefined) return false;
     resetHead(response, status, { ...headersBefore, ...headers });
-    Reflect.apply(end, response, [text]);
+    Reflect.apply(end, response, [body]);
     // Otherwise a `pipeline`, whether it runs or begins later, takes the end of this answer for its own and waits for ever.
     Object.defineProperty(response, 'writableErrored', { value: error, configurable: true });
     response.on('error', () => undefined).emit('error', error);

@@ -1,10 +1,10 @@
-// What the adapters for HTTP share: the lock of a route, from its options to the status of a refusal.
+// What the adapters for HTTP share: the lock of a route, from its options to the error of a refusal.
 
 import { afterEffect, checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../api/locks/index.ts';
-import type { LockError } from '../errors.ts';
-import { checkCancelOnDisconnect, isDisconnect } from './disconnect.ts';
+import { checkCancelOnDisconnect } from './disconnect.ts';
 import { fieldOf, type NameTemplate } from './name-template.ts';
-import { neutralError, statusOf } from './neutral-error.ts';
+import { neutralError } from './neutral-error.ts';
+import { refusalStatusOf } from './refusal.ts';
 
 /** How a request waits for the lock of its route. */
 export interface RouteWait {
@@ -26,13 +26,10 @@ export function checkRouteLock<Name>(
 export const nameFor = (template: NameTemplate, params: unknown): string =>
   template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
 
-/** The status for a request whose wait has failed. */
-export const refusalStatus = (error: LockError): number => (isDisconnect(error) ? 503 : statusOf(error));
-
 /** What the error handler of a framework gets if a wait has failed. */
 export function refusal(thrown: unknown): unknown {
   const error = lockErrorIn(thrown);
-  return error === undefined ? thrown : neutralError(error, refusalStatus(error), thrown);
+  return error === undefined ? thrown : neutralError(error, refusalStatusOf(error), thrown);
 }
 
 /** What a handler has thrown. An error of Holdfast in it gets the outcome `unknown`, because the handler has begun. */

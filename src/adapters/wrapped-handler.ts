@@ -1,6 +1,5 @@
 // What the two forms of `withLock` share, for Express and for the Fetch standard.
 
-import { STATUS_CODES } from 'node:http';
 import { checkWork } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
@@ -44,12 +43,3 @@ export function checkProvider(provider: unknown): void {
   const given = typeof fieldOf(provider, 'then') === 'function' ? 'a promise: await it first' : typeof provider;
   throw wrongType(`withLock needs a node or client of Holdfast, not ${given}`);
 }
-
-/** An answer that tells nothing but its status, because the messages of Holdfast name holders, tokens and addresses. */
-export const neutralAnswer = (
-  status: number,
-): { readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly text: string } => ({
-  status,
-  headers: { 'content-type': 'text/plain; charset=utf-8' },
-  text: STATUS_CODES[status] ?? '',
-});

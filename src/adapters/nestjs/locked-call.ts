@@ -6,7 +6,7 @@ import { whileConnected } from '../disconnect.ts';
 import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
 import { repeatClose } from '../missed-close.ts';
 import { neutralError, neutralized } from '../neutral-error.ts';
-import { refusalStatus } from '../route-lock.ts';
+import { refusalStatusOf } from '../refusal.ts';
 import { cutOffText, endsInTime, giveUp, isGivenUp, notStoppedText } from '../unfinished-work.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
@@ -107,7 +107,7 @@ const hidesMessages = 'getHttpErrorMessage' in BaseExceptionFilter.prototype;
 function withStatus(thrown: unknown, isNested: boolean): unknown {
   const error = lockErrorIn(thrown);
   if (error === undefined) return thrown;
-  const status = refusalStatus(error);
+  const status = refusalStatusOf(error);
   // The name of an inner lock comes from the application, not from the request.
   if (status === 500 || (isNested && status === 400)) return thrown;
   return hidesMessages && thrown === error

@@ -6,7 +6,7 @@ import { document } from '../../docs/markdown.ts';
 import { bun, deno, nodeJs, offline, type Runtime } from '../../runtimes/runtimes.ts';
 import { userProject } from '../../runtimes/user-project.ts';
 import { freePorts } from '../../support/ports.ts';
-import { Subprocess } from '../../support/subprocess.ts';
+import { runToEnd, Subprocess } from '../../support/subprocess.ts';
 import {
   answers,
   application,
@@ -35,7 +35,7 @@ const honoServer = `import { serve } from '@hono/node-server';
 import app from './hono.ts';
 serve({ fetch: app.fetch, hostname: '127.0.0.1', port: 3000 });`;
 
-it.for(['express.js', 'serve-hono.js'])('the recipe %s compiles and locks its route', async (file) => {
+it.for(['express.js', 'serve-hono.js', 'koa.js'])('the recipe %s compiles and locks its route', async (file) => {
   const [{ address }, [port = 0]] = await Promise.all([cluster(), freePorts(1)]);
   const files = { ...filesOf(document('docs/handlers.md')), 'serve-hono.ts': honoServer };
   const folder = application(project.path, files, { '127.0.0.1:7400': address, 3000: `${port}` });
@@ -43,6 +43,16 @@ it.for(['express.js', 'serve-hono.js'])('the recipe %s compiles and locks its ro
   await using server = start(nodeJs, folder, [file]);
 
   await expectLockedRoute(server, port);
+});
+
+it('the 500 after a loss has the headers of a middleware of Hono, and none of the handler', async () => {
+  const { stdout, stderr } = await runToEnd(['hono-loss.mjs'], { cwd: project.path });
+
+  const failure = { status: 500, body: 'Internal Server Error', 'content-type': 'text/plain; charset=utf-8' };
+  const before = { 'cache-control': 'no-store', 'set-cookie': 'visit=1' };
+  const behindCors = { ...failure, ...before, 'access-control-allow-origin': '*' };
+  const expected = [failure, { ...failure, ...before }, behindCors].flatMap((each) => [each, each, each]);
+  expect(JSON.parse(stdout || '[]'), stderr).toEqual(expected);
 });
 
 interface Served {
