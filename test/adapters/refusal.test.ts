@@ -18,7 +18,11 @@ describe('the answer to a refusal', () => {
       .acquireLock(name, { timeout: 0 })
       .catch((reason: unknown) => reason);
 
-    const response = await withLock(provider(), { name, timeout: 0 }, () => new Response())(request());
+    const response = await withLock(
+      provider(),
+      { name, timeout: 0 },
+      (_, _request: Request) => new Response(),
+    )(request());
 
     const answer = {
       status: response.status,
