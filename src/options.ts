@@ -254,7 +254,10 @@ export interface ConnectOptions {
    * process that hangs keeps its locks for this long, too. Default: they survive as long as without a thread.
    */
   readonly maxEventLoopBlock?: number | undefined;
-  /** Name of the client in views and events, at most 128 bytes without control characters. Default `client`. */
+  /**
+   * Name of the client in views and events, at most 128 bytes without control characters. Default: its program, host and
+   * process id, as in `billing.js@web-3:4711`, and `client` in metrics.
+   */
   readonly label?: string | undefined;
   /** How long `connect` waits for a node that knows a leader, 1 to 3,600,000 ms. Default 30,000. */
   readonly readyTimeout?: number | undefined;

@@ -1,3 +1,5 @@
+import { hostname } from 'node:os';
+import { basename, isAbsolute } from 'node:path';
 import { z } from 'zod';
 import type { ThreadFiles } from '../storage/index.ts';
 import { AccessControl, type AccessRules } from './access/index.ts';
@@ -204,7 +206,7 @@ const clientOptions = z.strictObject({
     .max(endpointsMax, `must name at most ${endpointsMax} nodes`),
   sessionTtl: ttl,
   ...threadOptions,
-  label: z.string().default('client'),
+  label: z.string().default(() => processLabel()),
   readyTimeout: whole(1, 3_600_000).default(30_000),
   signal,
   closeTimeout: whole(0, 600_000).default(5_000),
@@ -297,6 +299,18 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   const store = tls === undefined || thread !== undefined ? undefined : withOptionErrors('tls', () => clientTlsOf(tls));
   return { ...given, endpoints, clusterId, token, tls: store, thread };
 };
+
+/** Says where to find this process. An argument of `node -e` is no script, and may be a secret. */
+function processLabel(): string {
+  const [, script = ''] = process.argv;
+  const program = basename(isAbsolute(script) ? script : process.execPath);
+  return `${labelPart(program, 48)}@${labelPart(hostname(), 64)}:${process.pid}`;
+}
+
+function labelPart(text: string, bytesMax: number): string {
+  const visible = text.replace(/\p{C}/gu, '?');
+  return visible.slice(0, new TextEncoder().encodeInto(visible, new Uint8Array(bytesMax)).read);
+}
 
 function checkLabel(label: string): void {
   const fault = validateText(label, labelBytesMax);

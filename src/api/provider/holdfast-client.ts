@@ -24,7 +24,7 @@ export class HoldfastClient extends Provider {
 
   /** Internal: use `Holdfast.connect`. */
   constructor(deps: ProviderDeps) {
-    const { host, label } = deps;
+    const { host, label, sessionLabel = label } = deps;
     super(deps, {
       isHome: false,
       measured: { type: 'client', clusterId: () => host.gateway.clusterId, node: undefined },
@@ -33,7 +33,7 @@ export class HoldfastClient extends Provider {
       shutDown: () => host.shutDown(0),
     });
     this.#host = host;
-    this.#label = label;
+    this.#label = sessionLabel;
     this.#lastServer = host.server;
     this.#isConnected = host.server !== undefined;
   }
