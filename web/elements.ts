@@ -29,10 +29,17 @@ function append(parent: Element, children: readonly Child[]): void {
  */
 export function update(parent: Element, ...children: readonly Child[]): void {
   const focused = document.activeElement?.getAttribute('data-focus') ?? undefined;
+  const hadFocus = parent.contains(document.activeElement);
   const fresh = document.createElement('div');
   append(fresh, children);
   adapt(parent, fresh);
   if (focused !== undefined && document.activeElement?.getAttribute('data-focus') !== focused) focusOn(focused);
+  if (hadFocus && !parent.contains(document.activeElement)) focusOnHeading(parent);
+}
+
+/** Moves the focus to the heading above or in this element, so that the next Tab does not begin at the top of the page. */
+export function focusOnHeading(place: Element): void {
+  (place.closest('section, article') ?? place).querySelector<HTMLElement>('h1, h2')?.focus({ preventScroll: true });
 }
 
 /** Moves the focus to the element with this `data-focus`. Returns false if there is none. */

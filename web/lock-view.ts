@@ -1,55 +1,40 @@
-import type { Holder, LockDetails, Waiter } from '../src/dashboard/answers.ts';
+import type { Holder, LockDetails, TextPart, Waiter } from '../src/dashboard/answers.ts';
 import { type Child, element, update } from './elements.ts';
 import { kindText } from './locks-view.ts';
 import { lossesView } from './losses-view.ts';
 import { metadataLine, nameText, partyName, sentence } from './names.ts';
-import { operationButton } from './operation-dialog.ts';
+import { type Operation, operationButton } from './operation-dialog.ts';
 import { disconnectedMark, lifeOf } from './overview-view.ts';
-import { poll } from './poll.ts';
+import { Part } from './part.ts';
 import { ask } from './server.ts';
 import { quiet, section, table } from './tables.ts';
 import { clockTime, duration } from './times.ts';
 
 const everyMs = 2_000;
 
+/** Nodes list no more holders of a lock. */
+const holdersListedMax = 1_000;
+
 /** The page of one lock: holders, queue, losses and newest events. */
 export class LockView {
   readonly element: HTMLElement;
-  readonly #name: string;
-  readonly #content: HTMLElement = element('div', { class: 'content' }, quiet('Loading'));
-  readonly #load: () => Promise<void>;
+  readonly part: Part;
 
-  constructor(name: string, signal: AbortSignal, fail: (error: unknown) => void) {
-    this.#name = name;
+  /** `listAt`: the address of the first page. */
+  constructor(name: string, listAt: string) {
+    const content = element('div', { class: 'content' });
+    this.part = new Part(everyMs, async (signal) => {
+      update(content, this.#describe(await ask<LockDetails>('lock', { name }, signal)));
+    });
+    const back = element('a', { href: listAt, 'data-focus': 'back', 'aria-keyshortcuts': 'Escape' }, '← All locks');
     this.element = element(
       'article',
       { class: 'lock-page' },
-      element(
-        'p',
-        {},
-        element('a', { href: '#/', 'data-focus': 'back', 'aria-keyshortcuts': 'Escape' }, '← All locks'),
-      ),
+      element('p', {}, back),
       element('h1', { tabindex: '-1', 'data-focus': 'heading' }, nameText(name)),
-      this.#content,
+      this.part.notice,
+      content,
     );
-    let isShown = false;
-    this.#load = async () => {
-      try {
-        const lock = await ask<LockDetails>('lock', { name: this.#name });
-        if (!signal.aborted) update(this.#content, this.#describe(lock));
-        isShown = true;
-      } catch (error) {
-        if (isShown) fail(error);
-        // The name may be one that no lock can have.
-        else update(this.#content, quiet(`${error instanceof Error ? error.message : String(error)}.`));
-      }
-    };
-    poll(this.#load, everyMs, signal);
-  }
-
-  /** Shows the lock as it is now. */
-  refresh(): void {
-    void this.#load();
   }
 
   #describe(lock: LockDetails): readonly Child[] {
@@ -57,7 +42,7 @@ export class LockView {
     const state =
       kind === null
         ? 'Free: nobody holds it or waits for it.'
-        : `Kind: ${kindText(lock)}. Holders: ${holding}. Waiting requests: ${lock.waiting}.`;
+        : `Kind: ${kindText(lock)}. Holders: ${holding < holdersListedMax ? holding : `${holding} or more`}. Waiting requests: ${lock.waiting}.`;
     return [
       element('p', { class: 'lock-state' }, state),
       lockDelay === null
@@ -89,6 +74,7 @@ export class LockView {
       ['Deadline', deadlineOf(holder)],
       ['Fencing token', String(holder.token)],
       ['Mode', holder.mode],
+      ...(holder.lockDelay === undefined ? [] : [['Delay after a loss', duration(holder.lockDelay)] as const]),
       ...(holder.owner === null ? [] : [['Owner', nameText(holder.owner)] as const]),
       ...(holder.metadata === null ? [] : [['Metadata', element('code', {}, nameText(holder.metadata))] as const]),
     ];
@@ -117,33 +103,46 @@ const deadlineOf = ({ ttlMs, sticky, lease, expiresIn }: Holder): string => {
   return ttlMs === null ? 'unknown' : `${duration(ttlMs)} after the last heartbeat of its session`;
 };
 
-function operationsOn(holder: Holder, { name, queue }: LockDetails): HTMLElement {
-  const { token, label, session } = holder;
-  const who = label === '' ? `session ${session}` : label;
-  const next = queue.find(({ disconnected }) => disconnected !== 'passed-over');
-  const successor =
-    next === undefined
-      ? [queue.length === 0 ? ' Nobody waits for it.' : ' Its waiters are disconnected.']
-      : [' Next in the queue is ', { name: next.label === '' ? `session ${next.session}` : next.label }, '.'];
+function operationsOn(holder: Holder, lock: LockDetails): HTMLElement {
+  const { name } = lock;
+  const { token, label, session, lease } = holder;
+  const who = { name: label === '' ? `session ${session}` : label };
   const body = { name, token };
+  const request: Operation = {
+    operation: 'ask',
+    title: 'Ask to release',
+    body,
+    affected: [who, ' is asked to release ', { name }, '.', ...successorAt(lock)],
+    warning: 'Nothing else happens: the program decides.',
+  };
+  const loss =
+    session === 0
+      ? [lease === true ? 'The lease on ' : 'The sticky hold of ', { name }, ` with token ${token} ends.`]
+      : [who, ' loses ', { name }, ` with token ${token}.`];
+  const delayMs = Math.max(holder.lockDelay ?? 0, lock.lockDelay ?? 0);
+  const delay = delayMs === 0 ? '' : ` Nobody gets the lock until its delay of ${duration(delayMs)} has passed.`;
+  const notice =
+    session === 0
+      ? 'It has no process that could be told, so work under it may go on. Only fencing tokens stop its writes.'
+      : 'The next holder may start before this one notices. Until then only fencing tokens stop its writes.';
   return element(
     'div',
     { class: 'buttons' },
-    operationButton('Ask to release …', {
-      operation: 'ask',
-      title: 'Ask to release',
-      body,
-      affected: [{ name: who }, ' is asked to release ', { name }, '.', ...successor],
-      warning: 'Nothing else happens: the program decides.',
-    }),
+    session === 0 ? undefined : operationButton('Ask to release …', request),
     operationButton('Release by force …', {
       operation: 'release',
       title: 'Release by force',
       body,
-      affected: [{ name: who }, ' loses ', { name }, ` with token ${token}.`, ...successor],
-      warning: 'The next holder may start before this one notices. Until then only fencing tokens stop its writes.',
+      affected: [...loss, delay, ...successorAt(lock)],
+      warning: notice,
     }),
   );
+}
+
+function successorAt({ queue }: LockDetails): readonly TextPart[] {
+  const next = queue.find(({ disconnected }) => disconnected !== 'passed-over');
+  if (next === undefined) return [queue.length === 0 ? ' Nobody waits for it.' : ' Its waiters are disconnected.'];
+  return [' Next in the queue is ', { name: next.label === '' ? `session ${next.session}` : next.label }, '.'];
 }
 
 function queueView({ queue, waiting, asOf: { now } }: LockDetails): HTMLElement {

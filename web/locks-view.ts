@@ -1,13 +1,15 @@
 import type { LockDetails, LockPage, LockRow } from '../src/dashboard/answers.ts';
-import { type Child, element, update } from './elements.ts';
+import { amendAddress, listAddress, listInAddress } from './address.ts';
+import { type Child, element, focusOnHeading, update } from './elements.ts';
 import { lossesView } from './losses-view.ts';
 import { lockLink, metadataLine, partyName } from './names.ts';
-import { poll } from './poll.ts';
+import { Part } from './part.ts';
+import type { Poll } from './poll.ts';
 import { ask } from './server.ts';
 import { quiet, section, table } from './tables.ts';
 import { duration } from './times.ts';
 
-const everyMs = 5_000;
+const everyMs = 2_000;
 
 /** How long to wait for the next key while somebody types, in milliseconds. */
 const typingMs = 120;
@@ -15,62 +17,54 @@ const typingMs = 120;
 /** All locks by name, 100 on a page, with a search for the begin of their names. It also finds lost locks. */
 export class LocksView {
   readonly element: HTMLElement;
+  readonly part: Part = new Part(everyMs, (signal) => this.#load(signal));
   readonly #search: HTMLInputElement;
   readonly #result: HTMLElement = element('div', {});
-  readonly #fail: (error: unknown) => void;
-  /** The last names of the pages before this one. */
-  #before: readonly string[] = [];
-  #page: LockPage | undefined;
-  /** Counts the questions, because an answer can overtake an earlier one. */
-  #asked = 0;
+  /** The page that is shown, and the last names of those before it. */
+  #shown: { readonly page: LockPage; readonly after: readonly string[] } | undefined;
 
-  constructor(fail: (error: unknown) => void) {
-    this.#fail = fail;
+  constructor(poll: Poll) {
     const hint = 'Names that begin with …';
     const attributes = { placeholder: hint, 'aria-label': hint, 'data-focus': 'search', 'aria-keyshortcuts': '/' };
     this.#search = element('input', { type: 'search', autocomplete: 'off', spellcheck: 'false', ...attributes });
-    this.element = section('locks', 'All locks', { remark: this.#search, content: [this.#result] });
+    this.element = section('locks', 'All locks', { remark: this.#search, content: [this.part.notice, this.#result] });
     let typing: number | undefined;
     this.#search.addEventListener('input', () => {
+      amendAddress({ prefix: this.#search.value, after: [] });
       clearTimeout(typing);
-      typing = setTimeout(() => this.#turnTo([]), typingMs);
+      typing = setTimeout(() => poll.refresh([this.part]), typingMs);
     });
     this.#result.addEventListener('click', ({ target }) => {
       const way = target instanceof Element ? target.closest('button')?.dataset['way'] : undefined;
-      if (way === 'back') this.#turnTo(this.#before.slice(0, -1));
-      const last = this.#page?.locks.at(-1);
-      if (way === 'on' && last !== undefined) this.#turnTo([...this.#before, last.name]);
+      if (way === undefined || this.#shown === undefined) return;
+      const { page, after } = this.#shown;
+      const last = page.locks.slice(-1).map(({ name }) => name);
+      location.hash = listAddress({ after: way === 'back' ? after.slice(0, -1) : [...after, ...last] });
+      focusOnHeading(this.element);
+      this.element.scrollIntoView();
     });
   }
 
-  /** Keeps the locks up to date until the signal aborts. */
-  load(signal: AbortSignal): void {
-    poll(() => this.#load(), everyMs, signal);
+  /** Shows the search of the address in its field. */
+  showSearch(): void {
+    this.#search.value = listInAddress().prefix;
   }
 
-  #turnTo(before: readonly string[]): void {
-    this.#before = before;
-    void this.#load();
-  }
-
-  async #load(): Promise<void> {
-    this.#asked += 1;
-    const number = this.#asked;
-    const after = this.#before.at(-1);
-    try {
-      const page = await ask<LockPage>('locks', {
-        prefix: this.#search.value,
-        ...(after === undefined ? {} : { after }),
-      });
-      if (number !== this.#asked) return;
-      this.#page = page;
-      update(this.#result, element('div', { class: 'held' }, this.#content(page)), lostLocks(page));
-    } catch (error) {
-      this.#fail(error);
+  async #load(signal: AbortSignal): Promise<void> {
+    const address = location.hash;
+    const { prefix, after } = listInAddress();
+    const last = after.at(-1);
+    const page = await ask<LockPage>('locks', { prefix, ...(last !== undefined && { after: last }) }, signal);
+    if (address !== location.hash) return;
+    if (page.locks.length === 0 && last !== undefined) {
+      amendAddress({ after: after.slice(0, -1) });
+      return await this.#load(signal);
     }
+    this.#shown = { page, after };
+    update(this.#result, element('div', { class: 'held' }, this.#content(page, after.length)), lostLocks(page));
   }
 
-  #content({ locks, hasMore, asOf }: LockPage): readonly HTMLElement[] {
+  #content({ locks, hasMore, asOf }: LockPage, pagesBefore: number): readonly HTMLElement[] {
     if (locks.length === 0) {
       return [quiet(this.#search.value === '' ? 'No lock is held.' : 'No lock that is held has such a name.')];
     }
@@ -82,11 +76,11 @@ export class LocksView {
       { title: 'Waiting', isNumber: true },
     ];
     const rows = locks.map((lock) => ({ key: lock.name, cells: cellsOf(lock, asOf.now) }));
-    const first = this.#before.length * 100 + 1;
+    const first = pagesBefore * 100 + 1;
     const pager = element(
       'nav',
       { 'aria-label': 'Pages of locks' },
-      pageButton('back', 'Previous', this.#before.length > 0),
+      pageButton('back', 'Previous', pagesBefore > 0),
       element('span', { role: 'status' }, `${first} to ${first + locks.length - 1}`),
       pageButton('on', 'Next', hasMore),
     );

@@ -19,7 +19,7 @@ export function lossesView({ latest, count, since }: Losses, now: number, hasNam
 const cellsOf = (loss: LossRow, now: number): readonly Child[] => [
   lockLink(loss.name, `loss ${loss.token}`),
   [
-    partyName(loss),
+    loss.session === 0 ? 'a lease or sticky hold' : partyName(loss),
     loss.label === '' ? undefined : `, session ${loss.session}`,
     loss.node === null ? undefined : [', node ', nameText(loss.node)],
   ],

@@ -1,10 +1,14 @@
 import type { Overview } from '../src/dashboard/answers.ts';
+import { listAddress, lockInAddress } from './address.ts';
 import { element, focusOn, update } from './elements.ts';
 import { LockView } from './lock-view.ts';
 import { LocksView } from './locks-view.ts';
 import { offerOperations } from './operation-dialog.ts';
 import { contentionView, healthView, membersView, timelineView, unknownView, waitsView } from './overview-view.ts';
-import { poll } from './poll.ts';
+import { Part } from './part.ts';
+import { Poll } from './poll.ts';
+import { takeSecretFromAddress } from './secret.ts';
+import { secretForm } from './secret-form.ts';
 import { ask } from './server.ts';
 import { SessionsView } from './sessions-view.ts';
 import { offerThemes } from './theme.ts';
@@ -14,31 +18,25 @@ import { visibleRuns } from './visible-text.ts';
 const everyMs = 2_000;
 
 /** An element of `index.html`. */
-function part(id: string): HTMLElement {
+function byId(id: string): HTMLElement {
   const found = document.getElementById(id);
   if (found === null) throw new Error(`index.html has no element ${id}`);
   return found;
 }
 
-const view = part('view');
-let lockView: LockView | undefined;
-/** Ends the requests of the view that is shown. */
-let leaving = new AbortController();
-/** The link that opened a lock, which gets the focus back. */
-let openedFrom: string | undefined;
+const view = byId('view');
+let shown: 'nothing' | 'overview' | 'lock' = 'nothing';
+/** The address of the first page, to which the page of a lock leads back. */
+let listAt = '#/';
+/** What gets the focus when the first page is back: the link that opened a lock, or the search. */
+let focusAtList: string | undefined;
 
 /** The last answer about the whole cluster. */
 let overview: Overview | undefined;
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
-function fail(error: unknown): void {
-  update(part('last-error'), `${messageOf(error)}.`);
-}
-
 /** The parts of the first page that come from one answer, each in its own place. */
 const places = {
-  health: element('div', {}, element('p', { class: 'quiet' }, 'Loading')),
+  health: element('div', { class: 'top' }, element('p', { class: 'quiet' }, 'Loading')),
   waits: element('div', {}),
   contention: element('div', {}),
   timeline: element('div', {}),
@@ -48,31 +46,42 @@ const places = {
 /** Wide enough for two columns. */
 const wide = matchMedia('(min-width: 1120px)');
 
-// They stay, with what was searched for, while a lock is shown.
-const locksView = new LocksView(fail);
-const sessionsView = new SessionsView(fail);
+const overviewPart = new Part(everyMs, loadOverview);
+const poll = new Poll(overviewPart, showHealth);
+const login = secretForm(() => poll.refresh());
+// They stay while a lock is shown.
+const locksView = new LocksView(poll);
+const sessionsView = new SessionsView(poll);
 
-function showOverview(signal: AbortSignal): void {
+function arrangeOverview(): void {
   const [locks, sessions] = [locksView.element, sessionsView.element];
   const { health, waits, contention, timeline, members } = places;
-  const arrange = (): void => {
-    if (wide.matches) {
-      const columns = [element('div', {}, waits, locks, sessions), element('div', {}, contention, timeline, members)];
-      view.replaceChildren(health, element('div', { class: 'columns' }, columns));
-    } else view.replaceChildren(health, waits, contention, locks, timeline, members, sessions);
-  };
-  arrange();
-  wide.addEventListener('change', arrange, { signal });
-  locksView.load(signal);
-  sessionsView.load(signal);
+  if (wide.matches) {
+    const columns = [element('div', {}, waits, locks, sessions), element('div', {}, contention, timeline, members)];
+    view.replaceChildren(health, login, element('div', { class: 'columns' }, columns));
+  } else view.replaceChildren(health, login, waits, contention, locks, timeline, members, sessions);
+}
+
+function showOverview(): void {
+  locksView.showSearch();
+  sessionsView.showSearch();
+  poll.follow([locksView.part, sessionsView.part]);
+  if (shown === 'overview') return;
+  shown = 'overview';
+  arrangeOverview();
   document.title = 'Holdfast';
-  if (openedFrom === undefined || !focusOn(openedFrom)) return;
+  if (focusAtList === undefined || !(focusOn(focusAtList) || focusOn('search'))) return;
   document.activeElement?.scrollIntoView({ block: 'center' });
 }
 
-function showLock(name: string, signal: AbortSignal): void {
-  lockView = new LockView(name, signal, fail);
-  view.replaceChildren(places.health, lockView.element);
+function showLock(name: string): void {
+  shown = 'lock';
+  // The entry in the history keeps the way back through a reload.
+  if (typeof history.state === 'string') listAt = history.state;
+  else history.replaceState(listAt, '');
+  const lockView = new LockView(name, listAt);
+  poll.follow([lockView.part]);
+  view.replaceChildren(places.health, login, lockView.element);
   const title = visibleRuns(name).map(({ text }) => text);
   document.title = `${title.join('')} · Holdfast`;
   focusOn('heading');
@@ -81,51 +90,60 @@ function showLock(name: string, signal: AbortSignal): void {
 
 /** Shows what the address names. */
 function route(): void {
-  leaving.abort();
-  leaving = new AbortController();
-  lockView = undefined;
-  const [, name] = /^#\/lock\/(.+)$/.exec(location.hash) ?? [];
-  if (name === undefined) showOverview(leaving.signal);
-  else showLock(decoded(name), leaving.signal);
+  if (takeSecretFromAddress()) poll.refresh();
+  document.querySelector('dialog')?.close();
+  const name = lockInAddress();
+  if (name === undefined) showOverview();
+  else showLock(name);
 }
 
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
-async function loadOverview(): Promise<void> {
-  try {
-    overview = await ask<Overview>('overview');
-  } catch (error) {
-    return update(places.health, unknownView(messageOf(error), overview));
-  }
+async function loadOverview(signal: AbortSignal): Promise<void> {
+  const before = overview;
+  overview = await ask<Overview>('overview', {}, signal);
+  // What the other parts have read without a leader must not stay below a green state.
+  if (before !== undefined && before.asOf.staleSince !== overview.asOf.staleSince) poll.refresh();
   const { now, index } = overview.asOf;
-  update(part('last-error'));
   const entry = element('span', { class: 'entry' }, `, log entry ${index}`);
-  update(part('as-of'), `Node ${overview.node}, ${clockTime(now, now)}`, entry);
-  update(places.health, healthView(overview));
+  update(byId('as-of'), `Node ${overview.node}, ${clockTime(now, now)}`, entry);
   update(places.waits, waitsView(overview));
   update(places.contention, contentionView(overview));
   update(places.timeline, timelineView(overview));
   update(places.members, membersView(overview));
 }
 
+/** Shows the state of the cluster while it is current, and else why it is unknown. */
+function showHealth(): void {
+  const { isOld, error, asOfText } = overviewPart;
+  view.classList.toggle('old', isOld);
+  view.classList.toggle('empty', isOld && overview === undefined);
+  login.hidden = error?.kind !== 'secret';
+  if (isOld) update(places.health, unknownView(error, asOfText));
+  else if (overview !== undefined) update(places.health, healthView(overview));
+}
+
+function onKey(event: KeyboardEvent): void {
+  const isTyping = event.target instanceof HTMLInputElement;
+  if (event.ctrlKey || event.metaKey || event.altKey || isTyping || document.querySelector('dialog') !== null) return;
+  if (event.key === '/') {
+    event.preventDefault();
+    focusAtList = 'search';
+    if (focusOn('search')) document.activeElement?.scrollIntoView({ block: 'nearest' });
+  }
+  if (shown !== 'lock' || (event.key !== '/' && event.key !== 'Escape')) return;
+  // At once, because the next keys are meant for the search.
+  history.pushState(null, '', listAt);
+  route();
+}
+
 document.addEventListener('click', ({ target }) => {
   const link = target instanceof Element ? target.closest('a.lock') : null;
-  if (link !== null) openedFrom = link.getAttribute('data-focus') ?? undefined;
+  if (link === null || shown !== 'overview') return;
+  focusAtList = link.getAttribute('data-focus') ?? undefined;
+  listAt = listAddress();
 });
-document.addEventListener('keydown', (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog') !== null) return;
-  const isTyping = event.target instanceof HTMLInputElement;
-  if (event.key === '/' && !isTyping && focusOn('search')) event.preventDefault();
-  if (event.key === 'Escape' && !isTyping && lockView !== undefined) location.hash = '#/';
-});
+document.addEventListener('keydown', onKey);
+wide.addEventListener('change', () => shown === 'overview' && arrangeOverview());
 addEventListener('hashchange', route);
-offerThemes(part('theme'));
-offerOperations(() => lockView?.refresh());
-poll(loadOverview, everyMs, new AbortController().signal);
+offerThemes(byId('theme'));
+offerOperations(() => poll.refresh());
 route();

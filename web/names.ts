@@ -1,4 +1,5 @@
 import type { Party, TextPart } from '../src/dashboard/answers.ts';
+import { lockAddress } from './address.ts';
 import { type Child, element } from './elements.ts';
 import { clockTime } from './times.ts';
 import { visibleRuns } from './visible-text.ts';
@@ -12,9 +13,6 @@ export const nameText = (text: string): HTMLElement =>
       run.isEscape ? element('span', { class: 'escape', title: 'an invisible character' }, run.text) : run.text,
     ),
   );
-
-/** The address of the page of a lock. */
-export const lockAddress = (name: string): string => `#/lock/${encodeURIComponent(name)}`;
 
 /** Longer names are cut in lists. */
 const shownMax = 120;

@@ -1,7 +1,8 @@
-import type { Done, SessionLocks, TextPart } from '../src/dashboard/answers.ts';
-import { type Child, element, update } from './elements.ts';
+import type { Done, SessionLock, SessionLocks, TextPart } from '../src/dashboard/answers.ts';
+import { type Child, element, focusOnHeading, update } from './elements.ts';
 import { nameText, sentence } from './names.ts';
-import { ask, change } from './server.ts';
+import { ask, asServerError, change } from './server.ts';
+import { duration } from './times.ts';
 
 /** A change that an operator can make. */
 export interface Operation {
@@ -34,17 +35,27 @@ let actor = '';
 /** Opens the dialog when a button of `operationButton` is used. `done` is called after a change. */
 export function offerOperations(done: () => void): void {
   document.addEventListener('click', ({ target }) => {
-    const text = target instanceof Element ? target.closest('button')?.dataset['operation'] : undefined;
-    if (text !== undefined) openDialog(JSON.parse(text) as Operation, done);
+    const button = target instanceof Element ? target.closest('button') : null;
+    const text = button?.dataset['operation'];
+    if (text === undefined) return;
+    const place = button?.closest('article') ?? button?.closest('section') ?? document.body;
+    openDialog(JSON.parse(text) as Operation, () => {
+      // The button is gone if its hold or session has ended meanwhile.
+      if (button?.isConnected === false && place.isConnected) focusOnHeading(place);
+      done();
+    });
   });
 }
+
+/** The attributes of a field that needs more than spaces. */
+const filled = { required: '', pattern: '.*\\S.*', title: 'More than spaces', autocomplete: 'off' };
 
 function openDialog(operation: Operation, done: () => void): void {
   const { title, affected, warning, session } = operation;
   const locks = element('p', {}, session === undefined ? undefined : 'Its locks are being looked up.');
   if (session !== undefined) void showLocks(locks, session);
-  const who = element('input', { name: 'actor', required: '', maxlength: '256', autocomplete: 'off' });
-  const why = element('input', { name: 'reason', required: '', maxlength: '512', autocomplete: 'off' });
+  const who = element('input', { name: 'actor', maxlength: '256', ...filled });
+  const why = element('input', { name: 'reason', maxlength: '512', ...filled });
   who.value = actor;
   const result = element('p', { role: 'status' });
   const confirm = element('button', { type: 'submit', class: 'danger' }, title);
@@ -57,7 +68,7 @@ function openDialog(operation: Operation, done: () => void): void {
     session === undefined ? undefined : locks,
     element('p', { class: 'quiet' }, warning),
     element('label', {}, 'Who are you?', who),
-    element('label', {}, 'Why? The holder and the log get this reason.', why),
+    element('label', {}, 'Why? The reason is recorded.', why),
     result,
     element('div', { class: 'buttons' }, cancel, confirm),
   );
@@ -76,6 +87,7 @@ function openDialog(operation: Operation, done: () => void): void {
       result.className = isDone ? 'good' : 'bad';
       if (!isDone) {
         confirm.disabled = false;
+        confirm.focus();
         return;
       }
       confirm.remove();
@@ -88,23 +100,32 @@ function openDialog(operation: Operation, done: () => void): void {
   (actor === '' ? who : why).focus();
 }
 
-/** Names the locks that a session holds, and how many requests wait for each. */
+/** Says what becomes of the locks of a session when it ends. */
 async function showLocks(place: HTMLElement, session: number): Promise<void> {
   try {
     const { total, locks } = await ask<SessionLocks>('session-locks', { session: String(session) });
+    const [kept, lost] = [locks.filter(({ sticky }) => sticky), locks.filter(({ sticky }) => !sticky)];
     const rest = total - locks.length;
-    const names = locks.map(
-      ({ name, waiting }, at): Child => [
-        at === 0 ? '' : ', ',
-        nameText(name),
-        waiting === 0 ? '' : ` (${waiting} waiting)`,
-      ],
+    update(
+      place,
+      total === 0 ? 'It holds no lock.' : undefined,
+      lost.length === 0 ? undefined : ['It loses ', listed(lost), '. '],
+      kept.length === 0 ? undefined : ['Sticky, and still locked afterwards: ', listed(kept), '. '],
+      rest > 0 ? `Of its ${rest} unlisted holds, it loses those that are not sticky.` : undefined,
     );
-    update(place, total === 0 ? 'It holds no lock.' : ['It holds ', names, rest > 0 ? ` and ${rest} more` : '', '.']);
   } catch (error) {
-    update(place, `Its locks are unknown: ${error instanceof Error ? error.message : String(error)}.`);
+    update(place, `It loses its locks, apart from sticky ones. They are unknown: ${asServerError(error).message}.`);
   }
 }
+
+const listed = (locks: readonly SessionLock[]): Child =>
+  locks.map(({ name, waiting, sticky, lockDelay }, at): Child => {
+    const remarks = [
+      ...(waiting === 0 ? [] : [`${waiting} waiting`]),
+      ...(lockDelay === undefined || sticky ? [] : [`nobody gets it for ${duration(lockDelay)}`]),
+    ];
+    return [at === 0 ? '' : ', ', nameText(name), remarks.length === 0 ? '' : ` (${remarks.join('; ')})`];
+  });
 
 async function run(
   { operation, body }: Operation,
@@ -113,6 +134,6 @@ async function run(
   try {
     return { text: (await change<Done>(operation, { ...body, ...by })).text, isDone: true };
   } catch (error) {
-    return { text: error instanceof Error ? error.message : String(error), isDone: false };
+    return { text: `${asServerError(error).message}.`, isDone: false };
   }
 }

@@ -1,6 +1,7 @@
 import type { AsOf, ChainStep, Contention, Holder, LongWait, Member, Overview } from '../src/dashboard/answers.ts';
 import { type Child, element } from './elements.ts';
 import { lockLink, nameText, partyName, sentence } from './names.ts';
+import { noAnswer, type ServerError } from './server.ts';
 import { quiet, section, table } from './tables.ts';
 import { clockTime, duration } from './times.ts';
 
@@ -27,22 +28,30 @@ function stalenessView({ staleSince, now }: AsOf): HTMLElement | undefined {
   if (staleSince === null) return undefined;
   const text =
     staleSince === 'unknown'
-      ? 'Everything below may be out of date. Its age is unknown, because this node has known no leader since before the dashboard started.'
+      ? 'Everything below may be out of date. Its age is unknown, because this node was not seen up to date with a leader.'
       : `Everything below is as of ${clockTime(staleSince, now)}, ${duration(now - staleSince)} ago, when this node last knew a leader.`;
   return element('p', {}, text);
 }
 
-/** Replaces the state of the cluster when it is unknown. `last`: the last one that was known. */
-export const unknownView = (problem: string, last: Overview | undefined): HTMLElement =>
+const advice: Readonly<Record<ServerError['kind'] | 'overdue', string>> = {
+  overdue: 'It may be paused, busy, or waiting for a node. "holdfast doctor" asks the nodes themselves.',
+  silence: 'Check the process that serves this page. "holdfast doctor" asks the nodes themselves.',
+  cluster: 'The server of this page works. Run "holdfast doctor" to check the nodes.',
+  secret:
+    'Open the whole address that the dashboard printed at its latest start, or enter its secret. "holdfast serve" logs which file has it.',
+  login: '',
+  refusal: '',
+};
+
+/** Replaces the state of the cluster when it is unknown. Without an `error`, the answer is overdue. */
+export const unknownView = (error: ServerError | undefined, asOfText: string | undefined): HTMLElement =>
   element(
     'section',
     { class: 'health bad', 'aria-label': 'Health of the cluster' },
     element('p', { class: 'state' }, 'Unknown'),
-    element('h1', { 'aria-live': 'polite' }, `${problem}.`),
-    element('p', {}, 'Check the process that serves this page. "holdfast doctor" asks the nodes themselves.'),
-    last === undefined
-      ? undefined
-      : element('p', {}, `Everything below is as of ${clockTime(last.asOf.now, Date.now())}. The page keeps trying.`),
+    element('h1', { 'aria-live': 'polite' }, nameText(`${error?.message ?? noAnswer}.`)),
+    element('p', {}, advice[error?.kind ?? 'overdue']),
+    asOfText === undefined ? undefined : element('p', {}, `Everything below is ${asOfText}. The page keeps trying.`),
   );
 
 /** Stands in place of statements that need all stored events. */
@@ -164,7 +173,7 @@ export function contentionView({ contention, isReading, asOf: { now } }: Overvie
         'li',
         { 'data-key': name },
         lockLink(name, 'contended'),
-        element('span', { class: 'count' }, `${queued} waited${cancelled === 0 ? '' : `, ${cancelled} in vain`}`),
+        element('span', { class: 'count' }, countText(queued, cancelled)),
         element('progress', { value: String(queued), max: most, 'aria-hidden': 'true' }),
       ),
     ),
@@ -173,13 +182,18 @@ export function contentionView({ contention, isReading, asOf: { now } }: Overvie
   return section('contention', 'Most contended', { remark: periodOf(contention, now), content: [content] });
 }
 
+/** Requests that began to wait before the period can end in it. */
+const countText = (queued: number, cancelled: number): string =>
+  cancelled === 0 ? `${queued} waited` : `${Math.max(queued, cancelled)} waited, ${cancelled} in vain`;
+
 const periodOf = ({ since, isPartial }: Contention, now: number): string => {
   const period = `last ${duration(now - since)}`;
   return isPartial ? `${period}, not all counted` : period;
 };
 
 /** What happened to the cluster. */
-export function timelineView({ incidents, watchedSince, isReading, asOf: { now } }: Overview): HTMLElement {
+export function timelineView({ incidents, completeSince, watchedSince, isReading, asOf }: Overview): HTMLElement {
+  const { now } = asOf;
   const list = element(
     'ol',
     { class: 'timeline', tabindex: '0', 'aria-label': 'Timeline' },
@@ -192,9 +206,20 @@ export function timelineView({ incidents, watchedSince, isReading, asOf: { now }
       ),
     ),
   );
-  const content = incidents.length === 0 ? quiet(isReading ? reading : 'Nothing happened.') : list;
-  const remark = `changes of leader since ${clockTime(watchedSince, now)}`;
-  return section('history', 'Timeline', { remark, content: [content] });
+  if (isReading) {
+    return section('history', 'Timeline', { content: [incidents.length === 0 ? undefined : list, quiet(reading)] });
+  }
+  // Events earlier in the same second may be missing.
+  const since = clockTime(Math.ceil(completeSince / 1_000) * 1_000, now);
+  const leaders =
+    watchedSince > completeSince + 1_000
+      ? `, and so may changes of the leader before ${clockTime(watchedSince, now)}`
+      : '';
+  const content = [
+    incidents.length === 0 ? quiet(`Nothing happened since ${since}.`) : list,
+    quiet(`Earlier events may be missing${leaders}.`),
+  ];
+  return section('history', 'Timeline', { remark: `complete since ${since}`, content });
 }
 
 export function membersView({ members, node }: Overview): HTMLElement {
@@ -206,11 +231,16 @@ export function membersView({ members, node }: Overview): HTMLElement {
       [element('b', {}, nameText(member.id)), ' ', element('span', { class: 'address' }, nameText(member.address))],
       member.role,
       contactMark(member),
-      member.behind === null ? '' : `${member.behind} entries`,
+      behindText(member),
     ],
   }));
   const remark = `seen from node ${node}`;
   return section('members', 'Members', { remark, content: [table('Members of the cluster', columns, rows)] });
+}
+
+function behindText({ behind, isBehindAtMost }: Member): string {
+  if (behind === null) return isBehindAtMost ? 'unknown' : '';
+  return `${isBehindAtMost ? 'at most ' : ''}${behind} ${behind === 1 ? 'entry' : 'entries'}`;
 }
 
 const contactMark = ({ contact }: Member): HTMLElement =>

@@ -1,39 +1,93 @@
-/** After this time without a key or a movement of the pointer, the page asks less often, in milliseconds. */
-const idleMs = 300_000;
-const idleFactor = 10;
+import type { Part } from './part.ts';
+import { isReachable } from './server.ts';
 
-/** The share of time for which a question may be under way. */
-const dutyMax = 0.1;
+/** How often the page looks whether a question is due or an answer is old, in milliseconds. */
+const tickMs = 200;
 
-let usedAt = performance.now();
-for (const kind of ['pointermove', 'keydown']) {
-  addEventListener(kind, () => {
-    usedAt = performance.now();
-  });
+/** After this time without an answer the page tries whether the server is reachable, and then at each interval. */
+const doubtMs = 3_500;
+const probeMs = 1_000;
+
+/**
+ * Keeps the parts of the page up to date, with one question at a time. It rests while the page is hidden. No pause depends
+ * on earlier answers, so the page is back as soon as its server is.
+ */
+export class Poll {
+  readonly #overview: Part;
+  readonly #changed: () => void;
+  #others: readonly Part[] = [];
+  #last: Part | undefined;
+  #isAsking = false;
+
+  /** `changed` is called after each answer, and as time passes. */
+  constructor(overview: Part, changed: () => void) {
+    this.#overview = overview;
+    this.#changed = changed;
+    setInterval(() => this.#step(), tickMs);
+    document.addEventListener('visibilitychange', () => this.#step());
+  }
+
+  /** These parts are shown from now on, besides the overview. */
+  follow(parts: readonly Part[]): void {
+    this.#others = parts;
+    this.refresh(parts);
+  }
+
+  /** Asks for these parts as soon as the server is free. */
+  refresh(parts: readonly Part[] = [this.#overview, ...this.#others]): void {
+    for (const part of parts) part.dueAt = 0;
+    this.#askNext();
+  }
+
+  #step(): void {
+    for (const part of this.#others) part.showNotice();
+    this.#changed();
+    this.#askNext();
+  }
+
+  #askNext(): void {
+    const part = this.#isAsking || document.hidden ? undefined : this.#next();
+    if (part === undefined) return;
+    this.#isAsking = true;
+    this.#last = part;
+    void load(part).then(() => {
+      this.#isAsking = false;
+      if (this.#overview.error !== undefined) for (const other of this.#others) other.dueAt = 0;
+      this.#step();
+    });
+  }
+
+  /** The overview has at least every second turn, and all turns while it fails. */
+  #next(): Part | undefined {
+    const overview = this.#overview;
+    const others = overview.error === undefined ? [...this.#others].sort((a, b) => a.dueAt - b.dueAt) : [];
+    const order = this.#last === overview ? [...others, overview] : [overview, ...others];
+    return order.find(({ dueAt }) => dueAt <= performance.now());
+  }
 }
 
 /**
- * Calls `load` now and then again and again, until the signal aborts. It rests while the page is hidden, and asks less
- * often if an answer takes long or nobody uses the page.
+ * A question that was lost in an outage is never answered, and one to a slow server must not be repeated. So it is given
+ * up when the server becomes reachable again. If that was reachable all the time, it is given up once, and the server
+ * counts as slow.
  */
-export function poll(load: () => Promise<void>, everyMs: number, signal: AbortSignal): void {
-  let timer: number | undefined;
-  let isLoading = false;
-  const run = async (): Promise<void> => {
-    if (isLoading || signal.aborted) return;
-    isLoading = true;
-    const startedAt = performance.now();
-    await load();
-    isLoading = false;
-    const now = performance.now();
-    const pause = Math.max(everyMs * (now - usedAt > idleMs ? idleFactor : 1), (now - startedAt) / dutyMax);
-    if (!document.hidden && !signal.aborted) timer = setTimeout(() => void run(), pause);
+async function load(part: Part): Promise<void> {
+  const question = new AbortController();
+  let [isOpen, wasLate, wasUnreachable] = [true, false, false];
+  const probe = async (): Promise<void> => {
+    wasLate = true;
+    const isThere = await isReachable(2 * probeMs);
+    if (!isOpen) return;
+    if (isThere && (wasUnreachable || !part.isSlow)) {
+      part.isSlow = !wasUnreachable;
+      return question.abort();
+    }
+    wasUnreachable = !isThere;
+    timer = setTimeout(() => void probe(), probeMs);
   };
-  const resume = (): void => {
-    clearTimeout(timer);
-    if (!document.hidden) void run();
-  };
-  document.addEventListener('visibilitychange', resume, { signal });
-  signal.addEventListener('abort', () => clearTimeout(timer));
-  void run();
+  let timer = setTimeout(() => void probe(), doubtMs);
+  await part.load(question.signal);
+  isOpen = false;
+  clearTimeout(timer);
+  if (!wasLate) part.isSlow = false;
 }

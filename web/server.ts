@@ -1,36 +1,73 @@
-import type { Refusal } from '../src/dashboard/answers.ts';
+import { ownAnswerHeader, type Refusal } from '../src/dashboard/answers.ts';
+import { keepSecret, secret } from './secret.ts';
 
-/** The server refused a request, or did not answer. */
-export class ServerError extends Error {}
+/** The server refused a request, or did not answer. The message is a sentence without its full stop. */
+export class ServerError extends Error {
+  /** `cluster`: the server works, but gets no answer itself. */
+  readonly kind: 'silence' | 'secret' | 'login' | 'cluster' | 'refusal';
+
+  constructor(kind: ServerError['kind'], message: string) {
+    super(message.charAt(0).toUpperCase() + message.slice(1).replace(/\.$/, ''));
+    this.kind = kind;
+  }
+}
+
+export const asServerError = (error: unknown): ServerError =>
+  error instanceof ServerError ? error : new ServerError('refusal', String(error));
+
+export const noAnswer = 'The server of this page does not answer';
 
 const timeoutMs = 15_000;
 
 /** Asks the server. Rejects with a `ServerError`. */
-export const ask = <T>(question: string, parameters: Readonly<Record<string, string>> = {}): Promise<T> =>
-  answerTo<T>(`api/${question}?${new URLSearchParams(parameters)}`, {});
+export const ask = <T>(
+  question: string,
+  parameters: Readonly<Record<string, string>> = {},
+  signal: AbortSignal | null = null,
+): Promise<T> => answerTo<T>(`api/${question}?${new URLSearchParams(parameters)}`, { signal }, noAnswer);
 
 /** Asks the server for a change. Rejects with a `ServerError`. */
-export const change = <T>(operation: string, body: object): Promise<T> => {
-  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
-  return answerTo<T>(
+export const change = <T>(operation: string, body: object): Promise<T> =>
+  answerTo<T>(
     `operate/${operation}`,
-    request,
+    { method: 'POST', body: JSON.stringify(body) },
     'No confirmation came. The change may have happened, or may still',
   );
-};
 
-async function answerTo<T>(
-  address: string,
-  request: RequestInit,
-  silence = 'The server of this page does not answer',
-): Promise<T> {
-  const response = await fetch(address, { ...request, signal: AbortSignal.timeout(timeoutMs) }).catch(() => undefined);
-  if (response === undefined) throw new ServerError(silence);
+/** Whether the server sends the headers of a file within `msMax` milliseconds. That costs it nothing. */
+export const isReachable = (msMax: number): Promise<boolean> =>
+  fetch('icon.svg', { method: 'HEAD', redirect: 'manual', signal: AbortSignal.timeout(msMax) }).then(
+    ({ status }) => status < 500,
+    () => false,
+  );
+
+async function answerTo<T>(address: string, request: RequestInit, silence: string): Promise<T> {
+  const sent = secret();
+  const headers = {
+    accept: 'application/json',
+    ...(request.body !== undefined && { 'content-type': 'application/json' }),
+    ...(sent !== '' && { authorization: `Basic ${btoa(`:${sent}`)}` }),
+  };
+  const signal = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(request.signal ? [request.signal] : [])]);
+  // A redirect leads to a login, often of another origin, and following it would look like a failure of the network.
+  const response = await fetch(address, { ...request, headers, signal, redirect: 'manual' }).catch(() => undefined);
+  if (response === undefined) throw new ServerError('silence', silence);
+  if (!response.headers.has(ownAnswerHeader)) throw errorOfStranger(response, silence);
   const answer: unknown = await response.json().catch(() => undefined);
-  if (answer === undefined) {
-    // A login page, for example.
-    throw new ServerError(`The server of this page answered with status ${response.status}. Reload the page to log in`);
+  if (answer === undefined) throw new ServerError('silence', silence);
+  if (response.ok) return answer as T;
+  if (response.status === 401) {
+    throw new ServerError('secret', sent === '' ? 'This page needs its secret' : 'The secret of this page is outdated');
   }
-  if (!response.ok) throw new ServerError((answer as Refusal).error);
-  return answer as T;
+  throw new ServerError(response.status === 503 ? 'cluster' : 'refusal', (answer as Refusal).error);
+}
+
+/** A login or a proxy has answered in place of the dashboard. Status 0 is a redirect. */
+function errorOfStranger({ status }: Response, silence: string): ServerError {
+  // A secret from a wrong link would hide the password of that login for ever.
+  if (status === 401 && secret() !== '') keepSecret('');
+  if (status < 400 || status === 401 || status === 403) {
+    return new ServerError('login', 'Your login has expired. Reload the page to log in again');
+  }
+  return new ServerError('silence', `${silence} (status ${status})`);
 }

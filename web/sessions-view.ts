@@ -1,11 +1,13 @@
 import type { SessionPage, SessionRow } from '../src/dashboard/answers.ts';
+import { amendAddress, listInAddress } from './address.ts';
 import { type Child, element, update } from './elements.ts';
 import { nameText, partyName } from './names.ts';
 import { operationButton } from './operation-dialog.ts';
-import { poll } from './poll.ts';
+import { Part } from './part.ts';
+import type { Poll } from './poll.ts';
 import { ask } from './server.ts';
 import { quiet, section, table } from './tables.ts';
-import { duration } from './times.ts';
+import { clockTime, duration } from './times.ts';
 
 const everyMs = 5_000;
 const typingMs = 120;
@@ -13,40 +15,39 @@ const typingMs = 120;
 /** The sessions of all processes, those that wait first. */
 export class SessionsView {
   readonly element: HTMLElement;
+  readonly part: Part = new Part(everyMs, (signal) => this.#load(signal));
   readonly #search: HTMLInputElement;
   readonly #result: HTMLElement = element('div', {});
-  readonly #fail: (error: unknown) => void;
 
-  constructor(fail: (error: unknown) => void) {
-    this.#fail = fail;
+  constructor(poll: Poll) {
     const hint = 'Label, node or number';
     const attributes = { placeholder: hint, 'aria-label': hint, 'data-focus': 'session search' };
     this.#search = element('input', { type: 'search', autocomplete: 'off', spellcheck: 'false', ...attributes });
-    this.element = section('sessions', 'Sessions', { remark: this.#search, content: [this.#result] });
+    this.element = section('sessions', 'Sessions', { remark: this.#search, content: [this.part.notice, this.#result] });
     let typing: number | undefined;
     this.#search.addEventListener('input', () => {
+      amendAddress({ sessions: this.#search.value });
       clearTimeout(typing);
-      typing = setTimeout(() => void this.#load(), typingMs);
+      typing = setTimeout(() => poll.refresh([this.part]), typingMs);
     });
   }
 
-  /** Keeps the sessions up to date until the signal aborts. */
-  load(signal: AbortSignal): void {
-    poll(() => this.#load(), everyMs, signal);
+  /** Shows the search of the address in its field. */
+  showSearch(): void {
+    this.#search.value = listInAddress().sessions;
   }
 
-  async #load(): Promise<void> {
+  async #load(signal: AbortSignal): Promise<void> {
     const search = this.#search.value;
-    try {
-      const page = await ask<SessionPage>('sessions', { search });
-      if (search === this.#search.value) update(this.#result, this.#content(page));
-    } catch (error) {
-      this.#fail(error);
-    }
+    const page = await ask<SessionPage>('sessions', { search }, signal);
+    const { readAt, asOf } = page;
+    const age = asOf.now - readAt > everyMs ? quiet(`As of ${clockTime(readAt, asOf.now)}.`) : undefined;
+    if (search === this.#search.value) update(this.#result, this.#content(page), age);
   }
 
   #content({ sessions, matching, asOf, canOperate }: SessionPage): readonly Child[] {
-    if (sessions.length === 0) return [quiet('There is no such session.')];
+    if (sessions.length === 0)
+      return [quiet(this.#search.value === '' ? 'No session is open.' : 'There is no such session.')];
     const columns = [
       { title: 'Process' },
       { title: 'Node' },
@@ -77,10 +78,11 @@ const closeButton = ({ session, label, waiters }: SessionRow): HTMLElement =>
     operation: 'close-session',
     title: 'Close this session',
     affected: [
-      ...(label === '' ? [] : [{ name: label }, ', ']),
-      `session ${session}, loses its locks${waiters === 0 ? '' : `, and its waiting requests (${waiters}) fail`}.`,
+      `Session ${session}`,
+      ...(label === '' ? [] : [' of ', { name: label }]),
+      ` ends${waiters === 0 ? '' : `, and its waiting requests (${waiters}) fail`}.`,
     ],
-    warning: 'The next holders may start before it notices. It can open another session.',
+    warning: 'The next holders may start before its process notices. That can open another session.',
     session,
     body: { session },
   });

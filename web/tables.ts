@@ -54,7 +54,12 @@ export const section = (
   element(
     'section',
     { class: name, 'aria-label': heading },
-    element('div', { class: 'title' }, element('h2', {}, heading), element('p', { class: 'remark' }, remark)),
+    element(
+      'div',
+      { class: 'title' },
+      element('h2', { tabindex: '-1' }, heading),
+      element('p', { class: 'remark' }, remark),
+    ),
     content,
   );
 

@@ -1,3 +1,5 @@
+import { store, stored } from './storage.ts';
+
 const themes = ['system', 'light', 'dark'] as const;
 type Theme = (typeof themes)[number];
 
@@ -10,28 +12,11 @@ export function offerThemes(button: HTMLElement): void {
     else document.documentElement.setAttribute('data-theme', theme);
     button.textContent = `Colours: ${theme}`;
   };
-  let chosen = themes.find((theme) => theme === stored()) ?? 'system';
+  let chosen = themes.find((theme) => theme === stored(key)) ?? 'system';
   show(chosen);
   button.addEventListener('click', () => {
     chosen = themes[(themes.indexOf(chosen) + 1) % themes.length] ?? 'system';
-    store(chosen);
+    store(key, chosen);
     show(chosen);
   });
-}
-
-/** Browsers can be set to refuse storage. The choice then lasts as long as the page. */
-function stored(): string | null {
-  try {
-    return localStorage.getItem(key);
-  } catch {
-    return null;
-  }
-}
-
-function store(theme: Theme): void {
-  try {
-    localStorage.setItem(key, theme);
-  } catch {
-    return;
-  }
 }

@@ -55,7 +55,9 @@ async function timeDashboard(
   return await repeated(run.sizes.rounds, async () => {
     await using client = await Holdfast.connect({ endpoints });
     const dashboard = await serveUi(client, { listen: '127.0.0.1:0' });
-    const ask = (): Promise<number> => msOf(() => download(new URL(path, dashboard.url)));
+    const secret = new URLSearchParams(new URL(dashboard.url).hash.slice(1)).get('token');
+    const headers = { authorization: `Basic ${btoa(`:${secret}`)}` };
+    const ask = (): Promise<number> => msOf(() => download(new URL(path, dashboard.url), headers));
     try {
       return { firstMs: await ask(), nextMs: await ask() };
     } finally {
@@ -70,8 +72,8 @@ async function msOf(work: () => Promise<unknown>): Promise<number> {
   return nowMs() - startedAt;
 }
 
-async function download(url: string | URL): Promise<void> {
-  const response = await fetch(url);
+async function download(url: string | URL, headers: Readonly<Record<string, string>> = {}): Promise<void> {
+  const response = await fetch(url, { headers });
   const text = await response.text();
   if (!response.ok) throw new Error(`${url} answered with ${response.status}: ${text}`);
 }

@@ -30,6 +30,8 @@ export interface HolderView {
    * it for a `Retry-After` header, but never rely on it for safety. Nodes up to release 0.5.0 leave it out.
    */
   readonly expiresIn?: number;
+  /** The `lockDelay` of this hold in milliseconds, if it has one. Nodes up to release 0.9.0 leave it out. */
+  readonly lockDelay?: number;
   /** The number of reentrant acquires that are not yet released; 1 for an ordinary hold. */
   readonly entries: number;
   /** Time of the grant. */

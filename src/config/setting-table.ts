@@ -198,7 +198,7 @@ export const settingTable = {
     kind: 'path',
     value: '<file>',
     to: 'serve',
-    help: 'file with the password of the dashboard; required beyond loopback',
+    help: 'file with the secret of the dashboard; default: .ui-token in --data-dir',
   },
   uiOperate: {
     group: 'Monitoring',

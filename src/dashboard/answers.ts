@@ -1,7 +1,10 @@
 /**
- * What the server sends to the page, as JSON. The page imports these types, so this file imports nothing. Times are in
+ * What the server sends to the page, as JSON. The page imports this file, so it imports nothing. Times are in
  * milliseconds since 1970, by the clock of the server.
  */
+
+/** The header that tells answers of the dashboard from those of a login or proxy in front of it. */
+export const ownAnswerHeader = 'holdfast-dashboard';
 
 /** When and how an answer was read. */
 export interface AsOf {
@@ -10,8 +13,8 @@ export interface AsOf {
   /** The last log entry that the answer includes. */
   readonly index: number;
   /**
-   * The last moment at which the node knew a leader; `unknown` if that was before the dashboard started. Null while it
-   * knows one: the answer is current then.
+   * The last moment at which the node knew a leader; `unknown` if that was before the dashboard started, or if the answer is
+   * older. Null while it knows one: the answer is current then.
    */
   readonly staleSince: number | 'unknown' | null;
 }
@@ -36,6 +39,8 @@ export interface Holder extends Party {
   readonly token: number;
   /** About how many milliseconds are left of its lease or `maxHold`. */
   readonly expiresIn?: number;
+  /** For how many milliseconds nobody gets the lock if this hold is lost. */
+  readonly lockDelay?: number;
   /** The TTL of the session in milliseconds; null if the session has ended, or is not known. */
   readonly ttlMs: number | null;
 }
@@ -114,8 +119,10 @@ export interface Member {
   readonly role: 'leader' | 'voter' | 'standby' | 'observer';
   /** Only the leader knows who answers. Another node knows to whom it is connected, which may be a hanging process. */
   readonly contact: 'answers' | 'connected' | 'none';
-  /** Log entries that the member does not have yet. Known only to the leader. */
+  /** Log entries that the member does not have yet. Null if this node does not know. */
   readonly behind: number | null;
+  /** Whether `behind` is only an upper limit, because the present leader has not heard from the member. */
+  readonly isBehindAtMost: boolean;
 }
 
 export interface Overview {
@@ -131,6 +138,8 @@ export interface Overview {
   readonly contention: Contention;
   /** The newest first. */
   readonly incidents: readonly Incident[];
+  /** No incident after this time is missing, apart from changes of the leader. */
+  readonly completeSince: number;
   /** Since when changes of the leader are recorded. */
   readonly watchedSince: number;
   readonly members: readonly Member[];
@@ -220,6 +229,8 @@ export interface SessionPage {
   readonly canOperate: boolean;
   /** At most 100: those that wait first, then those that hold most. */
   readonly sessions: readonly SessionRow[];
+  /** When the sessions were read. A list that is slow to read is shared for some seconds. */
+  readonly readAt: number;
   /** The number of all sessions that match. */
   readonly matching: number;
 }
@@ -228,8 +239,14 @@ export interface SessionPage {
 export interface SessionLocks {
   /** The number of its holds. */
   readonly total: number;
-  /** At most 20 of them, with the number of requests that wait for each. */
-  readonly locks: readonly { readonly name: string; readonly waiting: number }[];
+  /** At most 20 of them. */
+  readonly locks: readonly SessionLock[];
+}
+
+export interface SessionLock extends Pick<Holder, 'sticky' | 'lockDelay'> {
+  readonly name: string;
+  /** The number of requests that wait for it. */
+  readonly waiting: number;
 }
 
 /** The answer to a release, a request to release, or the end of a session. */

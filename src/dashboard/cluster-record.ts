@@ -1,6 +1,6 @@
 import type { ClusterEvent } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
-import type { Contention } from './answers.ts';
+import type { Contention, Overview } from './answers.ts';
 import { ContentionSketch } from './contention-sketch.ts';
 import { EventFeed } from './event-feed.ts';
 import { Incidents } from './incidents.ts';
@@ -14,6 +14,7 @@ import type { WatchedProvider } from './watched-provider.ts';
 /** The period of contention that is shown, in milliseconds. */
 const windowMs = 300_000;
 const contendedMax = 10;
+const incidentsMax = 100;
 
 /** When events are missing, older waits are still remembered: most of them go on. In milliseconds. */
 const longWaitMs = 2_000;
@@ -39,6 +40,9 @@ export class ClusterRecord {
   /** When events were missed for the last time. */
   #gapAt = 0;
   #gaps = 0;
+  /** No event after this time is missing. */
+  #completeSince: number;
+  #isAfterGap = true;
   /** Whether requests may wait whose events are missing. */
   #scan: 'needed' | 'running' | 'complete' | 'too many locks' = 'complete';
   /** On the monotonic clock. */
@@ -47,6 +51,7 @@ export class ClusterRecord {
   constructor(provider: WatchedProvider, clock: Clock) {
     this.#provider = provider;
     this.#clock = clock;
+    this.#completeSince = clock.wall();
     this.status = new StatusWatch(provider, clock, this.incidents, this.sessions);
     this.#feed = new EventFeed(provider, clock, {
       take: (event) => this.#take(event),
@@ -80,6 +85,14 @@ export class ClusterRecord {
     };
   }
 
+  /** The newest incidents, and since when none is missing from them. */
+  get timeline(): Pick<Overview, 'incidents' | 'completeSince'> {
+    const incidents = this.incidents.newest(incidentsMax + 1);
+    const leftOutAt = incidents[incidentsMax]?.time ?? 0;
+    const completeSince = Math.max(this.#completeSince, leftOutAt);
+    return { incidents: incidents.slice(0, incidentsMax), completeSince };
+  }
+
   /** Why waits may be missing; empty if none are. */
   get waitsRemark(): string {
     if (this.waits.isPartial) return 'More requests wait than this page can follow, so some may be missing.';
@@ -92,7 +105,9 @@ export class ClusterRecord {
   #take(event: ClusterEvent): void {
     if (this.#lastEventAt === undefined) this.#knownSince = Math.min(event.time, this.#knownSince);
     this.#lastEventAt = event.time;
-    if (event.kind === 'session-opened') this.sessions.add(event);
+    if (this.#isAfterGap) this.#completeSince = Math.min(event.time, this.#completeSince);
+    this.#isAfterGap = false;
+    this.sessions.take(event);
     if (event.kind === 'queued') this.#contention.queued(event.name, event.time);
     if (event.kind === 'cancelled') this.#contention.cancelled(event.name, event.time);
     this.waits.take(event);
@@ -102,6 +117,8 @@ export class ClusterRecord {
 
   #missing(isFirst: boolean): void {
     const now = this.#clock.wall();
+    this.#completeSince = now;
+    this.#isAfterGap = true;
     if (isFirst) this.#knownSince = now;
     else {
       this.#gapAt = now;

@@ -32,22 +32,12 @@ export class ContentionSketch {
 
   /** Counts a request that has to wait. `time`: of the event, in milliseconds since 1970. */
   queued(name: string, time: number): void {
-    const at = Math.floor(time / sliceMs);
-    this.#dropBefore(time - windowMs);
-    const slice = this.#slices.getOrInsertComputed(at, () => new Map());
-    const counter = slice.get(name);
-    if (counter !== undefined) {
-      counter.queued += 1;
-      return;
-    }
-    const inherited = slice.size < namesMax ? 0 : this.#replaceRarest(slice);
-    slice.set(name, { queued: inherited + 1, cancelled: 0, inherited });
+    this.#counterOf(name, time).queued += 1;
   }
 
-  /** Counts a request that ended without the lock, if the lock is among the contended ones. */
+  /** Counts a request that ended without the lock, however long it has waited. */
   cancelled(name: string, time: number): void {
-    const counter = this.#slices.get(Math.floor(time / sliceMs))?.get(name);
-    if (counter !== undefined) counter.cancelled += 1;
+    this.#counterOf(name, time).cancelled += 1;
   }
 
   /** The most contended locks, the first one most. `now`: in milliseconds since 1970. */
@@ -70,6 +60,15 @@ export class ContentionSketch {
   /** Whether counts may be too low, because more locks were contended than a slice has room for. */
   get isPartial(): boolean {
     return this.#isFull;
+  }
+
+  #counterOf(name: string, time: number): Counter {
+    this.#dropBefore(time - windowMs);
+    const slice = this.#slices.getOrInsertComputed(Math.floor(time / sliceMs), () => new Map());
+    return slice.getOrInsertComputed(name, () => {
+      const inherited = slice.size < namesMax ? 0 : this.#replaceRarest(slice);
+      return { queued: inherited, cancelled: 0, inherited };
+    });
   }
 
   #replaceRarest(slice: Map<string, Counter>): number {

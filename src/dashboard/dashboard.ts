@@ -10,8 +10,8 @@ import { lossesAt } from './remembered-losses.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 /** How long viewers share an answer, in milliseconds. */
-const overviewMsMax = 1_000;
-const sessionsMsMax = 3_000;
+const overviewAges = { usualMs: 1_000, longestMs: 1_500 };
+const sessionsAges = { usualMs: 3_000, longestMs: 10_000 };
 
 /** How long a quorum may take to confirm a lock before the node answers alone, in milliseconds. */
 const quorumMsMax = 1_000;
@@ -22,11 +22,12 @@ const readingMsMax = 1_000;
 /** More sessions are not read again only to find the TTL of a new one. */
 const rereadSessionsMax = 5_000;
 
-const incidentsMax = 100;
 const pageMax = 100;
 const eventsMax = 50;
 
 const local = { consistency: 'local' } as const;
+
+type ReadSessions = SessionList & Pick<SessionPage, 'readAt'>;
 
 /** Answers the queries of the page. */
 export class Dashboard {
@@ -35,15 +36,15 @@ export class Dashboard {
   readonly #canOperate: boolean;
   readonly #record: ClusterRecord;
   readonly #overview: FreshValue<Overview>;
-  readonly #sessions: FreshValue<SessionList>;
+  readonly #sessions: FreshValue<ReadSessions>;
 
   constructor(provider: WatchedProvider, clock: Clock, options: { readonly canOperate: boolean }) {
     this.#provider = provider;
     this.#clock = clock;
     this.#canOperate = options.canOperate;
     this.#record = new ClusterRecord(provider, clock);
-    this.#overview = new FreshValue(clock, overviewMsMax, () => this.#readOverview());
-    this.#sessions = new FreshValue(clock, sessionsMsMax, () => this.#readSessions());
+    this.#overview = new FreshValue(clock, overviewAges, () => this.#readOverview());
+    this.#sessions = new FreshValue(clock, sessionsAges, () => this.#readSessions());
   }
 
   /** The state of the cluster. All viewers of the same second get the same one. */
@@ -53,12 +54,19 @@ export class Dashboard {
     return this.#overview.get();
   }
 
+  /** The next answers show a change that was just made. */
+  forgetAnswers(): void {
+    this.#overview.expire();
+    this.#sessions.expire();
+  }
+
   /** The locks whose names begin with `prefix` and come after `after`, by name, and the losses of such locks. */
   async locks(prefix: string, after: string | undefined): Promise<LockPage> {
+    // First, because only this call fails quickly if no node answers.
+    await this.#record.status.read();
     const [{ locks, appliedIndex }, losses] = await Promise.all([
       this.#provider.list({ ...local, prefix, after, limit: pageMax + 1 }),
       prefix === '' ? null : lossesAt(this.#provider, { prefix }),
-      this.#record.status.read(),
     ]);
     const ttls = await this.#ttlsFor(locks);
     return {
@@ -108,7 +116,8 @@ export class Dashboard {
 
   /** Sessions whose label, node or number contains `search`. */
   async sessions(search: string): Promise<SessionPage> {
-    const [{ sessions, appliedIndex }] = await Promise.all([this.#sessions.get(), this.#record.status.read()]);
+    await this.#record.status.read();
+    const { sessions, appliedIndex, readAt } = await this.#sessions.get();
     const searchText = search.toLowerCase();
     const hasText = (text: string | null): boolean => text?.toLowerCase().includes(searchText) === true;
     const matching =
@@ -119,17 +128,19 @@ export class Dashboard {
       asOf: this.#record.status.asOf(appliedIndex),
       canOperate: this.#canOperate,
       sessions: matching.slice(0, pageMax),
+      readAt,
       matching: matching.length,
     };
   }
 
   async #readOverview(): Promise<Overview> {
-    const status = await this.#record.status.read();
-    const { incidents, waits, waitsRemark } = this.#record;
+    const { members } = await this.#record.status.read();
+    const { waits, waitsRemark } = this.#record;
     const search = new LongWaitSearch(this.#provider, waits);
-    const isMember = status.members.length > 0;
     const now = this.#clock.wall();
-    const longWaits = isMember ? await search.find(now, (locks) => this.#ttlsFor(locks)) : [];
+    const longWaits = members.length > 0 ? await search.find(now, (locks) => this.#ttlsFor(locks)) : [];
+    // The search can take long, and the health must be that of the present.
+    const status = await this.#record.status.read();
     return {
       asOf: this.#record.status.asOf(status.appliedIndex),
       isReading: this.#record.isReading,
@@ -138,20 +149,20 @@ export class Dashboard {
       waits: longWaits,
       waitsRemark,
       contention: this.#record.contentionAt(now),
-      incidents: incidents.newest(incidentsMax),
+      ...this.#record.timeline,
       watchedSince: this.#record.status.startedAt,
-      members: membersOf(status),
+      members: membersOf(status, this.#record.status.stored),
     };
   }
 
   /** Those that wait most come first, then those that hold most. */
-  async #readSessions(): Promise<SessionList> {
+  async #readSessions(): Promise<ReadSessions> {
     const list = await this.#provider.sessions(local);
     for (const session of list.sessions) this.#record.sessions.add(session);
     const sessions = list.sessions.toSorted(
       (a, b) => b.waiters - a.waiters || b.holds - a.holds || a.session - b.session,
     );
-    return { ...list, sessions };
+    return { ...list, sessions, readAt: Math.round(this.#clock.wall()) };
   }
 
   /**

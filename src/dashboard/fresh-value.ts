@@ -1,8 +1,13 @@
 import type { Clock } from '../platform/index.ts';
 
-/** The share of time that may be spent on reading a value again and again, and the longest pause because of it. */
+/** The share of time that may be spent on reading a value again and again. */
 const dutyMax = 0.05;
-const pauseMsMax = 10_000;
+
+/** For how many milliseconds a value is shared: one that is quick to read, and one that is slow. */
+interface Ages {
+  readonly usualMs: number;
+  readonly longestMs: number;
+}
 
 /**
  * A value that is read when it is needed, and shared by all who need it at about the same time. So the cost of reading
@@ -10,20 +15,20 @@ const pauseMsMax = 10_000;
  */
 export class FreshValue<T> {
   readonly #clock: Clock;
-  readonly #ageMsMax: number;
+  readonly #ages: Ages;
   readonly #read: () => Promise<T>;
   #value: Promise<T> | undefined;
   #goodUntil = 0;
 
-  constructor(clock: Clock, ageMsMax: number, read: () => Promise<T>) {
+  constructor(clock: Clock, ages: Ages, read: () => Promise<T>) {
     this.#clock = clock;
-    this.#ageMsMax = ageMsMax;
+    this.#ages = ages;
     this.#read = read;
   }
 
   /** The next `get` reads the value anew. */
   expire(): void {
-    this.#goodUntil = 0;
+    this.#value = undefined;
   }
 
   get(): Promise<T> {
@@ -36,7 +41,8 @@ export class FreshValue<T> {
       () => {
         if (this.#value !== reading) return;
         const now = this.#clock.now();
-        this.#goodUntil = now + Math.max(this.#ageMsMax, Math.min((now - startedAt) / dutyMax, pauseMsMax));
+        const { usualMs, longestMs } = this.#ages;
+        this.#goodUntil = now + Math.max(usualMs, Math.min((now - startedAt) / dutyMax, longestMs));
       },
       () => {
         if (this.#value === reading) this.#value = undefined;

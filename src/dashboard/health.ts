@@ -2,17 +2,25 @@ import { contactOf, diagnose, type Finding, stateOf, summaryOf } from '../diagno
 import type { NodeStatus } from '../gateway/index.ts';
 import type { Health, Member } from './answers.ts';
 
-/** The members, and whether they answer, as far as this node can know. */
-export function membersOf(status: NodeStatus): readonly Member[] {
+/** The members, and whether they answer, as far as this node can know. `stored`: see `StatusWatch`. */
+export function membersOf(status: NodeStatus, stored: ReadonlyMap<string, number>): readonly Member[] {
   const { leader, members } = status;
   const newest = Math.max(0, ...members.map(({ matchIndex = 0 }) => matchIndex));
-  return members.map((member) => ({
-    id: member.id,
-    address: member.address,
-    role: member.id === leader ? 'leader' : member.voter ? 'voter' : member.observer === true ? 'observer' : 'standby',
-    contact: contactOf(member, status),
-    behind: member.matchIndex === undefined ? null : newest - member.matchIndex,
-  }));
+  return members.map((member) => {
+    const contact = contactOf(member, status);
+    // A leader begins with 0 for every member.
+    const isUnheard = member.matchIndex === 0 && contact === 'none';
+    const index = isUnheard ? stored.get(member.id) : member.matchIndex;
+    return {
+      id: member.id,
+      address: member.address,
+      role:
+        member.id === leader ? 'leader' : member.voter ? 'voter' : member.observer === true ? 'observer' : 'standby',
+      contact,
+      behind: index === undefined ? null : Math.max(0, newest - index),
+      isBehindAtMost: isUnheard,
+    };
+  });
 }
 
 /**

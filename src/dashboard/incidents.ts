@@ -44,7 +44,7 @@ export class Incidents {
       case 'orphaned':
         return this.#add(event.time, 'warning', [
           'The session of ',
-          this.#who(event.session),
+          this.#who(event),
           ' ended; it left ',
           { lock: event.name },
           ' locked (sticky).',
@@ -53,7 +53,7 @@ export class Incidents {
         return this.#add(event.time, 'plain', [
           { name: event.by.actor },
           ' asked ',
-          this.#who(event.session),
+          this.#who(event),
           ' to release ',
           { lock: event.name },
           ...becauseOf(event.by.reason),
@@ -90,7 +90,7 @@ export class Incidents {
   }
 
   #ended({ time, session, end, by }: Extract<ClusterEvent, { readonly kind: 'session-ended' }>): void {
-    const who = this.#who(session);
+    const who = this.#who({ session });
     if (by !== undefined) {
       this.#add(time, 'warning', [{ name: by.actor }, ' closed the session of ', who, ...becauseOf(by.reason)]);
     } else if (end === 'expired') {
@@ -101,14 +101,14 @@ export class Incidents {
   }
 
   #lost(event: Extract<ClusterEvent, { readonly kind: 'lost' }>): void {
-    const { time, index, name, session, reason, by } = event;
+    const { time, index, name, reason, by } = event;
     if (reason === 'handed-over') return;
-    const cause = `${session} ${reason ?? ''} ${by?.session ?? ''}`;
+    const cause = `${this.#sessions.partyOf(event)} ${reason ?? ''} ${by?.session ?? ''}`;
     const last = this.#losses;
     const isSame = last?.id === this.#kept.last?.id && last?.index === index && last.cause === cause;
     const locks = [...(isSame ? last.locks : []), name].slice(0, namedMax);
     const count = isSame ? last.count + 1 : 1;
-    const who = this.#who(session);
+    const who = this.#who(event);
     const what = listed(locks, count);
     const text: readonly TextPart[] =
       by !== undefined
@@ -136,8 +136,8 @@ export class Incidents {
     this.#add(time, 'plain', ['The voters are ', { name: voters.join(', ') }, ...without, ...replacing, '.']);
   }
 
-  #who(session: number): TextPart {
-    return { name: this.#sessions.nameOf(session) };
+  #who(party: { readonly session: number; readonly token?: number }): TextPart {
+    return { name: this.#sessions.partyOf(party) };
   }
 
   #add(time: number, level: Incident['level'], text: readonly TextPart[]): void {

@@ -40,7 +40,7 @@ export class LockHistory {
   }
 
   #textOf(event: EventOfLock): readonly TextPart[] {
-    const who = { name: this.#sessions.nameOf(event.session) };
+    const who = { name: this.#sessions.partyOf(event) };
     switch (event.kind) {
       case 'granted':
         if (event.session === 0) return [`Leased with token ${event.token}`];

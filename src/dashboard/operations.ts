@@ -6,16 +6,19 @@ type Body = Readonly<Record<string, unknown>>;
 
 /** Executes a change that an operator has confirmed. The provider checks the values. */
 export async function operate(provider: WatchedProvider, operation: string, body: Body): Promise<Done> {
-  const by = { actor: textIn(body, 'actor'), reason: textIn(body, 'reason') };
+  const by = { actor: wordsIn(body, 'actor'), reason: wordsIn(body, 'reason') };
   switch (operation) {
     case 'release': {
       const { count } = await provider.forceRelease(textIn(body, 'name'), { token: numberIn(body, 'token'), ...by });
-      return {
-        text: count === 0 ? gone : 'Released. The lock passes to the next request in the queue, if there is one.',
-      };
+      return { text: count === 0 ? gone : `Released.${await sequelOf(provider, textIn(body, 'name'))}` };
     }
     case 'ask': {
-      const { count } = await provider.requestRevoke(textIn(body, 'name'), { token: numberIn(body, 'token'), ...by });
+      const [name, token] = [textIn(body, 'name'), numberIn(body, 'token')];
+      const { holders } = await provider.inspect(name);
+      if (holders.some((holder) => holder.token === token && holder.session === 0)) {
+        return { text: 'This hold has no process that could be asked. Nothing has changed.' };
+      }
+      const { count } = await provider.requestRevoke(name, { token, ...by });
       return { text: count === 0 ? gone : 'The holder was asked to release the lock.' };
     }
     case 'close-session': {
@@ -28,6 +31,25 @@ export async function operate(provider: WatchedProvider, operation: string, body
 }
 
 const gone = 'This hold had already ended. Nothing has changed.';
+
+/** How long a release waits to learn what became of the lock, in milliseconds. */
+const sequelMsMax = 1_000;
+
+/** A sentence about a lock that has just been released; empty if the cluster does not answer. */
+async function sequelOf(provider: WatchedProvider, name: string): Promise<string> {
+  const lock = await provider.inspect(name, { signal: AbortSignal.timeout(sequelMsMax) }).catch(() => undefined);
+  if (lock === undefined) return '';
+  if (lock.lockDelay !== null)
+    return ` Nobody gets the lock until its delay of ${lock.lockDelay / 1_000} s has passed.`;
+  if (lock.holders.length > 0) return ' The lock has another holder.';
+  return lock.waiting === 0 ? ' The lock is free.' : ' Nobody holds the lock yet.';
+}
+
+function wordsIn(body: Body, key: string): string {
+  const words = textIn(body, key).trim();
+  if (words !== '') return words;
+  throw new RefusedRequest(400, `${key} must be more than spaces`);
+}
 
 function textIn(body: Body, key: string): string {
   const value = body[key];

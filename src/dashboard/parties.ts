@@ -37,6 +37,7 @@ export const holderOf = (view: HolderView, limit: number | null, ttls: SessionTt
   token: view.token,
   ...(view.lease && { lease: view.lease }),
   ...(view.expiresIn !== undefined && { expiresIn: view.expiresIn }),
+  ...(view.lockDelay !== undefined && { lockDelay: view.lockDelay }),
   ttlMs: ttls.ttlMsOf(view.session) ?? null,
 });
 

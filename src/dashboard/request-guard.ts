@@ -33,7 +33,7 @@ export function checkHost(request: IncomingMessage, hosts: ReadonlySet<string>):
   const known = [...hosts].join(', ');
   throw new RefusedRequest(
     421,
-    `this page is served for ${known}, not for ${quoted(name)}. If the name is yours, add it to the option "hosts", or give holdfast serve a password with --ui-token-file`,
+    `this page is served for ${known}, not for ${quoted(name)}. If the name is yours, add it to the option "hosts", or give holdfast serve a secret with --ui-token-file`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { continuing } from '../api/queries/index.ts';
 import type { Clock } from '../platform/index.ts';
-import type { SessionLocks } from './answers.ts';
+import type { SessionLock, SessionLocks } from './answers.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 const pageLocks = 1_000;
@@ -19,14 +19,16 @@ export async function locksOf(provider: WatchedProvider, clock: Clock, session: 
   const first = await provider.sessions(local);
   const total = first.sessions.find((each) => each.session === session)?.holds ?? 0;
   const until = clock.now() + searchMsMax;
-  const locks: { readonly name: string; readonly waiting: number }[] = [];
+  const locks: SessionLock[] = [];
   let after: string | undefined;
   for (let searched = 0; searched < searchedMax && clock.now() < until; searched += pageLocks) {
     const isDone = locks.length >= Math.min(total, namedMax);
     if (isDone) break;
     const page = continuing(first, await provider.list({ ...local, limit: pageLocks, after }));
     for (const { name, holders, waiting } of page.locks) {
-      if (holders.some((holder) => holder.session === session)) locks.push({ name, waiting });
+      for (const { sticky, lockDelay } of holders.filter((holder) => holder.session === session)) {
+        locks.push({ name, waiting, sticky, ...(lockDelay !== undefined && { lockDelay }) });
+      }
     }
     after = page.locks.at(-1)?.name;
     if (page.locks.length < pageLocks) break;

@@ -2,13 +2,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { checkKeys } from '../api/arguments.ts';
 import { wrongType } from '../errors.ts';
 import { systemClock } from '../platform/index.ts';
-import type { Refusal } from './answers.ts';
+import { ownAnswerHeader, type Refusal } from './answers.ts';
 import { Dashboard } from './dashboard.ts';
 import { jsonBody } from './json-body.ts';
 import { operate } from './operations.ts';
 import { type PageFile, readPageFiles } from './page-files.ts';
 import { RefusedRequest, refusalOf } from './refusal.ts';
 import { checkChange, checkHost, checkHosts } from './request-guard.ts';
+import { checkSecret } from './secret.ts';
 import { locksOf } from './session-locks.ts';
 import { checkProvider, type WatchedProvider } from './watched-provider.ts';
 
@@ -43,6 +44,7 @@ const securityHeaders = {
   'referrer-policy': 'same-origin',
   'cross-origin-resource-policy': 'same-origin',
   'cache-control': 'no-store',
+  [ownAnswerHeader]: '1',
 };
 
 /**
@@ -60,26 +62,28 @@ const securityHeaders = {
  * @throws Synchronously: a TypeError for invalid arguments.
  */
 export function uiHandler(provider: WatchedProvider, options: UiOptions = {}): UiHandler {
-  return pageHandler(provider, options, { isAnyHost: false });
+  return pageHandler(provider, options, { isAnyHost: false, secret: undefined });
 }
 
-/** `isAnyHost`: answers under every name, which is safe only behind a password. */
+/** `isAnyHost`: answers under every name, which is safe only with a `secret`. */
 export function pageHandler(
   provider: WatchedProvider,
   options: UiOptions,
-  { isAnyHost }: { readonly isAnyHost: boolean },
+  { isAnyHost, secret }: { readonly isAnyHost: boolean } & Pick<SiteOptions, 'secret'>,
 ): UiHandler {
   checkProvider(provider, 'uiHandler');
   checkKeys(options, ['operate', 'hosts'], 'uiHandler');
   const { operate: canOperate = false } = options;
   if (typeof canOperate !== 'boolean') throw wrongType('uiHandler({ operate }) must be true or false');
-  const site = new Site(provider, { canOperate, hosts: isAnyHost ? 'any' : checkHosts(options.hosts) });
+  const site = new Site(provider, { canOperate, secret, hosts: isAnyHost ? 'any' : checkHosts(options.hosts) });
   return (request, response) => void site.answer(request, response);
 }
 
 interface SiteOptions {
   readonly canOperate: boolean;
   readonly hosts: ReadonlySet<string> | 'any';
+  /** Everything but the files of the page needs it. Undefined behind the login of an application. */
+  readonly secret: string | undefined;
 }
 
 /** Finds the answer to each request. Only the end of a path counts, so the page works under any base path. */
@@ -113,14 +117,18 @@ class Site {
   async #route(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { pathname, searchParams } = urlOf(request);
     const [folder = '', name = ''] = pathname.split('/').slice(-2);
-    if (folder === 'operate') return sendJson(response, 200, await this.#operate(name, request));
-    if (request.method !== 'GET' && request.method !== 'HEAD') throw new RefusedRequest(405, 'use GET or HEAD');
-    if (folder === 'api') return sendJson(response, 200, await this.#answerTo(name, searchParams));
+    const isRead = request.method === 'GET' || request.method === 'HEAD';
     const file = this.#files.get(name === '' ? 'index.html' : name);
-    if (file !== undefined) return send(response, 200, file);
-    if (name.includes('.')) throw new RefusedRequest(404, `there is no file ${JSON.stringify(name)}`);
-    // The files of the page are found only if its address ends in a slash.
-    response.writeHead(302, { ...securityHeaders, location: `./${name}/` }).end();
+    if (isRead && file !== undefined) return send(response, 200, file);
+    const isCall = folder === 'api' || folder === 'operate';
+    if (isRead && (!isCall || wantsPage(request))) {
+      // The files of the page are found only if its address ends in a slash.
+      return void response.writeHead(302, { ...securityHeaders, location: `./${name}/` }).end();
+    }
+    if (this.#options.secret !== undefined) checkSecret(request, this.#options.secret);
+    if (folder === 'operate') return sendJson(response, 200, await this.#operate(name, request));
+    if (!isRead) throw new RefusedRequest(405, 'use GET or HEAD');
+    sendJson(response, 200, await this.#answerTo(name, searchParams));
   }
 
   #answerTo(apiPath: string, parameters: URLSearchParams): Promise<object> {
@@ -148,9 +156,15 @@ class Site {
         'this page is read-only. It can make changes with uiHandler(provider, { operate: true })',
       );
     }
-    return operate(this.#provider, operation, await jsonBody(request));
+    const done = await operate(this.#provider, operation, await jsonBody(request));
+    this.#dashboard.forgetAnswers();
+    return done;
   }
 }
+
+/** Tells a base path such as `/api/locks` from a question: a browser opens it, or a framework has removed all of it. */
+const wantsPage = ({ headers, url = '' }: IncomingMessage): boolean =>
+  headers.accept?.includes('text/html') === true || /^\/?(\?|$)/.test(url);
 
 /** Express removes the base path from `url` and keeps the whole in `originalUrl`. */
 function urlOf(request: IncomingMessage): URL {

@@ -21,15 +21,6 @@ it.each([
   ]);
 });
 
-it('a dashboard without a password gets a warning if the node restricts its clients', () => {
-  expect(warningsFor({ ui: true, auth: 'rules.json' })).toEqual([expect.stringContaining('can see all locks')]);
-  expect(warningsFor({ ui: true, uiOperate: true, tlsDir: 'certs' })).toEqual([
-    expect.stringContaining('can see and release all locks'),
-  ]);
-  expect(warningsFor({ ui: true, auth: 'rules.json', uiTokenFile: 'password' })).toEqual([]);
-  expect(warningsFor({ ui: true })).toEqual([]);
-});
-
 it.each([
   ['HOLDFAST_AUTH_FILE', 'did you mean HOLDFAST_AUTH?'],
   ['HOLDFAST_DATADIR', 'did you mean HOLDFAST_DATA_DIR?'],

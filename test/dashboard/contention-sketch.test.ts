@@ -8,13 +8,20 @@ it('counts requests that had to wait, and those that ended without the lock', ()
   for (let at = 0; at < 5; at += 1) sketch.queued('ledger', start + at * 40_000);
   sketch.queued('__proto__', start);
   sketch.cancelled('ledger', start);
-  sketch.cancelled('never queued', start);
 
   expect(sketch.top(10, start + 200_000)).toEqual([
     { name: 'ledger', queued: 5, cancelled: 1 },
     { name: '__proto__', queued: 1, cancelled: 0 },
   ]);
   expect(sketch.isPartial).toBe(false);
+});
+
+it('counts a request as in vain however long it has waited', () => {
+  const sketch = new ContentionSketch();
+  for (let at = 0; at < 3; at += 1) sketch.queued('ledger', start);
+  for (let at = 0; at < 3; at += 1) sketch.cancelled('ledger', start + 31_000);
+
+  expect(sketch.top(10, start + 32_000)).toEqual([{ name: 'ledger', queued: 3, cancelled: 3 }]);
 });
 
 it('discards data older than five and a half minutes', () => {

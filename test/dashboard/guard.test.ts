@@ -84,6 +84,7 @@ describe('a mutating request', () => {
   it.each([
     ['has no reason', { name: 'x', token: 1, actor: 'ops' }, 400, 'the text "reason" is missing'],
     ['has an empty actor', { name: 'x', token: 1, actor: '', reason: '' }, 400, 'actor must be'],
+    ['has spaces as its reason', { name: 'x', token: 1, actor: 'ops', reason: '  ' }, 400, 'reason must be more'],
     ['has no token', { name: 'x', ...by }, 400, 'the number "token" is missing'],
     ['is a list', [], 400, 'expected a JSON object'],
     ['is too large', { name: 'x'.repeat(20_000), token: 1, ...by }, 413, 'too large'],
@@ -117,6 +118,14 @@ describe('an operator', () => {
     expect(await request).toMatchObject(by);
   });
 
+  it('is told that a lease has no process to ask', async () => {
+    const lease = await cluster.node('a').createLease('leased', 'order-1').tryAcquire({ ttl: 60_000 });
+
+    const { text } = await post(operating, 'ask', { name: 'leased', token: lease?.fencingToken, ...by });
+
+    expect(JSON.parse(text).text).toBe('This hold has no process that could be asked. Nothing has changed.');
+  });
+
   it('sees which locks a session holds, and who waits for them', async () => {
     const client = cluster.client('busy');
     await client.acquireLock('a lock of busy');
@@ -134,8 +143,8 @@ describe('an operator', () => {
     expect(locks).toEqual({
       total: 2,
       locks: [
-        { name: 'a lock of busy', waiting: 0 },
-        { name: 'contended', waiting: 1 },
+        { name: 'a lock of busy', waiting: 0, sticky: false },
+        { name: 'contended', waiting: 1, sticky: false },
       ],
     });
   });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { healthOf } from '../../src/dashboard/health.ts';
+import { healthOf, membersOf } from '../../src/dashboard/health.ts';
 import type { NodeStatus } from '../../src/index.ts';
 
 interface Case {
@@ -133,4 +133,14 @@ it('counts a node once while it is replaced', () => {
   expect(healthOf({ ...status, members }, 0).sentence).toBe(
     '3 of 3 members answer, b leads; the cluster survives one failure.',
   );
+});
+
+it('a member that a new leader has never heard is behind by at most what it was not seen to have', () => {
+  const status = statusOf({ leader: 'b', gone: ['a'] });
+  const members = status.members.map((member) => ({ ...member, matchIndex: member.id === 'a' ? 0 : 39 }));
+
+  const behindWith = (stored: ReadonlyMap<string, number>) => membersOf({ ...status, members }, stored)[0];
+
+  expect(behindWith(new Map([['a', 37]]))).toMatchObject({ behind: 2, isBehindAtMost: true });
+  expect(behindWith(new Map())).toMatchObject({ behind: null });
 });

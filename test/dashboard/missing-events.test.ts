@@ -34,6 +34,7 @@ const flood = async (node: HoldfastNode): Promise<void> => {
 it('a wait that is older than the stored events is found, and the timeline says when events are missing', async () => {
   const node = await openNode();
   await node.acquireLock('ledger');
+  const lostAt = (await node.inspect('ledger')).holders[0]?.since ?? Number.NaN;
   node.acquireLock('ledger').catch(() => undefined);
   await vi.waitFor(async () => expect((await node.inspect('ledger')).waiting).toBe(1), polling);
   await flood(node);
@@ -47,7 +48,8 @@ it('a wait that is older than the stored events is found, and the timeline says 
     expect(record.waitsRemark).toBe('');
   }, polling);
   // That the past is unknown at the begin is no incident.
-  expect(record.incidents.newest(9)).toEqual([]);
+  expect(record.timeline.incidents).toEqual([]);
+  expect(record.timeline.completeSince).toBeGreaterThan(lostAt);
 
   // No page polls for a minute.
   await vi.waitFor(() => expect(events.mock.lastCall?.[0]?.signal?.aborted).toBe(true), polling);

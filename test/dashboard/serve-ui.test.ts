@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveUi } from '../../src/dashboard/index.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
-import { closeAll, closeAtEnd, send, startCluster } from './site.ts';
+import { closeAll, closeAtEnd, send, startCluster, withSecretOf } from './site.ts';
 
 afterAll(closeAll);
 
 const token = 'correct-horse-battery';
+const locksAt = (url: string): string => new URL('api/locks', url).href;
 const basic = (password: string) => ({ authorization: `Basic ${Buffer.from(`me:${password}`).toString('base64')}` });
 
 let node: HoldfastNode;
@@ -32,20 +33,46 @@ it('lets a client that takes its port for a node find its mistake', async () => 
   await expect.poll(connect).toContain('this port speaks HTTP');
 });
 
+describe('without a token', () => {
+  it('makes a new secret, and puts it into the fragment of its address', async () => {
+    await using one = await serveUi(node, { listen: '127.0.0.1:0' });
+    await using other = await serveUi(node, { listen: '127.0.0.1:0' });
+
+    expect(one.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/#token=[\w-]{43}$/);
+    expect((await send(locksAt(one.url), { headers: withSecretOf(one.url) })).status).toBe(200);
+    expect((await send(locksAt(one.url), { headers: withSecretOf(other.url) })).status).toBe(401);
+  });
+
+  it('shows a stranger nothing, and changes nothing for one', async () => {
+    await using server = await serveUi(node, { listen: '127.0.0.1:0', operate: true });
+    await using handle = await node.acquireLock('payroll');
+    const { origin } = new URL(server.url);
+    const body = JSON.stringify({ name: 'payroll', token: handle.fencingToken, actor: 'anyone', reason: 'test' });
+    const change = { method: 'POST', headers: { origin, 'content-type': 'application/json' }, body };
+    const questions = ['overview', 'locks', 'lock?name=payroll', 'sessions', 'session-locks?session=1'];
+
+    const answers = await Promise.all([
+      ...questions.map((question) => send(`${origin}/api/${question}`)),
+      ...['release', 'ask', 'close-session'].map((operation) => send(`${origin}/operate/${operation}`, change)),
+    ]);
+
+    expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([401]));
+    expect(await handle.verify()).toBe(true);
+  });
+});
+
 describe('with a token', () => {
   it('answers only with the token as password', async () => {
-    const server = await serveUi(node, { listen: '127.0.0.1:0', token });
-    closeAtEnd(() => server.close());
+    await using server = await serveUi(node, { listen: '127.0.0.1:0', token });
 
     const refused = await Promise.all(
       [{}, basic(''), basic(`${token}x`), { authorization: `Bearer ${token}` }].map((headers) =>
-        send(server.url, { headers }),
+        send(locksAt(server.url), { headers }),
       ),
     );
 
     expect(refused.map(({ status }) => status)).toEqual([401, 401, 401, 401]);
-    expect(refused[0]?.headers['www-authenticate']).toContain('Basic');
-    expect((await send(server.url, { headers: basic(token) })).status).toBe(200);
+    expect((await send(locksAt(server.url), { headers: basic(token) })).status).toBe(200);
   });
 
   it.each([
@@ -67,7 +94,7 @@ it('without a token, a foreign name is refused', async () => {
 });
 
 it.runIf(process.platform === 'linux')(
-  'any address of 127.0.0.0/8 needs no token, and no other name opens it',
+  'any address of 127.0.0.0/8 opens under its own name, and under no other',
   async () => {
     await using server = await serveUi(node, { listen: '127.0.0.2:0' });
 
@@ -78,10 +105,6 @@ it.runIf(process.platform === 'linux')(
 
 describe('options', () => {
   it.each([
-    [{ listen: '0.0.0.0:7500' }, 'so the option "token" is needed'],
-    [{ listen: '10.0.0.1:7500' }, 'so the option "token" is needed'],
-    [{ listen: 'localhost.:7500' }, 'so the option "token" is needed'],
-    [{ listen: '127.0.0.1.example:7500' }, 'so the option "token" is needed'],
     [{ listen: '7500' }, 'expected host:port'],
     [{ listen: '127.0.0.1:70000' }, 'at most 65535'],
     [{ listen: '127.0.0.1:0', token: 'short' }, 'expected 16 to 256'],

@@ -76,6 +76,12 @@ export async function ask<T>(
   return JSON.parse(text);
 }
 
+/** The headers with which a request to the server at this `url` of `serveUi` is answered. */
+export function withSecretOf(url: string): { readonly authorization: string } {
+  const secret = new URLSearchParams(new URL(url).hash.slice(1)).get('token');
+  return { authorization: `Basic ${btoa(`me:${secret}`)}` };
+}
+
 /** Posts a change as the page itself does. */
 export const post = (base: string, operation: string, body: object): Promise<Answer> =>
   send(`${base}/operate/${operation}`, {

@@ -35,20 +35,28 @@ beforeAll(async () => {
 });
 
 describe('the page', () => {
-  it.each(['/', '/locks/', '/deep/below/'])('is served at %s, with its files beside it', async (path) => {
-    const [page, style, script] = await Promise.all(
-      ['', 'style.css', 'main.js'].map((file) => send(`${base}${path}${file}`)),
-    );
+  it.each(['/', '/locks/', '/deep/below/', '/admin/api/', '/operate/', '/api/locks/'])(
+    'is served at %s, with its files beside it',
+    async (path) => {
+      const [page, style, script] = await Promise.all(
+        ['', 'style.css', 'main.js'].map((file) => send(`${base}${path}${file}`)),
+      );
 
-    expect([page?.status, style?.status, script?.status]).toEqual([200, 200, 200]);
-    expect(page?.headers['content-type']).toBe('text/html; charset=utf-8');
-    expect(page?.text).toContain('src="main.js"');
-    expect(page?.text).not.toMatch(/<style|<script>| on\w+=| style=|https?:/);
-  });
+      expect([page?.status, style?.status, script?.status]).toEqual([200, 200, 200]);
+      expect(page?.headers['content-type']).toBe('text/html; charset=utf-8');
+      expect(page?.text).toContain('src="main.js"');
+      expect(page?.text).not.toMatch(/<style|<script>| on\w+=| style=|https?:/);
+    },
+  );
 
-  it('is found without the trailing slash', async () => {
-    expect(await send(`${base}/locks`)).toMatchObject({ status: 302, headers: { location: './locks/' } });
-  });
+  it.each(['/locks', '/ops/holdfast.ui', '/api/locks', '/operate/locks', '/admin/api'])(
+    'is found by a browser at %s, without the trailing slash',
+    async (path) => {
+      const { status, headers } = await send(`${base}${path}`, { headers: { accept: 'text/html,*/*' } });
+
+      expect([status, new URL(headers.location ?? '', `${base}${path}`).pathname]).toEqual([302, `${path}/`]);
+    },
+  );
 
   it('allows only its own scripts and styles, and forbids framing', async () => {
     const { headers } = await send(`${base}/`);
@@ -58,7 +66,7 @@ describe('the page', () => {
     expect(headers).toMatchObject({ 'x-frame-options': 'DENY', 'x-content-type-options': 'nosniff' });
   });
 
-  it.each(['/nothing.js', '/api/nothing', '/operate/nothing'])('has no %s', async (path) => {
+  it.each(['/api/nothing', '/operate/nothing'])('has no %s', async (path) => {
     const { status, text } = await send(`${base}${path}`);
 
     expect(status).toBeGreaterThanOrEqual(404);

@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { AccessControl } from '../../src/access/index.ts';
 import { program } from '../../src/cli/program.ts';
-import { openDashboard } from '../../src/cli/serve/serve.ts';
+import { openDashboard } from '../../src/cli/serve/dashboard.ts';
 import { type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
 import { optionsFromEnv } from '../../src/config/env.ts';
 import { flagName, variableName } from '../../src/config/setting-names.ts';
@@ -88,9 +88,12 @@ const clientKeys = ['tlsDir', 'tlsCert', 'tlsKey', 'tlsCa', 'tokenFile'];
 
 /** The steps of `holdfast serve` that read secrets. The command itself would run until a signal. */
 async function serve(flags: ServeFlags, environment: NodeJS.ProcessEnv): Promise<unknown> {
-  const { tls, auth, ui } = serveSettings({ ui: '127.0.0.1:0', ...flags }, environment);
-  await (await openDashboard(node, ui, logger))();
-  return ui?.tokenFile === undefined ? open({ tls, auth }) : undefined;
+  const { tls, auth, ui } = serveSettings(
+    { ui: '127.0.0.1:0', dataDir: join(issuer.directory, 'data'), ...flags },
+    environment,
+  );
+  await (await openDashboard(node, ui, { logger, isTerminal: false }))();
+  return ui?.isOwnFile !== false ? open({ tls, auth }) : undefined;
 }
 
 async function client(words: readonly string[], environment: Readonly<Record<string, string>> = {}): Promise<void> {

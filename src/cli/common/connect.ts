@@ -31,6 +31,7 @@ export interface ClientFlags extends EndpointFlags, TlsSettings, ReportFlags {
 export interface ConnectOverrides {
   readonly sessionTtl?: number;
   readonly requireLeader?: boolean;
+  readonly waitForLeader?: boolean;
   readonly endpoints?: readonly string[];
 }
 
@@ -51,6 +52,7 @@ export async function connectWith(flags: ClientFlags, params: ConnectOverrides =
     label: ownLabel(),
     readyTimeout: Math.max(1, flags.connectTimeout),
     requireLeader: params.requireLeader ?? true,
+    waitForLeader: params.waitForLeader,
     closeTimeout: closeTimeoutMs,
     sessionTtl: params.sessionTtl,
     logger: { debug: ignore, info: ignore, warn: printWarning, error: printWarning },

@@ -167,10 +167,11 @@ export function addUi(root: Command): void {
     .command('ui')
     .description('serve the dashboard of a running cluster on this machine until interrupted')
     .option('--listen <host:port>', 'a loopback address', uiListenDefault)
+    .option('--ui-token-file <file>', 'file with the secret of the dashboard; default: a new secret')
     .option('--operate', 'let the dashboard release locks and close sessions')
     .addHelpText(
       'after',
-      examples(['Serve it at http://127.0.0.1:9400/', 'holdfast ui --endpoints db1:7400 --tls-dir ops']),
+      examples(['Print its address, which contains its secret', 'holdfast ui --endpoints db1:7400 --tls-dir ops']),
     )
     .action(async (flags: UiFlags) => {
       const { showUi } = await import('./ui.ts');

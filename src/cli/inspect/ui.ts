@@ -1,37 +1,37 @@
 import { once } from 'node:events';
-import type { HoldfastClient } from '../../api/provider/index.ts';
+import { homePath } from '../../config/index.ts';
 import { serveUi } from '../../dashboard/index.ts';
-import { codeOf } from '../../platform/index.ts';
+import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { foregroundStopSignals } from '../common/stop-signals.ts';
+import { tokenIn } from '../common/token-file.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
+import { bestInformed } from './best-informed.ts';
 
 export interface UiFlags extends ClientFlags {
   readonly listen: string;
+  readonly uiTokenFile?: string;
   readonly operate?: boolean;
 }
 
-/** Serves the dashboard through a client, for a cluster whose nodes run without `--ui`. Ends at a signal. */
+/** Serves the dashboard through clients, for a cluster whose nodes run without `--ui`. Ends at a signal. */
 export async function showUi(flags: UiFlags): Promise<void> {
-  await using client = await connected(flags);
-  const serving = serveUi(client, { listen: flags.listen, operate: flags.operate });
+  const { listen, uiTokenFile, operate } = flags;
+  if (!isLoopback(parseAddress(listen.toLowerCase(), 'lenient').address?.host ?? '')) {
+    throw usageFailure('--listen: expected a loopback address and a port');
+  }
+  const token = uiTokenFile === undefined ? undefined : tokenIn(homePath(uiTokenFile), '--ui-token-file');
+  await using anyNode = await connectWith(flags, { requireLeader: false });
+  await using majority = await connectWith(flags, { waitForLeader: false });
+  const serving = serveUi(bestInformed(majority, anyNode), { listen, token, operate });
   await using server = await serving.catch((error: unknown) => {
     throw codeOf(error) === 'INVALID_ARGUMENT'
-      ? usageFailure('--listen: expected a loopback address and a port')
+      ? usageFailure('--ui-token-file: expected 16 to 256 printable ASCII characters, without spaces')
       : error;
   });
-  print(`the dashboard is open at ${server.url}`);
+  // The output of a service is a log, and whoever has given the secret knows it.
+  const isSecretShown = token === undefined || process.stdout.isTTY;
+  print(`the dashboard is open at ${isSecretShown ? server.url : new URL('/', server.url).href}`);
   await Promise.race(foregroundStopSignals().map((signal) => once(process, signal)));
-}
-
-/** Without a majority, the dashboard shows what one node knows. */
-async function connected(flags: UiFlags): Promise<HoldfastClient> {
-  try {
-    return await connectWith(flags);
-  } catch (error) {
-    return await connectWith(flags, { requireLeader: false }).catch(() => {
-      throw error;
-    });
-  }
 }

@@ -6,17 +6,17 @@ import { HoldfastNode } from '../../holdfast.ts';
 import { dedicateProcess } from '../../host/embedded/index.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
 import { stopSignals } from '../common/stop-signals.ts';
-import { tokenIn } from '../common/token-file.ts';
 import type { NameOf } from '../common/typed-names.ts';
 import { endBackgroundOutput, writeInBackground } from '../output/background-output.ts';
 import type { BackgroundWriter } from '../output/background-writer.ts';
 import { exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { printError } from '../output/output.ts';
 import { endProcess } from '../output/process-end.ts';
+import { openDashboard } from './dashboard.ts';
 import { askHealth, healthUrl } from './health-request.ts';
 import { NodeOpener, type ServedProcess } from './node-opener.ts';
 import { ServeReport } from './report.ts';
-import type { ServeSettings, UiSettings } from './settings.ts';
+import type { ServeSettings } from './settings.ts';
 import { startErrorText } from './start-error.ts';
 import { SystemdNotifier } from './systemd-notifier.ts';
 import { type NodeLog, TerminalLog } from './terminal-log.ts';
@@ -49,26 +49,6 @@ export async function serve(settings: ServeSettings, { json, nameOf, warnings }:
   const logger = jsonLogger(settings, output);
   for (const warning of warnings) logger.warn({}, warning);
   return await serving(settings, { logger, printMessage, nameOf, isTerminal: false });
-}
-
-/** Serves the dashboard of a node. Returns a function that ends that. Without the dashboard, the node goes on. */
-export async function openDashboard(
-  node: ServedProcess,
-  settings: UiSettings | undefined,
-  logger: NodeLog,
-): Promise<() => Promise<void>> {
-  if (settings === undefined) return async () => undefined;
-  const { listen, tokenFile, operate } = settings;
-  try {
-    const token = tokenFile === undefined ? undefined : tokenIn(tokenFile, '--ui-token-file');
-    const { serveUi } = await import('../../dashboard/index.ts');
-    const server = await serveUi(node, { listen, token, operate });
-    logger.info({ url: server.url }, 'the dashboard is open');
-    return () => server.close();
-  } catch (error) {
-    logger.error({ reason: messageFor(error) }, 'the dashboard cannot be opened');
-    return async () => undefined;
-  }
 }
 
 /**
@@ -165,7 +145,7 @@ async function openViews(
   settings: ServeSettings,
   { logger, isTerminal }: ServeOutput,
 ): Promise<Running['closeViews']> {
-  const closeDashboard = await openDashboard(node, settings.ui, logger);
+  const closeDashboard = await openDashboard(node, settings.ui, { logger, isTerminal });
   const report =
     isTerminal && node instanceof HoldfastNode
       ? new ServeReport(node, settings, (text) => logger.info({}, text))

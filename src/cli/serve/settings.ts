@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import {
   asFlag,
   type ConfigFile,
@@ -42,8 +43,11 @@ interface Derived {
 
 export interface UiSettings {
   readonly listen: string;
-  /** Undefined: no password, which is allowed on loopback only. */
-  readonly tokenFile: string | undefined;
+  readonly tokenFile: string;
+  /** No file was given, so the node makes the secret. */
+  readonly isOwnFile: boolean;
+  /** As for `serveUi`. */
+  readonly hosts: readonly string[] | undefined;
   /** The page can also release locks and close sessions. */
   readonly operate: boolean;
 }
@@ -93,25 +97,29 @@ export function serveWarnings(
     ...settingWarnings(settings, { flags, environment, file }),
     ...unknownVariables(environment).map(({ warning }) => warning),
     tildeFolderWarning(settings.dataDir),
-    dashboardWarning(settings),
   ].filter((warning) => warning !== undefined);
 }
 
 function completed(given: Settings): ServeSettings {
   const { listen } = given;
   const nodeId = nodeIdOf(given, asFlag) ?? 'a';
+  const dataDir = given.dataDir ?? `holdfast-data/${nodeId}`;
   return {
     ...given,
     nodeId,
     listen: formatAddress(listen),
-    dataDir: given.dataDir ?? `holdfast-data/${nodeId}`,
+    dataDir,
     tls: tlsOptions(given, asFlag),
     healthListen: healthAddress(given.healthListen, listen),
-    ui: uiSettings(given, listen),
+    ui: uiSettings(given, listen, dataDir),
   };
 }
 
-function uiSettings({ ui, uiTokenFile, uiOperate }: Settings, listen: Address): UiSettings | undefined {
+function uiSettings(
+  { ui, uiTokenFile, uiOperate }: Settings,
+  listen: Address,
+  dataDir: string,
+): UiSettings | undefined {
   if (ui === undefined || ui === false) {
     if (uiTokenFile === undefined && !uiOperate) return undefined;
     throw usageFailure('--ui-token-file, --ui-operate: expected --ui as well');
@@ -121,12 +129,15 @@ function uiSettings({ ui, uiTokenFile, uiOperate }: Settings, listen: Address): 
     throw usageFailure(`--ui: expected an address, as ${listen.port} + 2000 is not a valid port`);
   }
   const at = ui === true ? { host: '127.0.0.1', port } : ui;
-  if (uiTokenFile === undefined && !isLoopback(at.host)) {
-    throw usageFailure(
-      `--ui-token-file: expected a file with a password, as other machines can reach ${formatAddress(at)}`,
-    );
-  }
-  return { listen: formatAddress(at), tokenFile: uiTokenFile, operate: uiOperate };
+  const isOwnFile = uiTokenFile === undefined;
+  return {
+    listen: formatAddress(at),
+    // Every release ignores names with a dot when it checks a data directory.
+    tokenFile: uiTokenFile ?? resolve(dataDir, '.ui-token'),
+    isOwnFile,
+    hosts: isOwnFile && isLoopback(at.host) ? [] : undefined,
+    operate: uiOperate,
+  };
 }
 
 function healthAddress(given: Settings['healthListen'], listen: Address): string | undefined {
@@ -137,11 +148,4 @@ function healthAddress(given: Settings['healthListen'], listen: Address): string
   if (port > 65_535)
     throw usageFailure(`--health-listen: expected an address, as ${listen.port} + 1000 is not a valid port`);
   return formatAddress({ host: listen.host, port });
-}
-
-/** The dashboard runs in the node's own process, which neither certificates nor rules restrict. */
-function dashboardWarning({ ui, auth, tls }: ServeSettings): string | undefined {
-  if (ui === undefined || ui.tokenFile !== undefined || (auth === undefined && tls === undefined)) return undefined;
-  const rights = ui.operate ? 'see and release' : 'see';
-  return `every user of this machine can ${rights} all locks in the dashboard: give it a password with --ui-token-file`;
 }

@@ -1,4 +1,4 @@
-import type { BrowserContext } from 'playwright-core';
+import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveUi, uiHandler } from '../../../src/dashboard/index.ts';
 import type { LockHandle } from '../../../src/index.ts';
@@ -8,6 +8,7 @@ import { closeAll, serve, startCluster } from '../site.ts';
 
 afterAll(closeAll);
 
+const token = 'correct+horse%20#battery';
 const markup = '<img src=x onerror=alert(1)>';
 
 describe.skipIf(browserPath === undefined)(
@@ -108,29 +109,123 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
-    it('reports when its server stops responding', async () => {
-      const server = await serveUi(cluster.node('a'), { listen: '127.0.0.1:0' });
-      const { page } = await openPage(browser, server.url);
-      await page.getByRole('heading', { name: '3 of 3 members' }).waitFor();
+    it('keeps search and page in its address, and returns from a page that has become empty', async () => {
+      const names = Array.from({ length: 111 }, (_, at) => `page/${String(at).padStart(3, '0')}`);
+      const handles = await Promise.all(names.map((name) => cluster.node('a').acquireLock(name)));
+      const { page } = await openPage(browser, url);
+      const search = page.getByPlaceholder('Names that begin with');
+      await search.fill('page/');
+      await page.getByRole('link', { name: 'page/099' }).waitFor();
 
-      await server.close();
+      await page.getByRole('button', { name: 'Next' }).click();
+      await page.getByText('101 to 111').waitFor();
+      expect(await page.locator(':focus').textContent()).toBe('All locks');
+      await page.reload();
+      await page.getByRole('link', { name: 'page/110' }).click();
+      await page.getByRole('heading', { name: 'page/110' }).waitFor();
+      await page.reload();
+      await page.getByRole('link', { name: 'All locks' }).click();
 
-      await page.getByRole('heading', { name: 'The server of this page does not answer.' }).waitFor();
-      await page.getByText('Everything below is as of').waitFor();
+      await page.getByText('101 to 111').waitFor();
+      expect(await search.inputValue()).toBe('page/');
+      await Promise.all(handles.slice(100).map((handle) => handle.release()));
+      await page.getByText('1 to 100').waitFor();
+      await Promise.all(handles.slice(0, 100).map((handle) => handle.release()));
       await page.close();
     });
 
-    it('fits on a phone', async () => {
+    it('says what will happen to a lease, a sticky lock and a lock with a delay', async () => {
+      await cluster.node('a').createLease('leased', 'order-1').tryAcquire({ ttl: 600_000 });
+      await cluster.client('keeper').acquireLock('kept', { sticky: true });
+      await cluster.client('payer').acquireLock('delayed', { lockDelay: 30_000 });
+      const { page } = await openPage(browser, `${url}/#/?sessions=keeper`);
+      const dialog = page.getByRole('dialog');
+
+      await page.getByRole('row', { name: 'keeper' }).getByRole('button').click();
+      await dialog.getByText('Sticky, and still locked afterwards: kept.').waitFor();
+      await page.goto(`${url}/#/lock/leased`);
+      await dialog.waitFor({ state: 'detached' });
+      await page.getByRole('button', { name: 'Release by force' }).click();
+      expect(await dialog.textContent()).toContain('The lease on leased');
+      expect(await page.getByText('Ask to release').count()).toBe(0);
+      await confirm(page);
+      await page.getByText('ops took it from a lease by force').waitFor();
+      expect(await page.locator(':focus').textContent()).toBe('leased');
+      await page.goto(`${url}/#/lock/delayed`);
+      await page.getByRole('button', { name: 'Release by force' }).click();
+
+      expect(await dialog.textContent()).toContain('Nobody gets the lock until its delay of 30 s has passed.');
+      await page.close();
+    });
+
+    it('leads from the page of a lock to the search with the key /', async () => {
+      const { page } = await openPage(browser, `${url}/#/lock/order%2F1`);
+
+      await page.keyboard.type('/order');
+
+      expect(await page.locator(':focus').inputValue()).toBe('order');
+      await page.close();
+    });
+
+    it('takes its secret out of the address, keeps it through a reload, and tells no other port', async () => {
+      await using server = await serveUi(cluster.node('a'), { listen: '127.0.0.1:0', token });
+      const seen: string[] = [];
+      const other = await serve((request, response) => {
+        seen.push(JSON.stringify([request.url, request.headers]));
+        response.end();
+      });
+      const { page } = await openPage(browser, server.url);
+
+      await page.getByRole('link', { name: 'order/2' }).waitFor();
+      expect(page.url()).toBe(new URL('/', server.url).href);
+      await page.reload();
+      await page.getByRole('link', { name: 'order/2' }).waitFor();
+      await page.evaluate(`location.href = ${JSON.stringify(other)}`);
+      await page.waitForURL(`${other}/`);
+
+      expect(seen[0]).not.toMatch(/horse|authorization|cookie|referer/);
+      expect(await page.evaluate('localStorage.length')).toBe(0);
+      await page.close();
+    });
+
+    it('says that its secret is missing or outdated, and takes the right one', async () => {
+      await using server = await serveUi(cluster.node('a'), { listen: '127.0.0.1:0', token });
+      const bare = new URL('/', server.url).href;
+      const { page } = await openPage(browser, bare);
+
+      await page.getByRole('heading', { name: 'This page needs its secret.' }).waitFor();
+      await page.goto(`${bare}#token=that-of-yesterday`);
+      await page.getByRole('heading', { name: 'The secret of this page is outdated.' }).waitFor();
+      await page.getByLabel('Secret').fill(token);
+      await page.keyboard.press('Enter');
+
+      await page.getByRole('link', { name: 'order/2' }).waitFor();
+      await page.close();
+    });
+
+    it('fits on a phone, with long labels and metadata', async () => {
+      const pod = 'billing_worker_7d9c5b6f4d_x2x9k_production_eu_west_1_cluster';
+      await cluster.client(pod).acquireLock('wide', { metadata: 'x'.repeat(85) });
       const { page } = await openPage(browser, url);
       await page.setViewportSize({ width: 360, height: 740 });
-      await page.getByRole('link', { name: markup }).waitFor();
+      const overflow = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
 
-      const { scroll, client } = (await page.evaluate(
-        '({ scroll: document.documentElement.scrollWidth, client: document.documentElement.clientWidth })',
-      )) as { scroll: number; client: number };
-
-      expect(scroll).toBe(client);
+      await page.getByRole('link', { name: 'wide' }).waitFor();
+      await page.getByRole('table', { name: 'Sessions' }).getByText(pod).waitFor();
+      expect(await page.evaluate(overflow)).toBe(0);
+      await page.getByRole('link', { name: 'wide' }).click();
+      await page.getByRole('heading', { name: pod }).waitFor();
+      expect(await page.evaluate(overflow)).toBe(0);
       await page.close();
     });
   },
 );
+
+/** Fills in the open dialog by keyboard, confirms it, and closes it. */
+async function confirm(page: Page): Promise<void> {
+  for (const text of ['ops', 'a test']) {
+    await page.keyboard.type(text);
+    await page.keyboard.press(text === 'ops' ? 'Tab' : 'Enter');
+  }
+  await page.getByRole('button', { name: 'Close', exact: true }).press('Enter');
+}

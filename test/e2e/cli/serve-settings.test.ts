@@ -74,11 +74,11 @@ describe('the configuration of serve', () => {
     expect(node.limits).toMatchObject({ keptEvents: 2_048, keptEntries: 7 });
   });
 
-  it('needs a password for the dashboard only beyond loopback', () => {
-    expect(serveSettings({ ui: '127.0.0.2:9400' }, {}).ui?.listen).toBe('127.0.0.2:9400');
-    expect(() => serveSettings({ ui: '10.0.0.1:9400' }, {})).toThrow(
-      '--ui-token-file: expected a file with a password',
-    );
+  it('keeps the secret of the dashboard in the data directory, and checks host names only on loopback', () => {
+    const tokenFile = expect.stringMatching(/holdfast-data.a.\.ui-token$/);
+
+    expect(serveSettings({ ui: '127.0.0.2:9400' }, {}).ui).toMatchObject({ tokenFile, hosts: [] });
+    expect(serveSettings({ ui: '10.0.0.1:9400' }, {}).ui).toMatchObject({ tokenFile, hosts: undefined });
   });
 
   it('can turn the health port off, and uses a free one if the listen port is 0', () => {

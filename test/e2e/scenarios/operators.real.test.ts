@@ -1,6 +1,10 @@
+import { writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { withSecretOf } from '../../dashboard/site.ts';
 import { Cli, run } from '../../support/cli.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { refusal } from '../refusal.ts';
@@ -124,5 +128,20 @@ it('holdfast ui serves the dashboard of a cluster whose nodes run without one, u
   const url = await until('the address', () => /http:\S+/.exec(ui.out.join(''))?.[0]);
 
   expect(await (await fetch(url)).text()).toContain('<title>Holdfast</title>');
+  const locks = new URL('api/locks', url);
+  expect((await fetch(locks)).status).toBe(401);
+  expect((await fetch(locks, { headers: withSecretOf(url) })).status).toBe(200);
   expect(await ui.kill('SIGTERM')).toBe(0);
+});
+
+it('holdfast ui takes its secret from a file, and keeps that out of its log', async () => {
+  using directory = temporaryDirectory();
+  const path = join(directory.path, 'secret');
+  writeFileSync(path, 'correct-horse-battery\n');
+  await using ui = new Cli(['ui', '--listen', '127.0.0.1:0', '--ui-token-file', path], environment());
+  const url = await until('the address', () => /http:\S+/.exec(ui.out.join(''))?.[0]);
+
+  const answer = await fetch(`${url}api/locks`, { headers: withSecretOf(`${url}#token=correct-horse-battery`) });
+
+  expect([answer.status, new URL(url).hash]).toEqual([200, '']);
 });

@@ -2,8 +2,9 @@ import type { Mutant } from '../mutant.ts';
 
 const requests = { tests: ['test/dashboard/guard.test.ts'] };
 const servers = { tests: ['test/dashboard/serve-ui.test.ts'] };
+const files = { tests: ['test/dashboard/secret-file.real.test.ts'] };
 
-/** Guards of the dashboard against other web pages and other machines. */
+/** Guards of the dashboard against other web pages, users and machines. */
 export const dashboardMutants: readonly Mutant[] = [
   {
     id: 'dashboard-any-host',
@@ -15,10 +16,10 @@ export const dashboardMutants: readonly Mutant[] = [
   },
   {
     id: 'dashboard-any-host-without-password',
-    guard: 'only a password replaces the check of the host name',
+    guard: 'on loopback, only a given token replaces the check of the host name',
     in: 'serveUi',
-    find: 'token !== undefined && options.hosts === undefined',
-    plant: 'options.hosts === undefined',
+    find: 'options.token !== undefined || !isLoopback(host)',
+    plant: "host !== ''",
     killer: servers,
   },
   {
@@ -64,9 +65,49 @@ export const dashboardMutants: readonly Mutant[] = [
   {
     id: 'dashboard-any-password',
     guard: 'the page opens only with the whole token',
-    in: 'serveUi',
-    find: 'if (isSame(passwordIn(request), token))',
-    plant: 'if (isSame(passwordIn(request).slice(0, token.length), token))',
+    in: 'checkSecret',
+    find: 'isSame(passwordIn(request), secret)',
+    plant: 'isSame(passwordIn(request).slice(0, secret.length), secret)',
     killer: servers,
+  },
+  {
+    id: 'dashboard-open-on-loopback',
+    guard: 'a dashboard without a given token needs a secret too',
+    in: 'serveUi',
+    find: '{ isAnyHost, secret }',
+    plant: '{ isAnyHost, secret: options.token && secret }',
+    killer: servers,
+  },
+  {
+    id: 'dashboard-changes-without-secret',
+    guard: 'changes need the secret, as questions do',
+    in: 'Site',
+    find: 'if (this.#options.secret !== undefined)',
+    plant: 'if (this.#options.secret !== undefined && isRead)',
+    killer: servers,
+  },
+  {
+    id: 'dashboard-same-secret',
+    guard: 'each dashboard makes a secret of its own',
+    in: 'secretOf',
+    find: 'randomBytes(32)',
+    plant: 'randomBytes(32).fill(0)',
+    killer: servers,
+  },
+  {
+    id: 'dashboard-secret-in-log',
+    guard: 'only a terminal gets the secret of serve --ui',
+    in: 'openDashboard',
+    find: 'isTerminal ? server.url',
+    plant: 'isTerminal || isOwnFile ? server.url',
+    killer: files,
+  },
+  {
+    id: 'dashboard-secret-readable',
+    guard: 'no other user can read the secret of serve --ui',
+    in: 'keepSecretIn',
+    find: 'mode: 0o600',
+    plant: 'mode: 0o644',
+    killer: files,
   },
 ];
