@@ -149,7 +149,7 @@ describe.skipIf(browserPath === undefined)(
         await page.clock.runFor(45_000);
         await heading(page, silent);
         ui.signal('SIGCONT');
-        await green(page);
+        await eventually(page, '3 of 3 members');
 
         await Promise.all([cluster.node('a').kill(), cluster.node('b').kill()]);
         await eventually(page, 'Seen from node c.');
