@@ -82,7 +82,7 @@ const closeButton = ({ session, label, waiters }: SessionRow): HTMLElement =>
       ...(label === '' ? [] : [' of ', { name: label }]),
       ` ends${waiters === 0 ? '' : `, and its waiting requests (${waiters}) fail`}.`,
     ],
-    warning: 'The next holders may start before its process notices. That can open another session.',
+    warning: 'The next holders may start before its process notices. The process can open another session.',
     session,
     body: { session },
   });
