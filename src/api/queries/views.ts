@@ -112,6 +112,7 @@ const summary = {
       token: z.number(),
       lease: z.literal(true).exactOptional(),
       expiresIn: z.number().exactOptional(),
+      lockDelay: z.number().exactOptional(),
     }),
   ),
   waiting: z.number(),
