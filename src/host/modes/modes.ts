@@ -71,7 +71,8 @@ export const modes: Readonly<Record<Mode, (options: object, application?: Applic
       const { ClientHost } = await import('../remote/client-host.ts');
       return await ClientHost.open(settings, listener);
     };
-    return { settings, label: settings.label, awaitsLogMove: false, open };
+    // The default label differs with each start, and would make new time series in the metrics.
+    return { settings, label: (options as ConnectOptions).label ?? 'client', awaitsLogMove: false, open };
   },
 };
 
