@@ -161,9 +161,9 @@ export class ConnectionError extends LockError {
  *
  * - `deadline`: no heartbeat was acknowledged in time, by the clock of this process.
  * - `session`: the cluster ended the session.
- * - `closed`: this process closed its node or client.
+ * - `closed`: this process closed its node or client, or an adapter gave the lock up because its answer was cut off.
  * - `failed`: the node stopped because of an error.
- * - `overdue`: the `maxHold` of the hold is over, or an adapter has given up work whose end it cannot see.
+ * - `overdue`: the `maxHold` of the hold is over, or an adapter gave the lock up at a time limit.
  * - `forced`: an administrator released the lock or closed the session; `by` has actor and reason.
  * - `handed-over`: another process attached the hold with its ticket.
  */

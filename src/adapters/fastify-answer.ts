@@ -61,7 +61,7 @@ export class WatchedAnswer {
     try {
       const result = handler();
       const value = checkWorkResult(await result, 'a handler');
-      const lazy = this.#isSent ? undefined : followResult(value, () => hasLeft(this.#caller));
+      const lazy = this.#isSent ? undefined : followResult(value);
       if (lazy !== undefined) {
         this.#lazy.push(lazy);
         void this.#reply.send(lazy.value);
@@ -84,7 +84,7 @@ export class WatchedAnswer {
 
   #follow(payload: unknown): unknown {
     if (this.#lazy.some(({ value }) => value === payload)) return payload;
-    const lazy = followResult(payload, () => hasLeft(this.#caller));
+    const lazy = followResult(payload);
     if (lazy === undefined) return payload;
     this.#lazy.push(lazy);
     return lazy.value;

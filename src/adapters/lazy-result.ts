@@ -44,12 +44,9 @@ export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => vo
   return () => clearInterval(timer);
 }
 
-/**
- * Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else.
- * `hasLeft` tells whether the client has left, if that is known.
- */
-export function followResult(value: unknown, hasLeft: () => boolean = () => false): LazyResult | undefined {
-  if (isNodeStream(value)) return followNodeStream(value, hasLeft);
+/** Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. */
+export function followResult(value: unknown): LazyResult | undefined {
+  if (isNodeStream(value)) return followNodeStream(value);
   if (isWebStream(value)) return followWebStream(new WebReader(value));
   if (isAsyncGenerator(value)) return followGenerator(value);
   if (!isResponse(value) || value.bodyUsed || !isWebStream(value.body)) return undefined;
@@ -83,12 +80,11 @@ export function latch(): { readonly opened: Promise<void>; readonly open: () => 
   return { opened, open };
 }
 
-function followNodeStream(stream: Readable, hasLeft: () => boolean): LazyResult {
+function followNodeStream(stream: Readable): LazyResult {
   const { opened: ended, open: end } = latch();
   const cancelling = latch();
   const isOfNode: boolean = stream instanceof Readable;
-  let isStopped = false;
-  const source = new SourceEnd(stream, () => isStopped || hasLeft());
+  const source = new SourceEnd(stream);
   let isFinished = false;
   const finish = (): void => {
     isFinished = true;
@@ -106,7 +102,6 @@ function followNodeStream(stream: Readable, hasLeft: () => boolean): LazyResult 
     ignoresErrors: () => stream.listenerCount('error') <= listenersBeforeReader,
     stop: (error) => {
       if (stream.readableEnded) return;
-      isStopped = true;
       cancelling.open();
       if (hasMethods(stream, 'destroy')) stream.destroy(error);
       // Streams of other packages do not all tell when they have closed.

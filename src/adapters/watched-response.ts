@@ -26,7 +26,7 @@ export class WatchedResponse {
   /** Whether the handler has written or piped to the response. After a disconnect, `headersSent` does not show that. */
   #hasOutput = false;
   #hasPipeline = false;
-  /** Whether the client had left in the middle of the output when the handler answered. */
+  /** Whether a source may have been in the middle of its output when the handler answered. */
   #wasCutOff = false;
   #isOutlivingClient = false;
   #silence: NodeJS.Timeout | undefined;
@@ -39,12 +39,12 @@ export class WatchedResponse {
     closeWithConnection(caller);
     repeatClose(caller);
     this.#upload = new WatchedUpload(caller, () => this.#restartSilence());
-    // A handler that has made all writes itself is done when it ends the response.
-    raw.end = intercepted(raw.end, () => this.#noteAnswer(this.#hasPipeline));
+    // Writes can come from a source that cannot be seen, as with `pipeTo`.
+    raw.end = intercepted(raw.end, () => this.#noteAnswer(this.#isOutputCutOff));
     raw.write = intercepted(raw.write, () => this.noteOutput());
     raw.writeHead = intercepted(raw.writeHead, () => this.noteOutput());
     raw.on('pipe', (source) => {
-      if (!this.#isAnswered) this.#sources.push(new SourceEnd(source, () => hasLeft(caller)));
+      if (!this.#isAnswered) this.#sources.push(new SourceEnd(source));
       this.noteOutput();
     });
     // `pipeline` also destroys a response, possibly while its source still works. So that is no answer. Node.js destroys
@@ -71,7 +71,7 @@ export class WatchedResponse {
   }
 
   noteAnswer(): undefined {
-    this.#noteAnswer(this.#hasOutput);
+    this.#noteAnswer(this.#isOutputUnfinished);
   }
 
   noteOutput(): undefined {
@@ -95,7 +95,7 @@ export class WatchedResponse {
   /** Call this before the lock ends. If work may go on behind the output of the handler, the hold will end as a loss. */
   async outlastSources(): Promise<void> {
     const sources = this.#sources;
-    const isCutOff = this.#isAnswered ? this.#wasCutOff : this.#hasOutput && hasLeft(this.#caller);
+    const isCutOff = this.#isAnswered ? this.#wasCutOff : this.#isOutputUnfinished;
     // After a disconnect, the handler can end when its `pipeline` has only asked the source to stop.
     const stopping = sources.filter(({ stream }) => stream.destroyed && stream.closed === false);
     if (stopping.length > 0)
@@ -105,10 +105,19 @@ export class WatchedResponse {
     for (const source of sources) source.forget();
   }
 
-  #noteAnswer(mayHaveSource: boolean): undefined {
+  /** For a handler that is done without ending the response: whether something may still be producing its output. */
+  get #isOutputUnfinished(): boolean {
+    return this.#hasPipeline || this.#isOutputCutOff;
+  }
+
+  get #isOutputCutOff(): boolean {
+    return this.#hasOutput && hasLeft(this.#caller);
+  }
+
+  #noteAnswer(isCutOff: boolean): undefined {
     if (this.#isAnswered) return;
     this.#isAnswered = true;
-    this.#wasCutOff = mayHaveSource && hasLeft(this.#caller);
+    this.#wasCutOff = isCutOff;
     this.#over.open();
   }
 

@@ -1,10 +1,10 @@
 // How the hold ends for each way in which the stream of an answer can end.
 
-import { PassThrough, Readable, Stream } from 'node:stream';
+import { PassThrough, Readable, Stream, Transform, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import Fastify from 'fastify';
-import { firstValueFrom, from, NEVER, type Observable, startWith } from 'rxjs';
+import { concatMap, firstValueFrom, from, type Observable } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { withLock } from '../../src/adapters/express.ts';
 import { holdfastPlugin } from '../../src/adapters/fastify.ts';
@@ -25,10 +25,12 @@ const outcome = ({ name, signal }: LockHandle): Promise<string> =>
     .createLock(name)
     .use(() => (signal.aborted ? signal.reason.reason : 'released'));
 
+const bug = new Error('a bug');
+
 const failing = (): Readable =>
   new Readable({
     read() {
-      this.destroy(new Error('a bug'));
+      this.destroy(bug);
     },
   });
 
@@ -65,13 +67,40 @@ describe.each(['Express', 'Fastify'] as const)('a handler of %s that writes to t
     });
   });
 
-  it('releases its lock if the source of its pipeline fails by itself', async () => {
-    const { send, begun } = await lockedServer(adapter, provider(), freshName(), ({ response }) =>
-      pipeline(failing(), response),
-    );
+  it.each<[string, (source: PassThrough, call: Call) => unknown]>([
+    [
+      'a later stream of its pipeline fails',
+      (source, { response }) => pipeline(source, new Transform({ transform: (_, __, done) => done(bug) }), response),
+    ],
+    [
+      'it throws beside a pipeline from a web stream',
+      (source, { response }) =>
+        Promise.all([pipeline(Readable.toWeb(source) as ReadableStream, response), Promise.reject(bug)]),
+    ],
+  ])('is told before its lock passes on if %s', async (_what, handle) => {
+    const source = new PassThrough().on('error', nothing);
+    source.write('a');
+    const { send, begun } = await lockedServer(adapter, provider(), freshName(), (call) => handle(source, call));
     await send();
 
-    expect(await outcome((await begun).handle)).toBe('released');
+    expect(await outcome((await begun).handle)).toBe('closed');
+  });
+
+  it('is told of a disconnect during pipeTo before its lock passes on, if it then ends the response', async () => {
+    const source = new PassThrough().on('error', nothing);
+    source.write('a');
+    const { send, begun } = await lockedServer(adapter, provider(), freshName(), ({ response }) =>
+      Readable.toWeb(source)
+        .pipeTo(Writable.toWeb(response))
+        .catch(() => void response.end()),
+    );
+    const leave = await send();
+    const { handle } = await begun;
+
+    await leave();
+    source.write('b');
+
+    expect(await outcome(handle)).toBe('closed');
   });
 
   it('releases its lock after a stream without readableEnded, and leaves no listener on it', async () => {
@@ -107,12 +136,12 @@ it('a stream of the next handler of Express does not count', async () => {
 });
 
 it.each(['Fastify', 'NestJS on Express', 'NestJS on Fastify'] as const)(
-  'with %s, a returned stream that fails by itself releases its lock',
+  'with %s, a returned stream that fails counts as cut off',
   async (adapter) => {
     const { send, begun } = await lockedServer(adapter, provider(), freshName(), ({ answer }) => answer(failing()));
     await send();
 
-    expect(await outcome((await begun).handle)).toBe('released');
+    expect(await outcome((await begun).handle)).toBe('closed');
   },
 );
 
@@ -145,14 +174,13 @@ it('with Fastify, HEAD cuts a web stream off', async () => {
   expect(await outcome(await begun.promise)).toBe('closed');
 });
 
-it.each<[string, () => Observable<unknown>, boolean]>([
-  ['completes with its first value', () => from(setImmediate()), true],
-  ['has more to send', () => NEVER.pipe(startWith('a')), false],
-])('firstValueFrom tells whether the work has ended for an Observable that %s', async (_what, sourceOf, isComplete) => {
-  const lazy = followNestResult(sourceOf(), () => Promise.reject(new Error('a second subscription')));
+it('firstValueFrom cuts an Observable off, before its next step begins', async () => {
+  const shipped: number[] = [];
+  const source = from([1, 2]).pipe(concatMap(async (order) => shipped.push(order)));
+  const lazy = followNestResult(source, () => Promise.reject(new Error('a second subscription')));
 
   await firstValueFrom(lazy?.value as Observable<unknown>);
   await lazy?.ended;
 
-  expect(lazy?.isComplete()).toBe(isComplete);
+  expect([shipped, lazy?.isComplete()]).toEqual([[1], false]);
 });

@@ -82,13 +82,8 @@ function followObservable(
   const value = new Observable<unknown>((subscriber) => {
     if (first !== undefined || isStopped) return subscribeLater(again(source), subscriber);
     first = subscriber;
-    const subscription = subscriber.closed ? undefined : subscribe(subscriber);
-    // `firstValueFrom` unsubscribes between the last value and the completion, which must still be seen.
-    return () =>
-      queueMicrotask(() => {
-        end();
-        subscription?.unsubscribe();
-      });
+    if (!subscriber.closed) subscriber.add(subscribe(subscriber));
+    subscriber.add(end);
   });
   const hasReader = (): boolean => first?.closed === false;
   const stop = (error?: Error): void => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Endpoints } from '../../../src/client/endpoints.ts';
+import { knownLevels } from '../../../src/commands/index.ts';
 import { NodeClock, SimulatedCluster } from '../../../src/testing/index.ts';
 
 function blank(nodeIds: readonly string[], setUp: (cluster: SimulatedCluster) => void = () => undefined) {
@@ -18,7 +19,7 @@ function blank(nodeIds: readonly string[], setUp: (cluster: SimulatedCluster) =>
 /** A client that names the cluster, or else a new one, dials only node a. */
 function dial(cluster: SimulatedCluster, clusterId: string | undefined): void {
   const channel = { send: () => true, close: () => undefined };
-  const hello = { clusterId, label: 'client', requireLeader: true };
+  const hello = { clusterId, label: 'client', requireLeader: true, levels: knownLevels };
   cluster.processes.get('a')?.service.accept(hello as never, channel as never);
 }
 
