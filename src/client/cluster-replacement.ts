@@ -14,7 +14,7 @@ interface ClusterReplacementDeps {
   readonly clusterId: () => string | undefined;
   /** The options of a link that a node of any cluster accepts. */
   readonly linkOptions: (endpoint: string) => LinkOptions;
-  /** `dismissal` has been set. */
+  /** `dismissal` has been set, or has got another code. */
   readonly dismissed: (failure: Failure) => void;
 }
 
@@ -65,7 +65,8 @@ export class ClusterReplacement {
 
   /** Why calls must fail, for as long as the refusals last. */
   get dismissal(): Failure | undefined {
-    return this.#dismissal;
+    const failure = this.#dismissal;
+    return failure?.code === 'PERMISSION_DENIED' && this.#haveAllAnswered ? { ...failure, kind: 'rejected' } : failure;
   }
 
   /** The id of the cluster at this endpoint, if this client may follow it. */
@@ -100,6 +101,10 @@ export class ClusterReplacement {
     this.#inquiries.clear();
     this.#verdicts.clear();
     this.#review();
+  }
+
+  get #haveAllAnswered(): boolean {
+    return this.#deps.endpoints.every((each) => this.#verdicts.has(each));
   }
 
   #inquire(endpoint: string): void {
@@ -144,23 +149,32 @@ export class ClusterReplacement {
   }
 
   #review(): void {
-    const { clock, endpoints, dismissed } = this.#deps;
+    const { clock } = this.#deps;
     this.#timer?.cancel();
     const failures = [...this.#verdicts.values()].flatMap((each) => (each.kind === 'refused' ? [each.failure] : []));
-    const [failure] = failures;
+    // Another cluster comes first. The remedy for rejected credentials is to connect again, and that would follow it.
+    const failure = failures.find(({ code }) => code === 'WRONG_CLUSTER') ?? failures[0];
     if (failure === undefined || failures.length < this.#verdicts.size) {
       this.#refusedSince = undefined;
       this.#refusals = 0;
       this.#dismissal = undefined;
       return;
     }
-    if (this.#dismissal !== undefined) return;
+    if (this.#dismissal !== undefined) {
+      if (failure.code === 'WRONG_CLUSTER' && this.#dismissal.code !== failure.code) this.#dismiss(failure);
+      return;
+    }
     this.#refusedSince ??= clock.now();
-    const limitMs = endpoints.every((each) => this.#verdicts.has(each)) ? dismissAfterMs.all : dismissAfterMs.some;
+    const limitMs = this.#haveAllAnswered ? dismissAfterMs.all : dismissAfterMs.some;
     if (clock.now() - this.#refusedSince < limitMs || this.#refusals < refusalsForVerdict) {
       this.#timer = clock.after(pollMs, () => this.#review());
       return;
     }
+    this.#dismiss(failure);
+  }
+
+  #dismiss(failure: Failure): void {
+    const { dismissed } = this.#deps;
     this.#dismissal = failure;
     dismissed(failure);
   }
