@@ -12,7 +12,7 @@ export interface UnknownVariable {
 }
 
 /** Variables that holdfast reads. */
-const settings = [...settingKeys, 'config', 'endpoints', 'token', 'tokenFile'].map(variableName);
+const settings = [...settingKeys, 'config', 'endpoints', 'socket', 'token', 'tokenFile'].map(variableName);
 
 /** Variables that `lock` and `elect` set for their program, which may call holdfast again. */
 const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionValue', 'job'].map(variableName);

@@ -13,3 +13,10 @@ export const optionAdvice = {
 /** How a node refuses plaintext. Other releases send and recognize these words, so they never change. */
 export const encryptionNeeded = (remedy = 'set the option tls'): string =>
   `this node accepts only encrypted connections: ${remedy}`;
+
+/** The explanation of a loss, for a command that takes `--ttl`. Its process runs no code of the user that could block it. */
+export const lossInTermsOfFlags = (text: string): string =>
+  text
+    .replace(optionAdvice.blockedLoop, '')
+    .replace(optionAdvice.againstBlocks, '')
+    .replace(/\bsessionTtl(?= \()/, '--ttl');

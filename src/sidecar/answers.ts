@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http';
 import { LockError, type LockErrorCode, LockLostError, type LockOutcome, type LossReason } from '../errors.ts';
-import { codeOf, messageOf } from '../platform/index.ts';
+import { codeOf, lossInTermsOfFlags, messageOf } from '../platform/index.ts';
 
 /** What the sidecar answers to a request. */
 export interface Answer {
@@ -42,7 +42,7 @@ export const noContent: Answer = { status: 204 };
 
 /** The answer for anything that the client or a check of the request has thrown. */
 export function answerForError(error: unknown): Answer {
-  const detail = messageOf(error);
+  const detail = lossInTermsOfFlags(messageOf(error));
   if (error instanceof LockLostError) return gone(error.reason, detail);
   if (error instanceof LockError) {
     const { code, outcome, retryable } = error;

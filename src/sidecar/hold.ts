@@ -1,6 +1,6 @@
 import type { CompositeHandle, LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
-import { type Clock, messageOf, type Timer } from '../platform/index.ts';
+import { type Clock, lossInTermsOfFlags, messageOf, type Timer } from '../platform/index.ts';
 import { type Answer, answerForError, gone, noContent, problem } from './answers.ts';
 
 export interface HoldDeps {
@@ -108,7 +108,7 @@ export class Hold {
 
   #lose(): void {
     if (this.#state === 'ended') return;
-    this.#deps.log(messageOf(this.#handle.signal.reason));
+    this.#deps.log(lossInTermsOfFlags(messageOf(this.#handle.signal.reason)));
     this.runOut();
   }
 

@@ -51,6 +51,11 @@ export class Holds {
     return this.#onEmpty !== undefined;
   }
 
+  /** Whether no promise is left to keep. */
+  get isEmpty(): boolean {
+    return this.#holds.size === 0;
+  }
+
   /** Waits for the locks. Abort `wait` when the caller has gone. A stop aborts it too. */
   async acquire({ locks, timeout, ttl, metadata }: HoldRequest, wait: AbortController): Promise<Answer> {
     if (this.isStopping) return stopping('not-applied');

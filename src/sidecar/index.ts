@@ -1,6 +1,6 @@
 /**
- * The sidecar: locks over HTTP and JSON on a Unix socket, for programs in other languages. It uses only the public interface
- * of a client.
+ * The sidecar: locks over HTTP and JSON on a Unix socket, for programs in other languages. It takes its locks through the
+ * public interface of a client.
  */
 
 export { createSidecarServer } from './server.ts';

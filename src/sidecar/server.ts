@@ -1,14 +1,13 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { type Clock, codeOf } from '../platform/index.ts';
+import { type Clock, codeOf, type Timer } from '../platform/index.ts';
 import { type Answer, problem } from './answers.ts';
+import { Bodies } from './bodies.ts';
 import { Connections } from './connections.ts';
 import type { Sidecar } from './sidecar.ts';
 
-/** It has room for the most locks with the longest names, even if JSON escapes each of their characters. */
-const bodyBytesMax = 256 * 1_024;
-
-const tooLarge = problem(413, { code: 'LIMIT_EXCEEDED', detail: `a body can have at most ${bodyBytesMax} bytes` });
+/** How often a half-closed connection is checked for the end of its caller. */
+const halfClosedPollMs = 100;
 
 const noDescriptors = problem(503, {
   code: 'OVERLOADED',
@@ -19,6 +18,7 @@ const noDescriptors = problem(503, {
 /** Makes the HTTP server of a sidecar. It does not listen yet. */
 export function createSidecarServer(sidecar: Pick<Sidecar, 'answer'>, clock: Clock): Server {
   const connections = new Connections(clock);
+  const bodies = new Bodies();
   const answer = async ({ socket, method = '', url = '' }: IncomingMessage, body: Uint8Array): Promise<Answer> => {
     let wait: AbortController | undefined;
     const beginWait = (): AbortController | Answer => {
@@ -29,30 +29,38 @@ export function createSidecarServer(sidecar: Pick<Sidecar, 'answer'>, clock: Clo
     if (wait !== undefined) connections.endWait(socket, wait);
     return result;
   };
-  // An idle connection stays open, because many HTTP clients fail if it closes between two renewals.
-  const server = createServer({ keepAliveTimeout: 0, requireHostHeader: false }, (request, response) => {
+  // An idle connection stays open, because many HTTP clients fail if it closes between two renewals. Before its first
+  // request, the other two time limits would apply to it. `Connections` and `Bodies` bound what slow callers take.
+  const options = { keepAliveTimeout: 0, headersTimeout: 0, requestTimeout: 0, requireHostHeader: false };
+  const server = createServer(options, (request, response) => {
     connections.use(request.socket);
-    readBody(request, (body) => {
-      if (body === undefined) send(response, tooLarge);
-      else void answer(request, body).then((result) => send(response, result));
+    bodies.read(request, (body) => {
+      if (body instanceof Uint8Array) void answer(request, body).then((result) => send(response, result));
+      else send(response, body);
     });
   });
-  return server.on('connection', (socket) => connections.add(socket)).on('clientError', refuseMalformed);
+  const accept = (socket: Duplex): void => {
+    connections.add(socket);
+    socket.once('end', () => closeWhenCallerLeaves(socket, clock));
+  };
+  // Programs such as socat close their sending half, and then read. Node.js has no option for that, only this property.
+  return Object.assign(server, { httpAllowHalfOpen: true }).on('connection', accept).on('clientError', refuseMalformed);
 }
 
-/** Calls `done` with the body, or with undefined as soon as that is too large. It is not called if the caller disconnects first. */
-function readBody(request: IncomingMessage, done: (body: Uint8Array | undefined) => void): void {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  const end = (): void => done(Buffer.concat(chunks));
-  const take = (chunk: Buffer): void => {
-    bytes += chunk.length;
-    if (bytes <= bodyBytesMax) return void chunks.push(chunk);
-    // The rest is read and dropped, because most callers read no answer until they have sent everything.
-    request.off('data', take).off('end', end).resume();
-    done(undefined);
+/**
+ * The end of the input does not tell whether the caller still reads. On a Unix socket, an empty write fails if it does not.
+ * That closes the connection, which withdraws its waiting requests.
+ */
+function closeWhenCallerLeaves(socket: Duplex, clock: Clock): void {
+  let timer: Timer | undefined;
+  const check = (): void => {
+    if (!socket.writable) return;
+    socket.write('', () => {
+      if (socket.writable) timer = clock.after(halfClosedPollMs, check);
+    });
   };
-  request.on('data', take).on('end', end);
+  socket.once('close', () => timer?.cancel());
+  check();
 }
 
 function send(response: ServerResponse, { status, body, allow }: Answer): void {

@@ -1,4 +1,5 @@
 import type { HoldfastProvider } from '../api/provider/index.ts';
+import { failureBehind } from '../gateway/index.ts';
 import { type Clock, messageOf, raceClock } from '../platform/index.ts';
 import { type Answer, answerForError, problem } from './answers.ts';
 import { readHoldRequest } from './hold-request.ts';
@@ -37,6 +38,9 @@ const wrongMethod = (allow: string): Answer => ({
 /** Supervisors wait for a second or two, and should get the reason instead of a timeout. */
 const readinessMsMax = 800;
 
+/** A client that is rejected says so without asking a node. So an outage need not delay the answer. */
+const livenessMsMax = 50;
+
 const ok: Answer = { status: 200, body: { status: 'ok' } };
 
 /** Answers the requests of callers, and knows nothing of sockets. */
@@ -73,7 +77,7 @@ export class Sidecar {
     const { probe, id, renew } = found;
     if (probe !== undefined) {
       if (method !== 'GET' && method !== 'HEAD') return wrongMethod('GET, HEAD');
-      return probe === 'livez' ? ok : this.#readiness();
+      return probe === 'livez' ? this.#liveness() : this.#readiness();
     }
     if (id === undefined) return method === 'POST' ? this.#acquire(call) : wrongMethod('POST');
     if (renew !== undefined) return method === 'POST' ? this.#holds.renew(id) : wrongMethod('POST');
@@ -84,6 +88,23 @@ export class Sidecar {
     const request = readHoldRequest(body, this.#provider);
     const wait = beginWait();
     return wait instanceof AbortController ? this.#holds.acquire(request, wait) : wait;
+  }
+
+  /**
+   * Fails only if a restart can help and does no harm: it reads the credentials anew. It would also follow any other cluster at the
+   * endpoints, which can grant locks that are held in the present one.
+   */
+  async #liveness(): Promise<Answer> {
+    if (!this.#holds.isEmpty) return ok;
+    const question = new AbortController();
+    const asked = this.#provider.status({ signal: question.signal });
+    const failure = await raceClock(
+      this.#clock,
+      livenessMsMax,
+      Promise.resolve(asked).then(() => undefined, failureBehind),
+    );
+    question.abort();
+    return failure?.kind === 'rejected' ? problem(503, { code: 'PERMISSION_DENIED', detail: failure.text }) : ok;
   }
 
   async #readiness(): Promise<Answer> {

@@ -19,7 +19,7 @@ export async function listenAt(server: Server, path: string, access: SocketAcces
   try {
     const dead = await deadSocketAt(path);
     // Another sidecar may have replaced it during the check. Then the next step fails.
-    if (dead !== undefined && isAt(path, dead)) unlinkSync(path);
+    if (dead !== undefined && isAt(path, dead)) removeDead(path, dead);
     await listenPrivately(server, path, access);
   } catch (error) {
     throw explained(error, path);
@@ -52,8 +52,24 @@ async function deadSocketAt(path: string): Promise<BigIntStats | undefined> {
   );
   probe.destroy();
   if (codeOf(failure) === 'ECONNREFUSED' || codeOf(failure) === 'ENOENT') return found;
+  if (codeOf(failure) === 'EACCES') {
+    const remedy = 'If no sidecar listens there, remove it. Otherwise choose another path';
+    throw wrongType(
+      `the socket ${path} belongs to user ${found.uid}, and this process may not connect to it. ${remedy}`,
+    );
+  }
   // The second case is a process that is paused, or has not accepted its connections yet.
   throw failure === undefined || codeOf(failure) === 'EAGAIN' ? inUse(path) : failure;
+}
+
+function removeDead(path: string, { uid }: BigIntStats): void {
+  try {
+    unlinkSync(path);
+  } catch (error) {
+    // In a directory with the sticky bit, such as /tmp, only the owner may remove a file.
+    if (codeOf(error) !== 'EPERM') throw error;
+    throw wrongType(`the dead socket ${path} belongs to user ${uid}. Remove it as that user, or choose another path`);
+  }
 }
 
 const inUse = (path: string): Error =>

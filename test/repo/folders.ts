@@ -160,7 +160,7 @@ export const folders: readonly Folder[] = [
   }),
   // A health check needs only the second file.
   folder('sidecar', {
-    values: 'errors.ts platform',
+    values: 'errors.ts platform gateway',
     types: 'api/locks api/provider',
     entries: ['index', 'socket-path'],
   }),

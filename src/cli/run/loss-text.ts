@@ -1,4 +1,4 @@
-import { optionAdvice } from '../../platform/index.ts';
+import { lossInTermsOfFlags } from '../../platform/index.ts';
 import type { Held } from './lock-kind.ts';
 
 /**
@@ -8,8 +8,5 @@ import type { Held } from './lock-kind.ts';
 export function whyKilled({ holds }: Held): string {
   const hold = holds.find(({ loss }) => loss !== undefined) ?? holds[0];
   const text = hold?.explainLoss();
-  if (text === undefined) return '';
-  // This process runs no code of the user that could block it.
-  const withoutBlocks = text.replace(optionAdvice.blockedLoop, '').replace(optionAdvice.againstBlocks, '');
-  return `: ${withoutBlocks.replace(/\bsessionTtl(?= \()/, '--ttl')}`;
+  return text === undefined ? '' : `: ${lossInTermsOfFlags(text)}`;
 }

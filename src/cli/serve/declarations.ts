@@ -41,7 +41,10 @@ export function addHealth(root: Command): void {
     .description("ask a node's health port or a sidecar, for container health checks")
     .option('--address <host:port>', 'default: from HOLDFAST_HEALTH_LISTEN or HOLDFAST_LISTEN, else 127.0.0.1:8400')
     .addOption(
-      new Option('--socket <path>', 'ask the sidecar at this socket instead').conflicts(['address', 'canStop']),
+      new Option('--socket <path>', 'ask the sidecar at this socket instead (HOLDFAST_SOCKET)').conflicts([
+        'address',
+        'canStop',
+      ]),
     )
     .option('--live', 'check that the process is alive, not that it can serve')
     .addOption(

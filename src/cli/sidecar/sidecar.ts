@@ -1,16 +1,20 @@
 import { convertProcessSignalToExitCode } from 'node:util';
-import { homePath } from '../../config/index.ts';
+import { homePath, variableIn } from '../../config/index.ts';
 import { messageOf, systemClock, systemRandom } from '../../platform/index.ts';
 import { createSidecarServer, listenAt, Sidecar, socketPath } from '../../sidecar/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
+import { durationFlag } from '../common/duration.ts';
 import { foregroundStopSignals } from '../common/stop-signals.ts';
 import { endBackgroundOutput } from '../output/background-output.ts';
+import { usageFailure } from '../output/exit-codes.ts';
 import { printError } from '../output/output.ts';
 import { endProcess } from '../output/process-end.ts';
 
 export interface SidecarFlags extends ClientFlags {
-  readonly socket: string;
+  readonly socket?: string;
   readonly allowGroup?: boolean;
+  /** The session TTL in milliseconds. */
+  readonly ttl?: number;
   /** Milliseconds. */
   readonly grace: number;
 }
@@ -23,9 +27,12 @@ const hurriedLogMs = 50;
  * the process leaves them held until the session expires, which is after every promise.
  */
 export async function runSidecar(flags: SidecarFlags): Promise<void> {
-  const path = socketPath(homePath(flags.socket));
+  const socket = flags.socket ?? variableIn(process.env, 'socket', 'path');
+  if (socket === undefined) throw usageFailure('name the socket to create: pass --socket, or set HOLDFAST_SOCKET');
+  const path = socketPath(homePath(socket));
+  const sessionTtl = flags.ttl ?? sessionTtlIn(process.env);
   const signalled = firstSignal();
-  const provider = await Promise.race([connectWith(flags), signalled]);
+  const provider = await Promise.race([connectWith(flags, { sessionTtl }), signalled]);
   if (provider === undefined) return;
   const sidecar = new Sidecar({ provider, clock: systemClock, random: systemRandom, log: printError });
   const server = createSidecarServer(sidecar, systemClock);
@@ -38,6 +45,11 @@ export async function runSidecar(flags: SidecarFlags): Promise<void> {
   );
   await sidecar.stop(flags.grace);
   removeSocket();
+}
+
+function sessionTtlIn(environment: NodeJS.ProcessEnv): number | undefined {
+  const text = variableIn(environment, 'sessionTtl', 'duration');
+  return text === undefined ? undefined : durationFlag('HOLDFAST_SESSION_TTL')(text);
 }
 
 /** Resolves at the first stop signal. The second one ends the process. */

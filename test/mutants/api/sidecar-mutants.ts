@@ -3,6 +3,10 @@ import type { Mutant } from '../mutant.ts';
 const holds = { tests: ['test/sidecar/holds.test.ts'] };
 const moments = { tests: ['test/sidecar/moments.long.test.ts'] };
 const command = { tests: ['test/sidecar/command.real.test.ts'] };
+const liveness = { tests: ['test/sidecar/liveness.test.ts'] };
+const connections = { tests: ['test/sidecar/connections.test.ts'] };
+const bodies = { tests: ['test/sidecar/bodies.test.ts'] };
+const refusals = { tests: ['test/client/refusals.test.ts'] };
 
 /** Bugs of the sidecar. */
 export const sidecarMutants: readonly Mutant[] = [
@@ -85,5 +89,69 @@ export const sidecarMutants: readonly Mutant[] = [
     find: 'if (!found.isSocket())',
     plant: 'if (found.isDirectory())',
     killer: command,
+  },
+  {
+    id: 'sidecar-restarts-with-holds',
+    guard: 'a sidecar with a hold passes /livez',
+    in: 'Sidecar',
+    find: 'if (!this.#holds.isEmpty) return ok;',
+    plant: '',
+    killer: liveness,
+  },
+  {
+    id: 'sidecar-restarts-at-any-refusal',
+    guard: 'only rejected credentials fail /livez, because a restart follows another cluster',
+    in: 'Sidecar',
+    find: "failure?.kind === 'rejected'",
+    plant: 'failure !== undefined',
+    killer: liveness,
+  },
+  {
+    id: 'rejected-by-some-endpoints',
+    guard: 'a client counts as rejected only if every endpoint has answered',
+    in: 'ClusterReplacement',
+    find: ' && this.#haveAllAnswered ?',
+    plant: ' ?',
+    killer: refusals,
+  },
+  {
+    id: 'rejection-hides-other-cluster',
+    guard: 'another cluster at one endpoint outweighs rejections at the others',
+    in: 'ClusterReplacement',
+    find: "failures.find(({ code }) => code === 'WRONG_CLUSTER') ?? ",
+    plant: '',
+    killer: refusals,
+  },
+  {
+    id: 'rejection-outlasts-other-cluster',
+    guard: 'a client that was rejected notices another cluster that comes later',
+    in: 'ClusterReplacement',
+    find: 'this.#dismissal.code !== failure.code',
+    plant: 'false',
+    killer: refusals,
+  },
+  {
+    id: 'sidecar-keeps-departed-waiter',
+    guard: 'a caller that leaves after closing its sending half leaves the queue',
+    in: 'closeWhenCallerLeaves',
+    find: 'timer = clock.after(halfClosedPollMs, check)',
+    plant: 'timer = undefined',
+    killer: connections,
+  },
+  {
+    id: 'sidecar-bodies-have-no-budget',
+    guard: 'unfinished bodies have a common budget',
+    in: 'Bodies',
+    find: 'this.#bytes <= budgetBytes',
+    plant: 'true',
+    killer: bodies,
+  },
+  {
+    id: 'sidecar-budget-refuses-renewals',
+    guard: 'the budget for bodies never keeps out a renewal',
+    in: 'Bodies',
+    find: 'length > freeBytes',
+    plant: 'true',
+    killer: bodies,
   },
 ];
