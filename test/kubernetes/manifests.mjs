@@ -41,4 +41,6 @@ export const manifests = {
     restoring: { HOLDFAST_FOUNDED: 'false', HOLDFAST_SEALED: 'true' },
     adapt: (text) => text,
   },
+  // Its workers use the nodes of `serve`, and have a trial of their own.
+  sidecar: { path: 'deploy/sidecar/pod.yaml', podsMax: 6 },
 };

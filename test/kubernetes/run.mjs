@@ -3,10 +3,12 @@
 import { parseArgs } from 'node:util';
 import { manifests } from './manifests.mjs';
 import { requireContext } from './namespace.mjs';
+import { trySidecar } from './sidecar-trial.mjs';
 import { tryManifest } from './trial.mjs';
 
 const usage = `usage: npm run test:kubernetes -- --context NAME [--only ${Object.keys(manifests)}] [--pods 8]
-  [--image holdfast:local] [--embedded-image shop-embedded:local] [--autoscaled-image shop-autoscaled:local]`;
+  [--image holdfast:local] [--embedded-image shop-embedded:local] [--autoscaled-image shop-autoscaled:local]
+  [--worker-image worker:local]`;
 
 const options = await readOptions().catch((error) => {
   console.error(`${error.message}\n${usage}`);
@@ -26,11 +28,15 @@ if (failures.length === 0) say('passed', options.names.join(', '));
 process.exitCode = failures.length === 0 ? 0 : 1;
 
 async function run(name) {
-  const found = await tryManifest({
+  const found = await (name === 'sidecar' ? trySidecar : tryManifest)({
     name,
     manifest: manifests[name],
     context: options.context,
-    images: { 'holdfast:local': options.image, 'shop:local': options[`${name}-image`] },
+    images: {
+      'holdfast:local': options.image,
+      'shop:local': options[`${name}-image`],
+      'worker:local': options['worker-image'],
+    },
     signal: interrupt.signal,
     say: (text) => say(name, text),
   });
@@ -46,6 +52,7 @@ async function readOptions() {
       image: { type: 'string', default: 'holdfast:local' },
       'embedded-image': { type: 'string', default: 'shop-embedded:local' },
       'autoscaled-image': { type: 'string', default: 'shop-autoscaled:local' },
+      'worker-image': { type: 'string', default: 'worker:local' },
     },
   });
   if (!values.context) {

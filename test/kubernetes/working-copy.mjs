@@ -7,18 +7,22 @@ import { dirname, join } from 'node:path';
 export class WorkingCopy {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-manifests-'));
   #manifest;
+  #images;
 
   /** `images` maps the shipped names of images to those of the caller. */
   constructor(manifest, images) {
     this.#manifest = join(this.directory, manifest.path);
-    const copy = (path, change) => {
-      const shipped = readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-      const text = change(shipped).replaceAll(/(?<=^ +image: )\S+$/gm, (name) => images[name] ?? name);
-      mkdirSync(dirname(join(this.directory, path)), { recursive: true });
-      writeFileSync(join(this.directory, path), text);
-    };
-    copy(manifest.path, (text) => text.replace(/^ +minDomains: 3\n/m, ''));
-    copy('deploy/kubernetes/volume.yaml', manifest.adapt);
+    this.#images = images;
+    this.add(manifest.path, (text) => text.replace(/^ +minDomains: 3\n/m, ''));
+    this.add('deploy/kubernetes/volume.yaml', manifest.adapt);
+  }
+
+  /** Copies a shipped file. */
+  add(path, change = (text) => text) {
+    const shipped = readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+    const text = change(shipped).replaceAll(/(?<=^ +image: )\S+$/gm, (name) => this.#images[name] ?? name);
+    mkdirSync(dirname(join(this.directory, path)), { recursive: true });
+    writeFileSync(join(this.directory, path), text);
   }
 
   /** Sets variables that the manifest lists. */
