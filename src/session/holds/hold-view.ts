@@ -229,6 +229,15 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     });
   }
 
+  abandon(text: string): boolean {
+    return this.#deps.changes.batch(() => {
+      this.#check();
+      const { isGone } = this;
+      if (!isGone || this.isKept) this.grant.abandon(this, { reason: 'overdue', finding: 'abandoned', text });
+      return !isGone;
+    });
+  }
+
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall {
     this.grant.conversions ??= new Conversions(this.grant, this);
     const { conversions } = this.grant;
