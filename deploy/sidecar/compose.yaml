@@ -41,7 +41,7 @@ services:
     deploy: { replicas: 2 }
     environment:
       HOLDFAST_SOCKET: /run/holdfast/locks.sock
-      JOB_SECONDS: "30"
+      JOB_SECONDS: "40"
     volumes: ["socket:/run/holdfast:ro"]
     # Compose starts the workers when the sidecar is ready, and stops the sidecar when they have exited.
     depends_on:

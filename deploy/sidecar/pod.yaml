@@ -17,7 +17,7 @@ spec:
       labels: { app: worker }
     spec:
       # For both containers together: the longest job, and 30 s for the sidecar.
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 70
       shareProcessNamespace: true
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -71,7 +71,7 @@ spec:
           image: worker:local
           env:
             - { name: HOLDFAST_SOCKET, value: /run/holdfast/locks.sock }
-            - { name: JOB_SECONDS, value: "30" }
+            - { name: JOB_SECONDS, value: "40" }
           resources:
             requests: { cpu: 100m, memory: 64Mi }
           securityContext:

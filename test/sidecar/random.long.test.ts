@@ -125,8 +125,13 @@ it('two sidecars keep each promise, answer each request and leave nothing held, 
       const caused = faults.map((each) =>
         cluster.advance(each.atMs).then(() => cause(scene, sidecars[each.host], each)),
       );
+      // None of these faults is a reason for a restart.
+      const probes = faults.map(async (each) => {
+        await cluster.advance(each.atMs + each.ms);
+        expect(await sidecars[each.host].call('GET', '/livez')).toMatchObject({ status: 200 });
+      });
 
-      await cluster.settle(Promise.all([...jobs, ...caused]), 600_000);
+      await cluster.settle(Promise.all([...jobs, ...caused, ...probes]), 600_000);
 
       expect(await scene.brokenPromises()).toEqual([]);
     }),

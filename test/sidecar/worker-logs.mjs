@@ -19,7 +19,7 @@ export function stepsIn(log) {
 const stepsAfterStopMin = 25;
 
 /** Whether the worker has just begun a job, so that enough of it is left after a stop. */
-export const hasJustBegun = (log) => stepsIn(log).at(-1)?.stepsLeft >= stepsAfterStopMin + 3;
+export const hasJustBegun = (log) => stepsIn(log).at(-1)?.stepsLeft >= stepsAfterStopMin + 10;
 
 /** What is wrong with the log of a worker that was stopped at the begin of a job. */
 export function faultsOfStop(log) {
