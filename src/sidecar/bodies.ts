@@ -24,31 +24,35 @@ export class Bodies {
   readonly #sizes = new Map<Refuse, number>();
   #bytes = 0;
 
-  /** Calls `done` with the body, or with a refusal as soon as there is one. It is not called if the caller disconnects first. */
+  /**
+   * Calls `done` with the body, or with a refusal as soon as there is one. It is not called if the caller disconnects first.
+   * Nothing else may read the request, because its chunks are emptied.
+   */
   read(request: Readable, done: (result: Uint8Array | Answer) => void): void {
-    // One buffer, because a list of tiny chunks takes many times their size.
-    let buffer = Buffer.alloc(0);
+    // One buffer, because a list of tiny chunks takes many times their size. Unlike a copy, `transfer` frees the former one at once.
+    let buffer = new ArrayBuffer(0);
     let length = 0;
     const stop = (): void => {
       // The rest is read and dropped, because most callers read no answer until they have sent everything.
-      request.off('data', take).off('end', end).off('close', stop).resume();
+      request.off('data', take).off('end', end).off('close', stop);
       this.#bytes -= this.#sizes.get(finish) ?? 0;
       this.#sizes.delete(finish);
+      buffer = buffer.transfer(0);
     };
     const finish = (result: Uint8Array | Answer): void => {
       stop();
       done(result);
     };
-    const end = (): void => finish(buffer.subarray(0, length));
+    const end = (): void => finish(new Uint8Array(buffer.slice(0, length)));
     const take = (chunk: Buffer): void => {
       const needed = length + chunk.length;
       if (needed > bodyBytesMax) return finish(tooLarge);
-      if (needed > buffer.length)
-        buffer = Buffer.concat([buffer], Math.min(bodyBytesMax, Math.max(needed, 2 * length)));
-      length += chunk.copy(buffer, length);
-      if (length > freeBytes) this.#count(finish, buffer.length);
+      if (needed > buffer.byteLength) buffer = buffer.transfer(Math.min(bodyBytesMax, Math.max(needed, 2 * length)));
+      new Uint8Array(buffer).set(chunk, length);
+      length = needed;
+      if (length > freeBytes) this.#count(finish, buffer.byteLength);
     };
-    request.on('data', take).on('end', end).on('close', stop);
+    request.on('data', take).on('data', free).on('end', end).on('close', stop);
   }
 
   #count(refuse: Refuse, size: number): void {
@@ -59,6 +63,12 @@ export class Bodies {
       refuseOldest(displaced);
     }
   }
+}
+
+/** The garbage collector lets about 64 MiB of chunks pile up, which counts against the limit of a container. */
+function free({ buffer, byteLength }: Buffer<ArrayBuffer>): void {
+  // A chunk that is a part of a larger buffer shares it with others.
+  if (byteLength === buffer.byteLength) buffer.transfer(0);
 }
 
 type Refuse = (refusal: Answer) => void;

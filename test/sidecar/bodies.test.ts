@@ -5,12 +5,12 @@ import { expect, it } from 'vitest';
 import type { Answer } from '../../src/sidecar/answers.ts';
 import { Bodies } from '../../src/sidecar/bodies.ts';
 
-const largest = Buffer.alloc(256 * 1_024);
+const largest = new Uint8Array(256 * 1_024);
 
 function begin(bodies: Bodies, first: Uint8Array) {
   const call = { stream: new PassThrough(), results: [] as (Uint8Array | Answer)[] };
   bodies.read(call.stream, (result) => call.results.push(result));
-  call.stream.write(first);
+  call.stream.write(first.slice());
   return call;
 }
 
@@ -18,10 +18,10 @@ it('a body arrives whole, however it is cut', async () => {
   await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 600, size: 'max' })), async (chunks) => {
       const { stream, results } = begin(new Bodies(), new Uint8Array());
-      for (const chunk of chunks) stream.write(chunk);
+      for (const chunk of chunks) stream.write(chunk.slice());
       stream.end();
       await nextTurn();
-      expect(results).toEqual([Buffer.concat(chunks)]);
+      expect(results).toEqual([new Uint8Array(Buffer.concat(chunks))]);
     }),
     { numRuns: 30 },
   );
@@ -39,7 +39,7 @@ it('beyond 16 MiB of unfinished bodies, the oldest is refused, but never one as 
   const [oldest, ...others] = calls.map(({ results }) => results);
   expect(oldest).toMatchObject([{ status: 503, body: { code: 'OVERLOADED', retryable: true } }]);
   expect(others.flat().filter((result) => result instanceof Uint8Array)).toHaveLength(64);
-  expect(renewal.results).toEqual([Buffer.from('{')]);
+  expect(renewal.results).toEqual([new TextEncoder().encode('{')]);
 });
 
 it.each([
