@@ -35,8 +35,8 @@ export function createSidecarServer(sidecar: Pick<Sidecar, 'answer'>, clock: Clo
   const server = createServer(options, (request, response) => {
     connections.use(request.socket);
     bodies.read(request, (body) => {
-      if (body instanceof Uint8Array) void answer(request, body).then((result) => send(response, result));
-      else send(response, body);
+      if ('status' in body) send(response, body);
+      else void answer(request, body).then((result) => send(response, result));
     });
   });
   const accept = (socket: Duplex): void => {

@@ -57,16 +57,19 @@ it('a client does not count as rejected while one of its endpoints does not answ
   expect(gateway.dismissal?.kind).toBeUndefined();
 });
 
-it('another cluster at one endpoint outweighs the rejections at all others, even if it comes later', () => {
-  const { cluster, gateway, rejecting, reject, logged } = served();
-  reject(...three);
-  cluster.startAll();
-  startBlank(cluster);
-  cluster.untilReady();
+it.each(three)(
+  'another cluster at %s outweighs the rejections at all other endpoints, even if it comes later',
+  (id) => {
+    const { cluster, gateway, rejecting, reject, logged } = served();
+    reject(...three);
+    cluster.startAll();
+    startBlank(cluster);
+    cluster.untilReady();
 
-  rejecting.delete('c');
-  cluster.time.advance(30_000);
+    rejecting.delete(id);
+    cluster.time.advance(30_000);
 
-  expect(gateway.dismissal).toEqual({ code: 'WRONG_CLUSTER', text: expect.any(String) });
-  expect(logged).toEqual([{ code: 'PERMISSION_DENIED' }, { code: 'WRONG_CLUSTER' }]);
-});
+    expect(gateway.dismissal).toEqual({ code: 'WRONG_CLUSTER', text: expect.any(String) });
+    expect(logged).toEqual([{ code: 'PERMISSION_DENIED' }, { code: 'WRONG_CLUSTER' }]);
+  },
+);
