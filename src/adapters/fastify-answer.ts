@@ -8,7 +8,7 @@ import { watchHijackedSocket } from './hijacked-socket.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
-import { cutOffText } from './unfinished-work.ts';
+import { cutOff } from './unfinished-work.ts';
 import { WatchedResponse } from './watched-response.ts';
 
 /** A request of Fastify that has its lock. */
@@ -61,7 +61,7 @@ export class WatchedAnswer {
     try {
       const result = handler();
       const value = checkWorkResult(await result, 'a handler');
-      const lazy = this.#isSent ? undefined : followResult(value);
+      const lazy = this.#isSent ? undefined : followResult(value, () => hasLeft(this.#caller));
       if (lazy !== undefined) {
         this.#lazy.push(lazy);
         void this.#reply.send(lazy.value);
@@ -73,6 +73,7 @@ export class WatchedAnswer {
       return value;
     } finally {
       if (this.#lazy.length > 0) await this.#end();
+      await this.#raw.outlastSources();
     }
   }
 
@@ -83,7 +84,7 @@ export class WatchedAnswer {
 
   #follow(payload: unknown): unknown {
     if (this.#lazy.some(({ value }) => value === payload)) return payload;
-    const lazy = followResult(payload);
+    const lazy = followResult(payload, () => hasLeft(this.#caller));
     if (lazy === undefined) return payload;
     this.#lazy.push(lazy);
     return lazy.value;
@@ -92,7 +93,11 @@ export class WatchedAnswer {
   /** For a handler that has left its answer to a callback. */
   async #awaitCallback(): Promise<void> {
     await this.#end();
-    if (this.#isTimedOut) this.#lock.doubt('its handler has not answered within the handlerTimeout of Fastify');
+    if (this.#isTimedOut)
+      this.#lock.doubt({
+        reason: 'overdue',
+        text: 'its handler has not answered within the handlerTimeout of Fastify',
+      });
   }
 
   #end(): Promise<void> {
@@ -110,7 +115,7 @@ export class WatchedAnswer {
       if (!isDraining) lazy.stop();
       await this.#lock.outlast(lazy.ended);
       lazy.stop();
-      if (!lazy.isComplete()) this.#lock.doubt(cutOffText);
+      if (!lazy.isComplete()) this.#lock.doubt(cutOff);
     }
   }
 

@@ -118,7 +118,7 @@ export interface RuntimeOptions {
   readonly founders?: Founders | undefined;
   /** While this node leads a fleet, it gives votes only to founders, and takes those of other members. */
   readonly onlyFoundersVote?: boolean | undefined;
-  /** How long a blank node waits before it forms a cluster alone, in milliseconds. Default 0. */
+  /** How long a blank node listens for an earlier cluster before it founds one, in milliseconds. Default 0; see `FormerClients`. */
   readonly foundsAfterMs?: number | undefined;
   /** A new cluster begins with a token that follows from the time, not with 1. */
   readonly hasTimedTokens?: boolean | undefined;
@@ -133,6 +133,8 @@ export interface RuntimeOptions {
   readonly logger: Logger;
   /** The feature levels that this node knows. Default: those of this version. Simulations run older and newer nodes. */
   readonly levels?: LevelRange | undefined;
+  /** Default: `servedLevel`. With 1, a simulated node behaves like release 0.9.0, which leaves the level where it is. */
+  readonly servedLevel?: number | undefined;
   /**
    * The node has stopped for good, because of a storage error, a violated invariant, or a second process on a copy of
    * its data.

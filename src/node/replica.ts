@@ -9,7 +9,7 @@ import {
 } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { type Command, type Founders, knownLevels, type TableEvent } from '../commands/index.ts';
-import type { FailedSnapshots } from '../gateway/index.ts';
+import type { FailedSnapshots, Failure } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
 import type { Table, TableReader } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';
@@ -45,6 +45,7 @@ import { QuotaWatch } from './status/quota-watch.ts';
 import { RoleReports } from './status/role-reports.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
 import { LimitClock } from './time-limits/limit-clock.ts';
+import { TimeMarks } from './time-limits/time-marks.ts';
 import type { WorkingVoters } from './voters/working-voters.ts';
 
 export interface ReplicaDeps {
@@ -101,6 +102,8 @@ export class Replica {
   /** As of the last change of leader, term or members. */
   #status: CoreStatus;
   #limitClock: LimitClock;
+  readonly #timeMarks: TimeMarks;
+  #owesDowntime = false;
   #sweptAt = 0;
   #heardAt: number | undefined;
   /** A snapshot was received, and the core has not yet decided whether to install it. */
@@ -113,7 +116,8 @@ export class Replica {
     this.roles = new RoleReports(options);
     this.#core = coreOf(members.self, options, restored);
     this.#status = this.#core.status;
-    this.#limitClock = new LimitClock(table.timeLimits, clock);
+    this.#timeMarks = new TimeMarks({ store, clock });
+    this.#limitClock = this.#firstLimitClock(restored, table);
     this.#applier = new Applier(
       { head: restored.checkpoint, table },
       {
@@ -208,6 +212,11 @@ export class Replica {
     return this.#leaderServices.fitness;
   }
 
+  /** See `LevelRise.wait`. */
+  get levelWait(): Failure | undefined {
+    return this.#leaderServices.levelRise.wait;
+  }
+
   get voters(): WorkingVoters {
     return this.#leaderServices.voters;
   }
@@ -223,6 +232,11 @@ export class Replica {
 
   get limitClock(): LimitClock {
     return this.#limitClock;
+  }
+
+  /** Whether the time since the last run is known, and not logged yet. Status watchers are told when that ends. */
+  get owesDowntime(): boolean {
+    return this.#owesDowntime;
   }
 
   start(): void {
@@ -326,11 +340,38 @@ export class Replica {
 
   #executed(command: Command): void {
     this.#leaderServices.executed(command);
-    if (command.kind === 'raise-level') this.#recordLevel();
+    if (command.kind !== 'raise-level') return;
+    this.#recordLevel();
+    this.#deps.pendingRequests.sendHeldOpenings();
+    this.#deps.statusWatchers.notify();
   }
 
   #recordLevel(): void {
     this.#levelRecord.require(this.#applier.table.level, () => this.driver.wake());
+  }
+
+  get #isOnlyVoter(): boolean {
+    const { voters, outgoing } = this.#core.configuration;
+    return voters.length === 1 && outgoing.length === 0 && voters[0]?.id === this.#deps.members.self;
+  }
+
+  #firstLimitClock(restored: Restored, table: Table): LimitClock {
+    const appliedIndex = (): number => this.#applier.position.index;
+    const earlier = this.#isOnlyVoter ? this.#timeMarks.earlierRun(restored, appliedIndex) : undefined;
+    this.#owesDowntime = earlier !== undefined;
+    return new LimitClock(table.timeLimits, this.#deps.options.clock, earlier);
+  }
+
+  /** Logs the time since the last run, and leaves marks for the next one. */
+  #countAcrossRuns(isSweepDue: boolean): void {
+    if (this.#owesDowntime) {
+      this.#owesDowntime = false;
+      this.logTimeBeforeStop(() => undefined);
+      this.#deps.statusWatchers.notify();
+    }
+    if (!this.#isOnlyVoter) return;
+    this.#timeMarks.turnEnded(this.#applier.position, this.#limitClock);
+    if (isSweepDue) this.#timeMarks.sweep(this.#applier.position, this.#limitClock);
   }
 
   #newLeadershipServices(deps: ReplicaDeps): LeadershipServices {
@@ -459,7 +500,9 @@ export class Replica {
     if (configIndex !== former.configIndex) this.#deps.changed();
     if (configIndex !== this.#departures.configIndex || this.#deps.members.hasUnverified) this.#disconnectDeparted();
     if (this.#checkpoints.hasWork(this.#applier)) this.#saveTable();
-    if (now - this.#sweptAt >= this.#deps.options.timings.heartbeatIntervalMs) this.#sweep(now);
+    const isSweepDue = now - this.#sweptAt >= this.#deps.options.timings.heartbeatIntervalMs;
+    if (this.#core.leads) this.#countAcrossRuns(isSweepDue);
+    if (isSweepDue) this.#sweep(now);
   }
 
   #disconnectDeparted(): void {

@@ -11,6 +11,7 @@ import {
   type SessionEnd,
   type SessionId,
   type SessionRequest,
+  servedLevel,
 } from '../commands/index.ts';
 import {
   type AdminOutcome,
@@ -50,6 +51,9 @@ import { hasPlace, roleOf, sicknessField, statusOf } from './status/node-status.
 
 /** After this many election timeouts without a confirmation, a linearizable query fails. */
 const queryElections = 5;
+
+/** Tries wait for a leftover lock this much longer than its TTL at most, in milliseconds. A disk that hangs ends no session. */
+const leftoverMarginMs = 10_000;
 
 /** For how many milliseconds the route is taken to stay as it is, unless the status changes. */
 const routeEveryMs = 10;
@@ -111,6 +115,24 @@ export class Runtime implements Gateway {
     this.#lifecycle.whenReady(done);
   }
 
+  /** Like `whenReady`, but also waits for the feature level of sessions. */
+  whenServing(done: (outcome: StartOutcome) => void): void {
+    this.whenReady((outcome) => {
+      const isOver = (): boolean => this.#lifecycle.runningReplica?.levelWait === undefined;
+      if (isOver()) return done(outcome);
+      const endWatch = this.watchStatus(() => {
+        if (!isOver()) return;
+        endWatch();
+        this.whenReady(done);
+      });
+    });
+  }
+
+  /** Why the process of this node gets no session, although the node has caught up. Queries and administration work. */
+  get levelWait(): Failure | undefined {
+    return this.isConnected ? this.#replica?.levelWait : undefined;
+  }
+
   /** Whether this node can serve: it is a member, has caught up with the cluster once, and reaches a leader. */
   get isReady(): boolean {
     return this.#lifecycle.isReady;
@@ -126,10 +148,7 @@ export class Runtime implements Gateway {
     return this.#replica?.voters.isBehind === true;
   }
 
-  /**
-   * Succeeds if the other working voters are a majority without this node. Fails with `UPGRADE_PENDING` if the leader runs a
-   * release that cannot tell.
-   */
+  /** Succeeds if the other working voters are a majority without this node. */
   canStop(done: (outcome: AdminOutcome) => void): void {
     this.administer({ kind: 'can-stop', nodeId: this.#options.nodeId }, (outcome) => {
       const replica = this.#lifecycle.runningReplica;
@@ -187,7 +206,7 @@ export class Runtime implements Gateway {
     const { canServe, sickness } = replica.fitness;
     if (!canServe)
       return { code: 'CONNECTION', text: `node ${this.#options.nodeId} ${sickness && describeUnfitness(sickness)}` };
-    return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : undefined;
+    return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : this.levelWait;
   }
 
   /**
@@ -220,6 +239,11 @@ export class Runtime implements Gateway {
   /** Milliseconds since the start of the current write to the log; 0 if there is none. */
   get writeMs(): number {
     return this.#replica?.driver.writeMs ?? 0;
+  }
+
+  /** A client that belongs to this cluster has dialled this node, which is blank. */
+  dialledByClientOf(clusterId: string): void {
+    this.#lifecycle.dialledByClientOf(clusterId);
   }
 
   /** This node is about to stop, so it does not accept a transfer of leadership any more. */
@@ -337,7 +361,9 @@ export class Runtime implements Gateway {
     if (isHome && identity === undefined) return this.#soon(() => done({ ok: false, failure: notYet }));
     const hasRow = this.#replica?.views.canRecordStartOf(this.#options.nodeId) !== false;
     const home = isHome && hasRow && identity !== undefined ? homeOf(identity) : undefined;
-    this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done);
+    // A client waits for the level by itself, unless it runs release 0.9.0, which needs none.
+    const level = isHome ? (this.#options.servedLevel ?? servedLevel) : undefined;
+    this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done, level);
     this.#replica?.driver.wake();
   }
 
@@ -484,11 +510,15 @@ export class Runtime implements Gateway {
     return this.#replica?.views.finalAnswerTo(request);
   }
 
-  /** See `LeftoverWarning`. With other members, a session may be attached there. */
+  /** See `Leftovers`. With other members, a session may be attached there. */
   #leftovers(): { readonly leftoverLocks?: readonly string[] } {
     if (this.#options.isShared !== true || this.#replica?.hasPeers !== false) return {};
-    const isAway = (session: SessionId): boolean => this.#pendingRequests.listenerOf(session) === undefined;
-    return { leftoverLocks: this.#replica.views.locksOfSessionsBefore(this.#startedAtWall, isAway) };
+    const { views, limitClock } = this.#replica;
+    const ranMs = this.#options.clock.now() - limitClock.loadedAt;
+    const isAway = (session: SessionId): boolean =>
+      this.#pendingRequests.listenerOf(session) === undefined &&
+      ranMs < (views.session(session)?.ttlMs ?? 0) + leftoverMarginMs;
+    return { leftoverLocks: views.locksOfSessionsBefore(this.#startedAtWall, isAway) };
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {

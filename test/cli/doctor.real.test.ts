@@ -63,20 +63,15 @@ describe('a single node', () => {
     expect(findings.find(({ check }) => check === 'second-cluster')?.remedy).toContain('--sealed');
   });
 
-  it('that was upgraded is told to raise its level, unless that is frozen or raised', async () => {
+  it('that was upgraded from level 5 has raised its level, and is not told to', async () => {
     using copy = new DirectoriesCopy({ release: '0.4.0', name: 'one-node-stopped' });
     const [port] = await freePorts(1);
     const listen = `127.0.0.1:${port}`;
     await using node = await Holdfast.open({ nodeId: 'a', dataDir: copy.of('a'), listen });
-    const found = async () => (await doctor([listen])).findings.filter(({ check }) => check === 'level');
 
-    expect(await found()).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('at feature level 5') },
-    ]);
-    await node.holdLevel();
-    expect(await found()).toEqual([]);
-    await node.raiseLevel();
-    expect(await found()).toEqual([]);
+    const { findings } = await doctor([listen]);
+
+    expect([node.status().level, findings.filter(({ check }) => check === 'level')]).toEqual([knownLevels.max, []]);
   });
 
   it('beyond loopback is warned of plaintext and missing permissions', async () => {
@@ -92,7 +87,7 @@ describe('a single node', () => {
   });
 
   it('hides its configuration, quotas and losses from a client without those permissions', async () => {
-    const { endpoint } = await single({ auth: { rules: [{ who: '*', acquire: ['*'] }] } });
+    const { endpoint } = await single({ auth: { rules: [{ who: '*', acquire: ['*'] }] }, insecure: true });
 
     const { code, short } = await doctor([endpoint]);
 
@@ -114,7 +109,7 @@ describe('a single node', () => {
     { rights: { inspect: ['*'] }, isShown: true },
     { rights: { inspect: ['app/*'] }, isShown: false },
   ])('shows its quotas to a client with $rights: $isShown', async ({ rights, isShown }) => {
-    const { endpoint } = await single({ auth: { rules: [{ who: '*', ...rights }] } });
+    const { endpoint } = await single({ auth: { rules: [{ who: '*', ...rights }] }, insecure: true });
 
     expect((await doctor([endpoint])).short.includes('unknown quota')).toBe(!isShown);
   });
@@ -125,7 +120,7 @@ describe('a single node', () => {
     const auth = join(directory.path, 'auth.json');
     const rules = JSON.stringify({ rules: [{ who: '*', admin: true }] });
     writeFileSync(auth, rules, { mode: 0o600 });
-    const { node, endpoint } = await single({ auth });
+    const { node, endpoint } = await single({ auth, insecure: true });
     const findingsWith = async (text: string): Promise<readonly string[]> => {
       writeFileSync(auth, text);
       await node.reload();
@@ -279,7 +274,7 @@ describe('a cluster of three', () => {
   it('with rules at one member is warned of that, and counts it as running if it refuses the client', async () => {
     const running = cluster.nodes.map((node) => node.status().nodeId);
     const id = cluster.ids.find((each) => !running.includes(each)) ?? '';
-    await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] } });
+    await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] }, insecure: true });
     await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'), polling);
 
     vi.stubEnv('HOLDFAST_TOKEN', 'unknown');

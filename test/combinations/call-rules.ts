@@ -3,7 +3,6 @@ import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts
 import { mayShareErrorOf } from './flights.ts';
 import type { Hold } from './hold.ts';
 import { mayBeForced } from './hold-rules.ts';
-import { checkSettled } from './leftovers.ts';
 import { partitionLocks } from './partitions.ts';
 import type { Process } from './process.ts';
 import type { ScenarioWorld } from './scenario-world.ts';
@@ -26,7 +25,6 @@ export function makeCall<T>(world: ScenarioWorld, process: Process, script: Call
   const { limitMs } = script;
   const dueAt = world.now + (script.terms?.timeout ?? limitMs ?? Number.POSITIVE_INFINITY);
   world.calls.push(call);
-  world.sessions.callBegins(call);
   journal.note(`${call.name}: ${process.name} ${script.text}`);
   if (limitMs !== undefined) call.dueIn(limitMs + graceOf(world, call), 'late-timeout');
   if (process.closingSince !== undefined) expectRefusal(world, call);
@@ -48,12 +46,8 @@ export function makeCall<T>(world: ScenarioWorld, process: Process, script: Call
       (value) => {
         end(undefined);
         script.resolved?.(value, call);
-        checkSettled(world, call);
       },
-      (error: unknown) => {
-        end(failureOf(error));
-        checkSettled(world, call);
-      },
+      (error: unknown) => end(failureOf(error)),
     )
     .catch((error: unknown) => journal.violate('exception', String(Object(error).stack)));
   return call;
@@ -202,10 +196,7 @@ function hasReason(world: ScenarioWorld, call: Call, code: string, isTimeUp: boo
       return world.mayLoseSession(call.process) && !needsLoss;
     case 'CONNECTION':
     case 'NOT_READY':
-    case 'UPGRADE_PENDING':
-      if (call.kind === 'flight' || call.kind === 'lease' || call.kind === 'extend')
-        return code === 'UPGRADE_PENDING' && (world.wasDisturbed || world.scenario.level === 3);
-      return world.wasDisturbed && ['tick', 'query', 'read events', 'raise level', 'close session'].includes(call.kind);
+      return world.wasDisturbed && ['tick', 'query', 'read events', 'close session'].includes(call.kind);
     case 'LOCK_LOST':
       return hasHold || ['use', 'tick', 'lead'].includes(call.kind);
     case 'AbortError':

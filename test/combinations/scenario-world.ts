@@ -10,7 +10,6 @@ import { linksOf } from '../sim/world/faults.ts';
 import { ProviderWorld } from '../sim/world/provider-world.ts';
 import { Threads } from '../sim/world/threads.ts';
 import type { Client } from '../sim/world/world.ts';
-import { BacklogWatch } from './backlog-watch.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
 import { Flights } from './flights.ts';
@@ -51,7 +50,6 @@ export class ScenarioWorld extends ProviderWorld {
   readonly partitions: PartitionWorkers = new PartitionWorkers(this);
   readonly probe: ClusterProbe;
   readonly sessions: SessionWatch;
-  readonly backlogs: BacklogWatch;
   /** The current run of a crash loop. It has no role, so only the steps of that loop concern it. */
   crasher: Process | undefined;
   /** The process through which the ending is reading the cluster. */
@@ -69,7 +67,7 @@ export class ScenarioWorld extends ProviderWorld {
   #started = 0;
 
   constructor(scenario: Scenario) {
-    const { seed, sessionTtl: ttlMs, networkDelay, level, isCrowded, hasSmallBounds, tinyLimits } = scenario;
+    const { seed, sessionTtl: ttlMs, networkDelay, isCrowded, hasSmallBounds, tinyLimits } = scenario;
     const threads = new Threads(scenario);
     const sessions = new SessionWatch(tinyLimits?.process, () => this.journal);
     const probe = new ClusterProbe(threads, sessions);
@@ -93,9 +91,6 @@ export class ScenarioWorld extends ProviderWorld {
     this.probe = probe;
     this.sessions = sessions;
     this.hosts.sessionLimits = tinyLimits?.process;
-    this.backlogs = new BacklogWatch(
-      (session) => probe.views?.sessions().find((view) => view.session === session)?.label,
-    );
     this.route = () => ({ pingIntervalMs: 200 });
     this.writeMs = () => 0;
     cluster.linkMs = () => networkDelay;
@@ -104,9 +99,7 @@ export class ScenarioWorld extends ProviderWorld {
     this.#watchMoves();
     new AbsenceChecker(cluster, { count, starves: (text) => journal.violate('starving-waiter', text) });
     if (isCrowded === true) makeCrowded(cluster, count);
-    if (hasSmallBounds === true) lowerBounds(cluster, this.backlogs, count);
-    // The other seeds can raise the level between their steps.
-    if (level === 3) for (const id of this.nodeIds) cluster.levelsOf.set(id, { min: 1, max: level });
+    if (hasSmallBounds === true) lowerBounds(cluster, count);
   }
 
   #watchMoves(): void {
@@ -128,7 +121,7 @@ export class ScenarioWorld extends ProviderWorld {
   /** Starts the cluster, and the process of each role. */
   async begin(): Promise<void> {
     const { scenario } = this;
-    await this.found(scenario.level);
+    await this.found();
     for (const id of this.nodeIds) this.#add(id, id);
     const free = this.#nodesByPart();
     const hostAt = (place: Place, role: number): string => {
@@ -246,13 +239,12 @@ function makeCrowded(simulation: SimulatedCluster, count: (event: StreamEvent) =
   simulation.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
 }
 
-function lowerBounds(simulation: SimulatedCluster, backlogs: BacklogWatch, count: (event: BacklogEvent) => void): void {
+function lowerBounds(simulation: SimulatedCluster, count: (event: BacklogEvent) => void): void {
   const start = simulation.start.bind(simulation);
   simulation.start = (nodeId) => {
     simulation.limitsOf.set(nodeId, smallBounds);
     const runtime = start(nodeId);
     countBacklogEvents(runtime, count);
-    backlogs.watch(runtime, simulation.time);
     return runtime;
   };
 }

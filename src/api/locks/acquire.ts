@@ -8,7 +8,7 @@ import {
   TimeoutError,
   wrongType,
 } from '../../errors.ts';
-import { type Failure, neverLeft, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
+import { type Failure, neverLeft, type OutageSource, timeLimitError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
 import { isMeantAsOptions, type Logger, rethrow, warnOnce, whenAborted, withoutStack } from '../../platform/index.ts';
 import {
@@ -27,7 +27,6 @@ import {
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
 import { acquireFollowing } from './follow-limit.ts';
-import type { Levels } from './level-requests.ts';
 import type { OwnerScope } from './owner-scope.ts';
 import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
@@ -44,7 +43,6 @@ export interface LockContext {
   readonly scope: OwnerScope;
   /** Asks the cluster whether a hold is current. */
   readonly verify: Verify;
-  readonly levels: Levels;
   /** Lets `close` wait for a release that cannot be sent yet. */
   readonly delayClose: <T>(release: Promise<T>) => Promise<T>;
 }
@@ -86,9 +84,11 @@ export function acquireHandle<H>(
   options: AcquireOptions | undefined,
 ): Promise<H> {
   const asked = checkAcquireOptions(options);
-  const waits = asked.timeout !== 0;
-  const limitMs = waits ? asked.timeout : context.pool.ttlMs;
-  return acquire(context, target, { asked, waits, limitMs }).then(
+  const acquired =
+    asked.timeout === 0
+      ? attempt(context, target, asked)
+      : acquire(context, target, { asked, waits: true, limitMs: asked.timeout });
+  return acquired.then(
     (handle) => {
       if (handle !== null) return handle;
       const text = `${target.shown()} is held or waited for by others, and no time was given to wait`;
@@ -104,8 +104,10 @@ export function acquireHandle<H>(
   );
 }
 
-const holdersOf = <H>({ pool }: LockContext, { name, parts }: AcquireTarget<H>): Promise<WaitReport> | undefined =>
-  pool.surveys.holdersOf(parts?.map((part) => part.name) ?? [name]);
+const namesOf = <H>({ name, parts }: AcquireTarget<H>): readonly string[] => parts?.map((part) => part.name) ?? [name];
+
+const holdersOf = <H>({ pool }: LockContext, target: AcquireTarget<H>): Promise<WaitReport> | undefined =>
+  pool.surveys.holdersOf(namesOf(target));
 
 async function refuseWithHolders(report: Promise<WaitReport> | undefined, why: string): Promise<never> {
   const { text, holders } = accountOf(await report);
@@ -120,9 +122,22 @@ export function tryAcquireHandle<H>(
   target: AcquireTarget<H>,
   options: AcquireOptions | undefined,
 ): Promise<H | null> {
-  const asked = checkAcquireOptions(options);
-  const limitMs = asked.timeout || context.pool.ttlMs;
-  return acquire(context, target, { asked, waits: false, limitMs }).catch(rethrow);
+  return attempt(context, target, checkAcquireOptions(options)).catch(rethrow);
+}
+
+/** Asks without queueing. It asks once more if a killed run was in the way; see `Leftovers`. */
+function attempt<H>(context: LockContext, target: AcquireTarget<H>, asked: CheckedOptions): Promise<H | null> {
+  const { pool, now } = context;
+  const first = acquire(context, target, { asked, waits: false, limitMs: asked.timeout || pool.ttlMs });
+  const { leftovers } = pool;
+  if (leftovers === undefined) return first;
+  const deadline = now() + (asked.timeout || Number.POSITIVE_INFINITY);
+  return first.then(async (handle) => {
+    if (handle !== null || !(await leftovers.outlast(namesOf(target), { deadline, signal: asked.signal })))
+      return handle;
+    const limitMs = asked.timeout ? Math.max(1, deadline - now()) : pool.ttlMs;
+    return await acquire(context, target, { asked, waits: false, limitMs });
+  });
 }
 
 interface WaitPolicy {
@@ -323,7 +338,7 @@ function givenUpError(
   { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
   { why, outcome, wait, unsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
   waitedMs: number,
-): TimeoutError | CancelledError | ShuttingDownError {
+): ReturnType<typeof timeLimitError> | CancelledError | ShuttingDownError {
   if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
   const isUnsent = unsent !== undefined;
   const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? neverLeft : ends[outcome]})`;
@@ -333,7 +348,7 @@ function givenUpError(
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     // Without a cause, the error would say that the lock was busy.
     const cause = outage ?? unsent ?? (isUnanswered ? unanswered : undefined);
-    return timeoutError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
+    return timeLimitError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
   }
   const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage ?? unsent);
   return new CancelledError(text, { outcome, cause: why.reason });

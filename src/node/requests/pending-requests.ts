@@ -23,33 +23,11 @@ import {
 import { type BackoffRange, backoffMs, type Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { NodeLimits, Timings } from '../options.ts';
+import { type PendingRequest, pendingOf } from './pending-request.ts';
 import { type Lane, RequestLanes } from './request-lanes.ts';
 import { beatRepeatMs, retryBackoff, retryMs, slowDownBackoffFor } from './retry-times.ts';
 
-/** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
-export interface PendingRequest {
-  command: Command;
-  /** Higher for a request that came to this node later. */
-  readonly number: number;
-  /**
-   * When to send it again. `Infinity` while it waits in its lane, and once the table has the request in a queue, so that
-   * only the final answer is missing.
-   */
-  due: number;
-  attempts: number;
-  /** How often a leader has put it off. Copies that have piled up during a pause of that leader count once. */
-  slowDowns?: number | undefined;
-  /** Whether its sender may have submitted it before, here or at another node. */
-  mayBeRepeated?: boolean;
-  /** When it was first sent. */
-  firstSentAt?: number | undefined;
-  /** When it was last sent. Undefined if that copy is known to have been refused or held back. */
-  sentAt?: number | undefined;
-  /** The last index of this node's log when that copy became overdue. */
-  overdueAtIndex?: number | undefined;
-  /** Of a cancel: its target, if that was taken out of the lane. */
-  holdsBack?: PendingRequest | undefined;
-}
+export type { PendingRequest };
 
 /** How far the log of this node is. */
 export interface LogProgress {
@@ -212,14 +190,20 @@ export class PendingRequests {
     this.#started = { pending: this.#issue(command), done };
   }
 
-  open(command: OpenSession, listener: SessionListener, done: (outcome: OpenOutcome) => void): void {
+  /** `level`: the request is not sent while this node's table is below that feature level. */
+  open(command: OpenSession, listener: SessionListener, done: (outcome: OpenOutcome) => void, level?: number): void {
     const before = this.#openings.get(command.nonce)?.openers ?? [];
     const beganAt = this.#openings.get(command.nonce)?.beganAt ?? this.#clock.now();
     this.#openings.set(command.nonce, {
-      pending: this.#issue(command),
+      pending: this.#issue(command, level),
       beganAt,
       openers: [...before, { listener, done }],
     });
+  }
+
+  /** Sends the requests for sessions that have waited for the start of this process, or for a feature level. */
+  sendHeldOpenings(): void {
+    for (const { pending } of this.#openings.values()) if (pending.firstSentAt === undefined) this.#resend(pending);
   }
 
   /** `sender`: the same object for all requests of one connection. A repeated request keeps its place in the lane. */
@@ -355,7 +339,7 @@ export class PendingRequests {
   resendBeats(): void {
     const since = this.#clock.now() - beatRepeatMs;
     for (const [session, { beat, beatAt, closeRequest }] of this.#attached) {
-      // Below `abandonLevel`, a session that its holder has given up can only expire, and a heartbeat would delay that.
+      // If the close is lost, the session can only expire, and a heartbeat would delay that.
       if (closeRequest !== undefined) continue;
       if (beat !== undefined && beatAt >= since) this.#beats.push({ session, counter: beat });
     }
@@ -439,8 +423,8 @@ export class PendingRequests {
     this.#outbox = [];
   }
 
-  #issue(command: Command): PendingRequest {
-    const pending = pendingOf(command, ++this.#arrivals, false);
+  #issue(command: Command, level?: number): PendingRequest {
+    const pending = pendingOf(command, ++this.#arrivals, false, level);
     this.#resend(pending);
     return pending;
   }
@@ -465,7 +449,7 @@ export class PendingRequests {
     pending.due = now + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
     // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
-    if (levelToSend(pending.command) > this.#level()) return;
+    if ((pending.level ?? levelToSend(pending.command)) > this.#level()) return;
     // The table would take this process for an outdated one, and refuse its session.
     if (isHomeOpening(pending.command) && !this.#hasStarted) return;
     pending.firstSentAt ??= now;
@@ -561,23 +545,10 @@ export class PendingRequests {
     const started = this.#started;
     this.#started = undefined;
     this.#hasStarted = true;
-    for (const { pending } of this.#openings.values()) if (isHomeOpening(pending.command)) this.#resend(pending);
+    this.sendHeldOpenings();
     started?.done(isCurrent);
   }
 }
-
-const pendingOf = (command: Command, number: number, mayBeRepeated: boolean): PendingRequest => ({
-  command,
-  number,
-  due: Number.POSITIVE_INFINITY,
-  attempts: 0,
-  slowDowns: undefined,
-  mayBeRepeated,
-  firstSentAt: undefined,
-  sentAt: undefined,
-  overdueAtIndex: undefined,
-  holdsBack: undefined,
-});
 
 const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;
 

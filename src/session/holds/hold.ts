@@ -82,12 +82,12 @@ export interface Hold {
    * Ends the hold as a loss, because its work may still run: the listener is told, and the lock delay applies. Other reentries
    * keep the lock. `text` says why. False if the hold was gone before. One that `isKept` still gets the delay.
    */
-  abandon(text: string): boolean;
+  abandon(text: string, reason: 'closed' | 'overdue'): boolean;
   /** Changes the mode; `done` is called once. Call it only while the lock is held. See `Conversions`. */
   convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall;
   /** Why `extend` would be refused, if it would. Compares clocks, like `isHeld`. */
   extensionRefusal(): Error | undefined;
-  /** Moves the maximum hold time to `ms` from now, unless it ends later; `done` is called once. Needs `leasesLevel`. */
+  /** Moves the maximum hold time to `ms` from now, unless it ends later; `done` is called once. */
   extend(ms: number, done: ExtendCallback): void;
   /** Replaces the metadata of the hold; `done` is called once. Values are applied in the order of the calls. */
   proclaim(params: ProclaimParams, done: ProclaimCallback): WithdrawValue;
