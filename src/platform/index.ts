@@ -38,7 +38,7 @@ export { canWatchMemory, isMemoryLow, type Memory, type MemoryUse, measureMemory
 export { MemoryWarnings } from './memory-warnings.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
-export { encryptionNeeded, optionAdvice } from './option-advice.ts';
+export { encryptionNeeded, lossInTermsOfFlags, optionAdvice } from './option-advice.ts';
 export { packageFile, packageVersion } from './own-package.ts';
 export { pooledCopy } from './pooled-copy.ts';
 export { readMsgpack } from './read-msgpack.ts';
