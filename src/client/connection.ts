@@ -117,7 +117,7 @@ export class Connection {
       linkOptions: (endpoint) => this.#search.inquiryOptions(endpoint),
       dismissed: (failure) => {
         const text = `this client cannot connect: ${failure.text}`;
-        if (!this.#hasBeenServed) report(options.logger, { logLevel: 'error', text, about: { code: failure.code } });
+        report(options.logger, { logLevel: 'error', text, about: { code: failure.code } });
         events.dismissed(failure);
       },
     });

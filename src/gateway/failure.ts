@@ -31,6 +31,8 @@ export type FailureKind =
   | 'silent'
   /** A node answers, but knows no leader. */
   | 'leaderless'
+  /** Every endpoint rejects the credentials of this client. */
+  | 'rejected'
   /** The node that has got a request for the leader does not lead any more. */
   | 'leader-changed'
   | (typeof changeFailureKinds)[number]

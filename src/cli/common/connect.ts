@@ -29,7 +29,7 @@ export interface ClientFlags extends EndpointFlags, TlsSettings, ReportFlags {
 
 /** Settings of a single command that replace those of its flags. */
 export interface ConnectOverrides {
-  readonly sessionTtl?: number;
+  readonly sessionTtl?: number | undefined;
   readonly requireLeader?: boolean;
   readonly waitForLeader?: boolean;
   readonly endpoints?: readonly string[];
@@ -117,7 +117,7 @@ function inTermsOfFlags(error: unknown, flags: ClientFlags): unknown {
     return process.env[variableName(key)] === undefined ? undefined : variableName(key);
   };
   const nameOf = (option: string): string => {
-    if (option === 'sessionTtl') return '--ttl';
+    if (option === 'sessionTtl') return givenAs('ttl') ?? givenAs(option) ?? '--ttl';
     if (option === 'token') return givenAs('tokenFile') ?? givenAs('token') ?? '--token-file';
     return tlsNames(option, givenAs) ?? givenAs(option) ?? flagName(option);
   };
