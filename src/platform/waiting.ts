@@ -1,5 +1,5 @@
 import { whenAborted } from './abort-signals.ts';
-import type { Clock } from './clock.ts';
+import type { Clock, Timer } from './clock.ts';
 
 // Like all timers of a `Clock`, these waits do not keep the process running.
 
@@ -46,3 +46,18 @@ export function waitAtMost<T = void>(
 /** Settles like `work`, or resolves with undefined if that takes more than `limitMs` milliseconds. The work goes on. */
 export const raceClock = <T>(clock: Clock, limitMs: number, work: Promise<T>): Promise<T | undefined> =>
   waitAtMost<T>(clock, limitMs, (resolve, reject) => void work.then(resolve, reject));
+
+/** Runs `work` after each pause of `pauseMs`, until the result is cancelled. `work` must not reject. */
+export function repeat(clock: Clock, pauseMs: number, work: () => Promise<void>): Timer {
+  let isCancelled = false;
+  const run = async (): Promise<void> => {
+    await work();
+    if (!isCancelled) timer = clock.after(pauseMs, () => void run());
+  };
+  let timer = clock.after(pauseMs, () => void run());
+  const cancel = (): void => {
+    isCancelled = true;
+    timer.cancel();
+  };
+  return { cancel };
+}

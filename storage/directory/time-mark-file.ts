@@ -1,8 +1,21 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import type { Files, OpenFile } from '../files/files.ts';
-import type { TimeMark } from '../store.ts';
 import type { Layout } from './layout.ts';
+
+/** When a node had applied its log up to one entry, by the boot clock of its machine. */
+export interface TimeMark {
+  /** Names the boot and the time namespace. */
+  readonly clockId: string;
+  readonly sinceBootMs: number;
+  /** The entry. */
+  readonly index: number;
+  readonly chain: number;
+  /** At least so long before, the last start or extension of a time limit up to that entry was applied. */
+  readonly changeAgeMs: number;
+  /** The same for the last time record. */
+  readonly recordAgeMs: number;
+}
 
 /** Each write replaces all of the former one. The first bytes are the checksum of the rest, in hex. */
 const bytes = { file: 512, checksum: 8 };
@@ -12,18 +25,27 @@ const format = 1;
 interface Content {
   readonly format: number;
   readonly incarnation: string;
+  /** See `originOf`. */
+  readonly origin: string;
   readonly mark: TimeMark;
 }
 
 const checksumOf = (body: string): string => crc32(body).toString(16).padStart(bytes.checksum, '0');
 
-/** Undefined if the file is missing, unreadable or damaged, or belongs to other data, as after a reset. */
+/** Tells the file from a copy. The holders of a copied directory may have extended their leases since, in the original. */
+async function originOf(path: string): Promise<string> {
+  const { ino, birthtimeNs } = await stat(path, { bigint: true });
+  return `${ino}:${birthtimeNs}`;
+}
+
+/** Undefined if the file is missing, unreadable, damaged or a copy, or belongs to other data, as after a reset. */
 export async function readTimeMark(layout: Layout, incarnation: string): Promise<TimeMark | undefined> {
   const text = await readFile(layout.timeMark, 'latin1').catch(() => '');
   const body = text.slice(bytes.checksum);
   if (text.length !== bytes.file || !text.startsWith(checksumOf(body))) return undefined;
   const content = await Promise.try(() => JSON.parse(body) as Content).catch(() => undefined);
-  return content?.format === format && content.incarnation === incarnation ? content.mark : undefined;
+  if (content?.format !== format || content.incarnation !== incarnation) return undefined;
+  return content.origin === (await originOf(layout.timeMark).catch(() => undefined)) ? content.mark : undefined;
 }
 
 /**
@@ -36,8 +58,9 @@ export class TimeMarkFile {
   readonly #path: string;
   readonly #files: Files;
   #file: OpenFile | undefined;
+  #origin: string | undefined;
   /** The newest content that is not being written yet. */
-  #next: Content | undefined;
+  #next: Omit<Content, 'origin'> | undefined;
   #writing: Promise<void> | undefined;
 
   constructor(layout: Layout, files: Files) {
@@ -58,15 +81,17 @@ export class TimeMarkFile {
 
   async #writeAll(): Promise<void> {
     while (this.#next !== undefined) {
-      const body = JSON.stringify(this.#next).padEnd(bytes.file - bytes.checksum);
+      const content = this.#next;
       this.#next = undefined;
-      await this.#put(Buffer.from(checksumOf(body) + body, 'latin1')).catch(() => undefined);
+      await this.#put(content).catch(() => undefined);
     }
     this.#writing = undefined;
   }
 
-  async #put(content: Buffer): Promise<void> {
+  async #put(content: Omit<Content, 'origin'>): Promise<void> {
     this.#file ??= await this.#files.open(this.#path, 'w+');
-    await this.#file.write(content, 0);
+    this.#origin ??= await originOf(this.#path);
+    const body = JSON.stringify({ ...content, origin: this.#origin }).padEnd(bytes.file - bytes.checksum);
+    await this.#file.write(Buffer.from(checksumOf(body) + body, 'latin1'), 0);
   }
 }

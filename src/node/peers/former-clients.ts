@@ -35,7 +35,7 @@ export class FormerClients {
   /** What the node waits for, as a sentence without its subject. Undefined unless it has heard such a client. */
   get reason(): string | undefined {
     if (this.#wait !== 'running') return undefined;
-    return `waits ${waitMs / 1_000} s before it starts a new cluster, because a client of another cluster has dialled it and may still hold locks: if this node should have data, stop it and check its data directory`;
+    return `starts no new cluster for ${waitMs / 1_000} s, because a client of another cluster has dialled it and may still hold locks: if this node should have data, stop it and check its data directory`;
   }
 
   listen(ms: number, steps: number = ms === 0 ? 1 : listeningSteps): void {

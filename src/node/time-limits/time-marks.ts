@@ -8,9 +8,6 @@ export interface TimeMarksDeps {
   readonly clock: Pick<Clock, 'now' | 'sinceBoot'>;
 }
 
-/** How many starts and extensions between two sweeps get a mark at once. The others get it at the next sweep. */
-const marksPerSweepMax = 8;
-
 /**
  * Lets the only voter of a cluster count the time between its runs. In a larger cluster, other nodes go on counting.
  *
@@ -24,7 +21,6 @@ const marksPerSweepMax = 8;
 export class TimeMarks {
   readonly #deps: TimeMarksDeps;
   #marked: { readonly index: number; readonly changedAt: number; readonly recordedAt: number } | undefined;
-  #marksSinceSweep = 0;
 
   constructor(deps: TimeMarksDeps) {
     this.#deps = deps;
@@ -49,20 +45,18 @@ export class TimeMarks {
   /** Call it at the end of each turn. The first call of a run writes a mark in any case, which opens the file. */
   turnEnded(position: Position, limits: LimitClock): void {
     const marked = this.#marked;
-    const isChanged = limits.changedAt !== marked?.changedAt && this.#marksSinceSweep < marksPerSweepMax;
-    if (isChanged || limits.recordedAt !== marked?.recordedAt) this.#write(position, limits);
+    if (limits.changedAt !== marked?.changedAt || limits.recordedAt !== marked?.recordedAt)
+      this.#write(position, limits);
   }
 
   /** A mark is of no use once a checkpoint has passed it, so it follows the log while limits run. */
   sweep(position: Position, limits: LimitClock): void {
     if (position.index !== this.#marked?.index && !limits.isIdle) this.#write(position, limits);
-    this.#marksSinceSweep = 0;
   }
 
   #write({ index, chain }: Position, { changedAt, recordedAt }: LimitClock): void {
     const { store, clock } = this.#deps;
     this.#marked = { index, changedAt, recordedAt };
-    this.#marksSinceSweep += 1;
     // `now` is read first, for the same reason as above.
     const now = clock.now();
     const boot = clock.sinceBoot?.();

@@ -55,6 +55,14 @@ export const downtimeMutants: readonly Mutant[] = [
     killer: marks,
   },
   {
+    id: 'downtime-by-copied-mark',
+    guard: 'a copy of a directory counts no time',
+    in: 'originOf',
+    find: 'await stat(path, { bigint: true })',
+    plant: '{ ino: path, birthtimeNs: 0 }',
+    killer: file,
+  },
+  {
     id: 'downtime-by-damaged-mark',
     guard: 'a damaged mark is ignored',
     in: 'readTimeMark',

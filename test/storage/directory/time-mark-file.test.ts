@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { type Layout, layoutOf } from '../../../storage/directory/layout.ts';
 import { readTimeMark, TimeMarkFile } from '../../../storage/directory/time-mark-file.ts';
@@ -28,6 +28,15 @@ it('has no mark if a digit has changed', async () => {
   const layout = await written();
 
   await writeFile(layout.timeMark, (await readFile(layout.timeMark, 'utf8')).replace(':9000', ':1000'));
+
+  expect(await readTimeMark(layout, 'own')).toBeUndefined();
+});
+
+it('has no mark if it is a copy', async () => {
+  const layout = await written();
+
+  await copyFile(layout.timeMark, `${layout.timeMark}.copy`);
+  await rename(`${layout.timeMark}.copy`, layout.timeMark);
 
   expect(await readTimeMark(layout, 'own')).toBeUndefined();
 });
