@@ -17,7 +17,7 @@ export interface Refusal {
 
 /**
  * The answer of the adapters for a request that did not get its lock, or has lost it, for use in any framework. Returns
- * undefined unless `error` is an error of Holdfast, or a `SuppressedError` with one. See docs/handlers.md#other-frameworks.
+ * undefined unless `error` is an error of Holdfast, or a `SuppressedError` with one. It never throws. See docs/handlers.md#other-frameworks.
  *
  * @example
  * ```ts

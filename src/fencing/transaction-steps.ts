@@ -112,27 +112,23 @@ function* sqliteSteps(row: FenceRow): Steps {
       `RETURNING ${joined('token')}`,
     1,
   );
-  if (yield* beginsTransaction()) {
-    // A rollback could undo what others have meanwhile written on this connection.
-    yield 'COMMIT';
-    throw outsideTransaction();
-  }
+  if (!(yield* isInTransaction())) throw outsideTransaction();
   checkStored(stored, row);
 }
 
 /**
- * SQL cannot ask SQLite whether a transaction is open, but `BEGIN` fails within one, and leaves it as it is. A flag that
- * ends with the transaction would tell too, but setting one aborts the connection's running queries.
+ * SQL cannot ask SQLite whether a transaction is open, but this pragma fails within one, and has no effect outside. A flag
+ * that ends with the transaction would abort the connection's running queries. A `BEGIN` would look like a transaction to
+ * other callers on the same connection.
  */
-function* beginsTransaction(): Generator<string, boolean, unknown> {
+function* isInTransaction(): Generator<string, boolean, unknown> {
   try {
-    yield 'BEGIN';
-    return true;
-  } catch {
-    // These fail too if the connection is broken, or if the library allows no statements about transactions.
-    yield 'SAVEPOINT holdfast_fence';
-    yield 'RELEASE holdfast_fence';
+    yield 'PRAGMA temp.synchronous = OFF';
     return false;
+  } catch {
+    // This fails too if the connection is broken, or if the library allows no pragmas.
+    yield 'PRAGMA temp.synchronous';
+    return true;
   }
 }
 

@@ -12,7 +12,7 @@ const dialects = ['postgresql', 'mysql', 'sqlite'] as const;
 const admitting = {
   postgresql: ['8,70', '70'],
   mysql: [undefined, undefined, '3,3,0', undefined, undefined, '8'],
-  sqlite: ['8', new Error('within a transaction'), undefined, undefined],
+  sqlite: ['8', new Error('within a transaction'), undefined],
 } as const;
 
 type Answer = string | Error | undefined;
@@ -70,7 +70,7 @@ describe('a fenced transaction', () => {
   it.each([
     ['postgresql', 'its statements were in different transactions', 1, '71', 'outside a transaction'],
     ['mysql', 'its savepoint is gone', 4, new Error('1305'), 'outside a transaction'],
-    ['sqlite', 'it can begin a transaction', 1, undefined, 'outside a transaction'],
+    ['sqlite', 'its pragma is accepted', 1, undefined, 'outside a transaction'],
     ['mysql', 'the table locks no rows', 2, '3,3,1', 'InnoDB'],
     ['mysql', 'a lower token was stored', 5, '7', 'BIGINT'],
   ] as const)('is refused in %s if %s', async (dialect, _, at, answer, advice) => {
@@ -135,10 +135,15 @@ describe('a fenced transaction', () => {
       expect(db.prepare('SELECT name FROM holdfast_fences').all()).toHaveLength(3);
     });
 
-    it('leaves no transaction open when it refuses to run outside one', () => {
-      const { db, call } = open();
+    it('refuses each of several calls that share a connection without a transaction, and begins none', async () => {
+      const { db } = open();
+      const query = async (sql: string): Promise<unknown> => db.prepare(sql).all();
+      const calls = ['a', 'b', 'c'].map((resource) =>
+        fenceTransaction(query, { dialect: 'sqlite', resource, token: 8 }),
+      );
 
-      expect(() => call('a', 8)).toThrow('outside a transaction');
+      const refused = { reason: { message: expect.stringContaining('outside a transaction') } };
+      expect(await Promise.allSettled(calls)).toMatchObject([refused, refused, refused]);
       expect(db.isTransaction).toBe(false);
     });
 

@@ -17,7 +17,8 @@ export function printedFence({ dialect, rows }: AnyConnection): Fence {
     const given: Readonly<Record<string, unknown>> = {
       key: (dialect === 'sqlite' ? hexOf : sha256Of)(name),
       name,
-      token,
+      // As from a header or a variable. Compared as text, 9 would be above 10.
+      token: String(token),
     };
     const results = [];
     for (const statement of blockNamed(`fence in ${dialect}`).split(';').slice(0, -1)) {
