@@ -128,7 +128,7 @@ describe('a fenced transaction', () => {
 
       for (const { id } of db.prepare('SELECT id FROM due UNION ALL SELECT id FROM late').iterate()) {
         db.exec('BEGIN');
-        call(`account/${id}`, 8);
+        void call(`account/${id}`, 8);
         db.exec('COMMIT');
       }
 
