@@ -150,7 +150,7 @@ describe('a fenced transaction', () => {
     it('works in a database of UTF-16', () => {
       const { db, call } = open('UTF-16');
       db.exec('BEGIN');
-      call('Łukasz', 8);
+      void call('Łukasz', 8);
 
       expect(() => call('Łukasz', 7)).toThrow(expect.objectContaining({ code: 'FENCED' }));
     });
