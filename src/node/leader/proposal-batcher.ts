@@ -80,6 +80,14 @@ export class ProposalBatcher {
     for (const command of commands) this.#waiting.push({ command, handler, from });
   }
 
+  /**
+   * Answers all waiting commands with `try-there`. Call it when a leadership ends, because its decisions must end with it: the
+   * next leader may acknowledge heartbeats of a session that this one wanted to expire.
+   */
+  rejectWaiting(): void {
+    for (const handler of new Set(this.#waiting.splice(0).map((each) => each.handler))) handler('try-there');
+  }
+
   get isEmpty(): boolean {
     return this.#waiting.length === 0;
   }

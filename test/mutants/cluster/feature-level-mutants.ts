@@ -193,6 +193,14 @@ export const featureLevelMutants: readonly Mutant[] = [
     killer: rising,
   },
   {
+    id: 'waiting-commands-outlive-term',
+    guard: 'a leader proposes nothing that it has decided in an earlier term',
+    in: 'LeadershipServices',
+    find: 'this.proposals.rejectWaiting();',
+    plant: 'void 0;',
+    killer: rising,
+  },
+  {
     id: 'served-level-passed-by-node',
     guard: 'a follower does not make its leader raise a frozen level beyond that of sessions',
     in: 'LevelRise',

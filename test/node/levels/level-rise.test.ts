@@ -1,7 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FleetConnection } from '../../../src/client/index.ts';
 import { firstLevel, levelHold, servedLevel } from '../../../src/commands/index.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
+import { LevelRise } from '../../../src/node/levels/level-rise.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { NodeClock, SimulatedCluster } from '../../../src/testing/index.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
@@ -140,6 +141,36 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
     cluster.time.until(() => cluster.leader() !== undefined, 20_000, 'an election');
 
     expect(earlier.open(cluster.runtime(cluster.leader() ?? ''), false).openedAt(1_000)).toBe(servedLevel);
+  });
+
+  it('keeps a session that a leader wanted to expire in an earlier term, while its raise stalled', () => {
+    const earlier = new EarlierCluster(five);
+    const { cluster, leader } = earlier;
+    const [down, upgraded] = earlier.followers;
+    const raise = vi.spyOn(LevelRise.prototype, 'lead').mockReturnValue();
+    onTestFinished(() => raise.mockRestore());
+    const holder = openOn(cluster, leader, 3, { isHome: false, ttlMs: ttlMax });
+    grantedTo(cluster, holder, 'contested');
+    cluster.kill(down);
+    earlier.upgrade(upgraded);
+    cluster.time.until(() => cluster.leader() === upgraded, 5_000, 'the upgraded voter leads');
+    cluster.time.advance(2 * ttlMax);
+    const asking = vi.spyOn(LevelRise.prototype, 'sweep').mockReturnValue();
+    onTestFinished(() => asking.mockRestore());
+
+    expect(ask(cluster, { kind: 'transfer', term: cluster.runtime(upgraded).status().term, to: leader }).ok).toBe(true);
+    cluster.time.advance(500);
+    holder.beat(1);
+    cluster.time.until(() => holder.acknowledged.includes(1), 1_000, 'the next leader acknowledges a heartbeat');
+    raise.mockRestore();
+    asking.mockRestore();
+    for (let counter = 2; counter < 20; counter += 1) {
+      holder.beat(counter);
+      cluster.time.advance(500);
+    }
+
+    expect([cluster.leader(), earlier.level, holder.ended_]).toEqual([upgraded, servedLevel, undefined]);
+    expect(earlier.inspect('contested')).toMatchObject({ holders: [{ session: holder.session }] });
   });
 
   it('is not raised by a follower if its leader knows a higher level, which the request would reach', () => {
