@@ -205,6 +205,24 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
     expect([outcomes, cluster.runtime('d').blockage]).toEqual([[{ ok: true }], undefined]);
   });
 
+  it.each([false, true])('confirms the freeze to an upgraded client (a member is down: %s)', async (isDown) => {
+    let simulated!: SimulatedCluster;
+    const { cluster } = await startSimulated({}, (simulation) => {
+      simulation.servedLevelOf = () => firstLevel;
+      simulated = simulation;
+    });
+    const operator = openOn(simulated, simulated.leader() ?? '', 1, { isHome: false });
+    operator.order({ kind: 'limit', name: levelHold.name, limit: levelHold.held });
+    await cluster.advance(500);
+    if (isDown) cluster.kill(cluster.leader === 'c' ? 'b' : 'c');
+    const client = cluster.client();
+
+    await cluster.settle(client.holdLevel());
+
+    expect(await cluster.settle(client.inspect(levelHold.name))).toMatchObject({ limit: levelHold.held });
+    expect(simulated.runtime(simulated.leader() ?? '').level).toBeLessThan(servedLevel);
+  });
+
   it('keeps a remote client waiting until an operator raises the level', () => {
     const earlier = new EarlierCluster(three);
     const { gateway } = earlier.cluster.connect('app');
