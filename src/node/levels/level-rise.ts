@@ -9,8 +9,11 @@ interface LevelRiseDeps extends DutyDeps {
   readonly fitness: Pick<Fitness, 'reachesMajority'>;
 }
 
-/** In election timeouts. The pause after an answer doubles from `min` to `max`. `unanswered`: when a request counts as lost. */
-const pauseTimeouts = { min: 0.5, max: 4, unanswered: 10 } as const;
+/**
+ * In election timeouts. The pause after an answer doubles from `min` to `max`. `unanswered`: when a request counts as lost.
+ * `max` is short, because it adds to the session TTL for which a restarted voter of a fleet declines to lead: see `ReturnWait`.
+ */
+const pauseTimeouts = { min: 0.5, max: 1, unanswered: 10 } as const;
 
 /**
  * Brings a cluster to `servedLevel`, which release 0.9.0 knows, but does not always use:

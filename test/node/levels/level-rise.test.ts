@@ -20,16 +20,19 @@ class EarlierCluster {
   readonly warnings: string[] = [];
   readonly #upgraded = new Set<string>();
 
-  constructor(ids: readonly string[], { isFrozen = true, max = servedLevel, isFleet = false } = {}) {
+  constructor(
+    ids: readonly string[],
+    { isFrozen = true, max = servedLevel, isFleet = false, fleetTtlMs = ttlMax } = {},
+  ) {
     const cluster = new SimulatedCluster(ids);
     this.cluster = cluster;
     for (const id of ids) cluster.levelsOf.set(id, { min: firstLevel, max });
     cluster.servedLevelOf = (id) => (this.#upgraded.has(id) ? undefined : firstLevel);
     cluster.logged = (name, text) => void (text.includes('feature level') && this.warnings.push(`${name}: ${text}`));
-    if (isFleet) cluster.founders = { nodeIds: ids, ttlMax };
+    if (isFleet) cluster.founders = { nodeIds: ids, ttlMax: fleetTtlMs };
     cluster.startAll();
     this.leader = cluster.untilReady();
-    if (isFleet) cluster.time.advance(ttlMax + 2_000);
+    if (isFleet) cluster.time.advance(fleetTtlMs + 2_000);
     const [first = '', second = '', ...others] = cluster.followers();
     this.followers = [first, second, ...others];
     ask(cluster, { kind: 'need-level', level: 5 });
@@ -130,6 +133,15 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
       expect.stringMatching(`^${upgraded}: this node is not ready: .*${down} is not connected`),
     ]);
     expect(earlier.inspect('kept')).toMatchObject({ holders: [{ token: 1 }] });
+  });
+
+  it('of five founders, with one down, is raised as soon as the upgraded one can open sessions as a leader', () => {
+    const fleetTtlMs = 10_000;
+    const earlier = new EarlierCluster(five, { isFleet: true, fleetTtlMs });
+    const [down, upgraded] = earlier.followers;
+    earlier.cluster.kill(down);
+
+    expect(earlier.upgradeAndOpen(upgraded).openedAt(fleetTtlMs + 2_000)).toBe(servedLevel);
   });
 
   it('is raised by an upgraded leader, which logs no session of an earlier process before that', () => {
