@@ -9,7 +9,7 @@ interface SettingFault {
 }
 
 /**
- * Says why a `HOLDFAST_` variable is lost, if a byte-order mark has become a part of its name. Callers refuse to start,
+ * Says why a `HOLDFAST_` variable is lost, if a byte-order mark or `export` has become a part of its name. Callers refuse to start,
  * because the default of that setting could mean a second cluster, lost data or no protection.
  */
 export function hiddenVariable(environment: Environment): string | undefined {
@@ -17,6 +17,9 @@ export function hiddenVariable(environment: Environment): string | undefined {
   if (Object.keys(environment).some((given) => given.startsWith('\uFFFD\uFFFD'))) {
     return 'an env file is in UTF-16, so its variables are lost: save the file as UTF-8 without a byte-order mark';
   }
+  // Node.js removes `export` only before a space.
+  const [exported] = Object.keys(environment).flatMap((given) => /^export\s+(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
+  if (exported !== undefined) return `${exported} is lost: in the env file, put a space after "export", and no tab`;
   // `\s` includes the byte-order mark.
   const [name] = Object.keys(environment).flatMap(
     (given) => /^\s+(?:export\s+)?(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? [],
@@ -30,7 +33,9 @@ export function hiddenVariable(environment: Environment): string | undefined {
 /** Warns of each of the `settings` whose line has become the value of another variable. */
 export const swallowedSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>
   Object.entries(environment)
-    .flatMap(([name, value = '']) => (isScript(name) ? [] : [...value.matchAll(/^[ \t]*(?:export +)?(\w+)[ \t]*=/gm)]))
+    .flatMap(([name, value = '']) =>
+      isScript(name) ? [] : [...value.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=/gm)],
+    )
     .filter(([, lost = '']) => settings.includes(lost) && environment[lost] === undefined)
     .map(([, lost = '']) => ({
       meant: lost,

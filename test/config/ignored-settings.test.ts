@@ -32,6 +32,10 @@ it.each(['\uFEFF', '\uFEFFexport ', '\u00A0'])('optionsFromEnv refuses a setting
   expect(() => embedded(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toThrow(/^HOLDFAST_AUTH has a byte-order mark/);
 });
 
+it('optionsFromEnv refuses a setting after "export" and a tab', () => {
+  expect(() => embedded(parseEnv('export\tHOLDFAST_AUTH=rules'))).toThrow(/^HOLDFAST_AUTH is lost: .* no tab/);
+});
+
 it.each([
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
@@ -39,6 +43,7 @@ it.each([
   [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
   [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of another variable'],
   [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of another variable'],
+  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of another variable'],
   [{ HOLDFAST_DATA_DIR: Buffer.from('köln', 'latin1').toString() }, 'save the env file as UTF-8'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],
   [{ HOLDFAST_DATA_DIR: 'data # fast disk' }, 'a part of the path'],
