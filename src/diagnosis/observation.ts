@@ -22,7 +22,7 @@ export interface Reply {
   /** `unsupported`: the node runs an earlier release. Absent if it was not asked for. */
   readonly checkup?: Checkup | 'unsupported' | undefined;
   /** Those of the last `lossesWithinMs`, or why it has told none. Absent if they were not asked for. */
-  readonly losses?: RecentLosses | 'unsupported' | 'denied' | 'unanswered' | undefined;
+  readonly losses?: RecentLosses | 'denied' | 'unanswered' | undefined;
   /** Whether the feature level is frozen. Absent if it was not asked for. */
   readonly levelHold?: 'held' | 'free' | 'unknown' | undefined;
   /** How far its clock is at least ahead of the observer's; negative if it is behind. Absent if that is not known. */

@@ -24,8 +24,7 @@ describe('the losses in holdfast locks NAME', () => {
     });
   });
 
-  it('tell a node that remembers none apart from a lock that was not lost', () => {
-    expect(lossesText(mergeLosses([null]))).toMatch(/^this node does not remember losses/);
+  it('say since when a lock was not lost', () => {
     expect(lossesText(mergeLosses([list(1)]))).toMatch(/^no loss of this lock since 1970-/);
   });
 

@@ -493,10 +493,10 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   /**
-   * The losses that the serving node remembers, for the command line and the dashboard. Null if its version remembers none.
+   * The losses that the serving node remembers, for the command line and the dashboard.
    * @internal
    */
-  recentLosses(options: LossOptions): Promise<LossList | null> {
+  recentLosses(options: LossOptions): Promise<LossList> {
     return readLosses((query) => this.#calls.ask(query, options.signal), options);
   }
 

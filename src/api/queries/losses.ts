@@ -8,7 +8,6 @@ import {
   type ReadPosition,
   type RecentLosses,
 } from '../../gateway/index.ts';
-import { codeOf } from '../../platform/index.ts';
 import { readAt } from './view-positions.ts';
 import type { QueryOptions } from './views.ts';
 
@@ -31,22 +30,15 @@ export interface LossList extends RecentLosses {
   readonly losses: readonly ExplainedLoss[];
 }
 
-/** Reads the losses that the serving node remembers. Null if it runs a version that remembers none. */
+/** Reads the losses that the serving node remembers. */
 export async function readLosses(
   ask: (query: Query) => Promise<{ readonly value: unknown } & ReadPosition>,
   { name, prefix = '', withinMs, limit, consistency = 'linearizable' }: LossOptions,
-): Promise<LossList | null> {
+): Promise<LossList> {
   const names = { prefix: comparedPart(name ?? prefix), isExact: name !== undefined };
-  try {
-    const { value, ...position } = await ask({ kind: 'losses', ...names, withinMs, limit, consistency });
-    // See `lossesTuple`.
-    if (Array.isArray(value)) return null;
-    const recent = decode(recentLosses, value);
-    return readAt(position, { ...recent, losses: recent.losses.map((each) => ({ ...each, why: whyLost(each) })) });
-  } catch (error) {
-    if (codeOf(error) === 'UPGRADE_PENDING') return null;
-    throw error;
-  }
+  const { value, ...position } = await ask({ kind: 'losses', ...names, withinMs, limit, consistency });
+  const recent = decode(recentLosses, value);
+  return readAt(position, { ...recent, losses: recent.losses.map((each) => ({ ...each, why: whyLost(each) })) });
 }
 
 function whyLost({ cause, ttlMs, by }: Loss): string {

@@ -50,13 +50,13 @@ export class EventContext {
   async #findLoss({ name, token, session, index, clusterId }: EventOf<'lost'>): Promise<ExplainedLoss | undefined> {
     const options = { ...local, limit: lossesListedMax };
     const ofLock = await this.#client.recentLosses({ ...options, name });
-    const same = ofLock?.losses.find((loss) => loss.token === token);
-    if (ofLock === null || same !== undefined) return same;
+    const same = ofLock.losses.find((loss) => loss.token === token);
+    if (same !== undefined) return same;
     const latest = await this.#client.recentLosses(options);
     // Another cluster uses the same sessions and indexes again, though not the same tokens.
-    const continuation = latest && continuationOf({ clusterId, appliedIndex: index }, positionOfView(latest));
+    const continuation = continuationOf({ clusterId, appliedIndex: index }, positionOfView(latest));
     if (continuation === 'other-cluster') return undefined;
-    return latest?.losses.find((loss) => loss.session === session && loss.index === index);
+    return latest.losses.find((loss) => loss.session === session && loss.index === index);
   }
 
   async #claimsOf({ name, metadata }: EventOf<'proclaimed'>): Promise<string | undefined> {

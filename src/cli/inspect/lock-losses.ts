@@ -11,8 +11,8 @@ export interface LockLosses {
   readonly losses: readonly ExplainedLoss[];
   /** Also those that are not listed. */
   readonly lossCount: number;
-  /** Every loss after this time is counted. Null if no node that was asked remembers losses. */
-  readonly lossesSince: number | null;
+  /** Every loss after this time is counted. */
+  readonly lossesSince: number;
 }
 
 const listedMax = 10;
@@ -32,7 +32,7 @@ export async function lossesOfLock(
 ): Promise<LockLosses> {
   const isLocal = flags.local === true;
   const own = await client.recentLosses({ name, limit: listedMax, consistency: isLocal ? 'local' : 'linearizable' });
-  if (isLocal || (own !== null && own.since <= Date.now() - longMemoryMs)) return mergeLosses([own]);
+  if (isLocal || own.since <= Date.now() - longMemoryMs) return mergeLosses([own]);
   const { nodeId, clusterId, members } = await client.status();
   const others = members.filter(({ id, address }) => id !== nodeId && mayContact(address, flags)).slice(0, othersMax);
   // A member that does not answer only shortens the memory, and the output says how far back that reaches.
@@ -41,19 +41,18 @@ export async function lossesOfLock(
 }
 
 /** Joins the answers of several nodes about one lock. Each is complete from its own `since` up to the present. */
-export function mergeLosses(answers: readonly (LossList | null)[]): LockLosses {
+export function mergeLosses(answers: readonly [LossList, ...(LossList | null)[]]): LockLosses {
   const lists = answers.filter((list) => list !== null);
   const byToken = new Map(lists.flatMap(({ losses }) => losses.map((loss) => [loss.token, loss] as const)));
   const losses = [...byToken.values()].sort((one, other) => other.index - one.index || other.token - one.token);
   return {
     losses: losses.slice(0, listedMax),
     lossCount: Math.max(losses.length, ...lists.map(({ count }) => count)),
-    lossesSince: lists.length === 0 ? null : Math.min(...lists.map(({ since }) => since)),
+    lossesSince: Math.min(...lists.map(({ since }) => since)),
   };
 }
 
 export function lossesText({ losses, lossCount, lossesSince }: LockLosses): string {
-  if (lossesSince === null) return 'this node does not remember losses: it runs a release before 0.4.0';
   const since = `${shownTime(lossesSince)} (${ago(lossesSince)})`;
   if (losses.length === 0) return `no loss of this lock since ${since}; earlier ones are not remembered`;
   const rows = losses.map((loss) => [

@@ -150,7 +150,7 @@ const lossesListed = 100;
 async function lossesOf(client: HoldfastClient, signal: AbortSignal): Promise<Reply['losses']> {
   try {
     const options = { withinMs: lossesWithinMs, limit: lossesListed, consistency: 'local', signal } as const;
-    return (await client.recentLosses(options)) ?? 'unsupported';
+    return await client.recentLosses(options);
   } catch (error) {
     return exitCodeFor(error) === exitCodes.denied ? 'denied' : 'unanswered';
   }

@@ -18,10 +18,6 @@ const causes: ReadonlyMap<string, string> = new Map([
 ]);
 
 const whyHidden = {
-  unsupported: [
-    'no node that answers remembers losses, because they run an earlier release',
-    'upgrade them: see docs/upgrades.md',
-  ],
   denied: [
     'this client may not see losses',
     'run this command with a certificate or token that has the inspect permission',

@@ -65,14 +65,14 @@ describe('the losses that a node remembers', () => {
     });
   });
 
-  it('are asked for by a list, whose answer shows that an earlier release remembers none', async () => {
+  it('are asked for by a list, as release 0.9.0 expects it', async () => {
     const sent: unknown[] = [];
-    const earlierNode = async (query: Query) => {
+    const node = async (query: Query) => {
       sent.push(clientTuple({ kind: 'query', id: 1, query }));
-      return { value: [], appliedIndex: 1 };
+      return { value: { losses: [], count: 0, countsByCause: {}, since: 5 }, appliedIndex: 1 };
     };
 
-    expect(await readLosses(earlierNode, { name: 'x', limit: 10 })).toBeNull();
+    expect(await readLosses(node, { name: 'x', limit: 10 })).toMatchObject({ count: 0, since: 5 });
     expect(sent).toEqual([['query', 1, ['list', 'x', 0, 'losses name 10 all', 'linearizable']]]);
   });
 
