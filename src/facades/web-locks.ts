@@ -224,10 +224,7 @@ export class WebLocks {
 
   /** Makes a request, and keeps it among `#arrivals` until it has arrived. */
   async #tracked<T>(ask: (onQueued: () => void) => Promise<T>): Promise<T> {
-    let arrived = (): void => undefined;
-    const arrival = new Promise<void>((resolve) => {
-      arrived = resolve;
-    });
+    const { promise: arrival, resolve: arrived } = Promise.withResolvers<void>();
     this.#arrivals.add(arrival);
     void arrival.then(() => this.#arrivals.delete(arrival));
     try {

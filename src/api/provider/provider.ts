@@ -142,10 +142,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   readonly #working = new Map<string, Promise<unknown>>();
   #flights: Flights | undefined;
   #listeners: ListenerList | undefined;
-  #resolveFailed: (reason: LockError | RangeError) => void = () => undefined;
-  readonly #failed = new Promise<LockError | RangeError>((resolve) => {
-    this.#resolveFailed = resolve;
-  });
+  readonly #failed = Promise.withResolvers<LockError | RangeError>();
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
   constructor(deps: ProviderDeps, kind: ProviderKind) {
@@ -540,7 +537,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    * @internal
    */
   protected get failed(): Promise<LockError | RangeError> {
-    return this.#failed;
+    return this.#failed.promise;
   }
 
   /** @internal */
@@ -580,7 +577,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   #fail(failure: Failure): void {
     this.#calls.fail(failure);
     const reason = errorFor(failure);
-    this.#resolveFailed(reason);
+    this.#failed.resolve(reason);
     this.emit('failed', reason);
   }
 
