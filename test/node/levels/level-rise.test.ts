@@ -135,14 +135,16 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
     expect(earlier.inspect('kept')).toMatchObject({ holders: [{ token: 1 }] });
   });
 
-  it('of five founders, with one down, is raised as soon as the upgraded one can open sessions as a leader', () => {
-    const fleetTtlMs = 10_000;
-    const earlier = new EarlierCluster(five, { isFleet: true, fleetTtlMs });
-    const [down, upgraded] = earlier.followers;
-    earlier.cluster.kill(down);
+  it.each([7_000, 8_000, 10_000])(
+    'of five founders, with one down, is raised soon after a TTL of %i ms',
+    (fleetTtlMs) => {
+      const earlier = new EarlierCluster(five, { isFleet: true, fleetTtlMs });
+      const [down, upgraded] = earlier.followers;
+      earlier.cluster.kill(down);
 
-    expect(earlier.upgradeAndOpen(upgraded).openedAt(fleetTtlMs + 2_000)).toBe(servedLevel);
-  });
+      expect(earlier.upgradeAndOpen(upgraded).openedAt(fleetTtlMs + 2_000)).toBe(servedLevel);
+    },
+  );
 
   it('is raised by an upgraded leader, which logs no session of an earlier process before that', () => {
     const earlier = new EarlierCluster(three);
