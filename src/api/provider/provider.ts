@@ -1,7 +1,7 @@
 // biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
 
 import { type InspectOptions, inspect } from 'node:util';
-import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
+import { type HoldName, isLevelHeld, levelHold, servedLevel } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
 import { type Checkup, checkupIn, decodeStatus, errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
@@ -142,10 +142,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   readonly #working = new Map<string, Promise<unknown>>();
   #flights: Flights | undefined;
   #listeners: ListenerList | undefined;
-  #resolveFailed: (reason: LockError | RangeError) => void = () => undefined;
-  readonly #failed = new Promise<LockError | RangeError>((resolve) => {
-    this.#resolveFailed = resolve;
-  });
+  readonly #failed = Promise.withResolvers<LockError | RangeError>();
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
   constructor(deps: ProviderDeps, kind: ProviderKind) {
@@ -443,7 +440,10 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   async holdLevel(options?: SignalOptions): Promise<void> {
-    await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal: signalIn(options, 'holdLevel') });
+    const signal = signalIn(options, 'holdLevel');
+    // The change needs a session, and a cluster that is frozen at such a level opens none.
+    if (this.#host.gateway.level < servedLevel && isLevelHeld(await this.inspect(levelHold.name, { signal }))) return;
+    await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal });
   }
 
   async raiseLevel(options?: SignalOptions): Promise<void> {
@@ -490,10 +490,10 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   /**
-   * The losses that the serving node remembers, for the command line and the dashboard. Null if its version remembers none.
+   * The losses that the serving node remembers, for the command line and the dashboard.
    * @internal
    */
-  recentLosses(options: LossOptions): Promise<LossList | null> {
+  recentLosses(options: LossOptions): Promise<LossList> {
     return readLosses((query) => this.#calls.ask(query, options.signal), options);
   }
 
@@ -537,7 +537,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    * @internal
    */
   protected get failed(): Promise<LockError | RangeError> {
-    return this.#failed;
+    return this.#failed.promise;
   }
 
   /** @internal */
@@ -577,7 +577,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   #fail(failure: Failure): void {
     this.#calls.fail(failure);
     const reason = errorFor(failure);
-    this.#resolveFailed(reason);
+    this.#failed.resolve(reason);
     this.emit('failed', reason);
   }
 

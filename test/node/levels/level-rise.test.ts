@@ -1,7 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FleetConnection } from '../../../src/client/index.ts';
 import { firstLevel, levelHold, servedLevel } from '../../../src/commands/index.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
+import { LevelRise } from '../../../src/node/levels/level-rise.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { NodeClock, SimulatedCluster } from '../../../src/testing/index.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
@@ -19,16 +20,19 @@ class EarlierCluster {
   readonly warnings: string[] = [];
   readonly #upgraded = new Set<string>();
 
-  constructor(ids: readonly string[], { isFrozen = true, max = servedLevel, isFleet = false } = {}) {
+  constructor(
+    ids: readonly string[],
+    { isFrozen = true, max = servedLevel, isFleet = false, fleetTtlMs = ttlMax } = {},
+  ) {
     const cluster = new SimulatedCluster(ids);
     this.cluster = cluster;
     for (const id of ids) cluster.levelsOf.set(id, { min: firstLevel, max });
     cluster.servedLevelOf = (id) => (this.#upgraded.has(id) ? undefined : firstLevel);
     cluster.logged = (name, text) => void (text.includes('feature level') && this.warnings.push(`${name}: ${text}`));
-    if (isFleet) cluster.founders = { nodeIds: ids, ttlMax };
+    if (isFleet) cluster.founders = { nodeIds: ids, ttlMax: fleetTtlMs };
     cluster.startAll();
     this.leader = cluster.untilReady();
-    if (isFleet) cluster.time.advance(ttlMax + 2_000);
+    if (isFleet) cluster.time.advance(fleetTtlMs + 2_000);
     const [first = '', second = '', ...others] = cluster.followers();
     this.followers = [first, second, ...others];
     ask(cluster, { kind: 'need-level', level: 5 });
@@ -131,6 +135,17 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
     expect(earlier.inspect('kept')).toMatchObject({ holders: [{ token: 1 }] });
   });
 
+  it.each([7_000, 8_000, 10_000])(
+    'of five founders, with one down, is raised soon after a TTL of %i ms',
+    (fleetTtlMs) => {
+      const earlier = new EarlierCluster(five, { isFleet: true, fleetTtlMs });
+      const [down, upgraded] = earlier.followers;
+      earlier.cluster.kill(down);
+
+      expect(earlier.upgradeAndOpen(upgraded).openedAt(fleetTtlMs + 2_000)).toBe(servedLevel);
+    },
+  );
+
   it('is raised by an upgraded leader, which logs no session of an earlier process before that', () => {
     const earlier = new EarlierCluster(three);
     const { cluster, leader } = earlier;
@@ -140,6 +155,36 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
     cluster.time.until(() => cluster.leader() !== undefined, 20_000, 'an election');
 
     expect(earlier.open(cluster.runtime(cluster.leader() ?? ''), false).openedAt(1_000)).toBe(servedLevel);
+  });
+
+  it('keeps a session that a leader wanted to expire in an earlier term, while its raise stalled', () => {
+    const earlier = new EarlierCluster(five);
+    const { cluster, leader } = earlier;
+    const [down, upgraded] = earlier.followers;
+    const raise = vi.spyOn(LevelRise.prototype, 'lead').mockReturnValue();
+    onTestFinished(() => raise.mockRestore());
+    const holder = openOn(cluster, leader, 3, { isHome: false, ttlMs: ttlMax });
+    grantedTo(cluster, holder, 'contested');
+    cluster.kill(down);
+    earlier.upgrade(upgraded);
+    cluster.time.until(() => cluster.leader() === upgraded, 5_000, 'the upgraded voter leads');
+    cluster.time.advance(2 * ttlMax);
+    const asking = vi.spyOn(LevelRise.prototype, 'sweep').mockReturnValue();
+    onTestFinished(() => asking.mockRestore());
+
+    expect(ask(cluster, { kind: 'transfer', term: cluster.runtime(upgraded).status().term, to: leader }).ok).toBe(true);
+    cluster.time.advance(500);
+    holder.beat(1);
+    cluster.time.until(() => holder.acknowledged.includes(1), 1_000, 'the next leader acknowledges a heartbeat');
+    raise.mockRestore();
+    asking.mockRestore();
+    for (let counter = 2; counter < 20; counter += 1) {
+      holder.beat(counter);
+      cluster.time.advance(500);
+    }
+
+    expect([cluster.leader(), earlier.level, holder.ended_]).toEqual([upgraded, servedLevel, undefined]);
+    expect(earlier.inspect('contested')).toMatchObject({ holders: [{ session: holder.session }] });
   });
 
   it('is not raised by a follower if its leader knows a higher level, which the request would reach', () => {
@@ -172,6 +217,24 @@ describe('a frozen cluster of release 0.9.0 below the level of sessions', () => 
     expect(own.openedAt(10_000)).toBe(servedLevel);
     cluster.time.advance(10);
     expect([outcomes, cluster.runtime('d').blockage]).toEqual([[{ ok: true }], undefined]);
+  });
+
+  it.each([false, true])('confirms the freeze to an upgraded client (a member is down: %s)', async (isDown) => {
+    let simulated!: SimulatedCluster;
+    const { cluster } = await startSimulated({}, (simulation) => {
+      simulation.servedLevelOf = () => firstLevel;
+      simulated = simulation;
+    });
+    const operator = openOn(simulated, simulated.leader() ?? '', 1, { isHome: false });
+    operator.order({ kind: 'limit', name: levelHold.name, limit: levelHold.held });
+    await cluster.advance(500);
+    if (isDown) cluster.kill(cluster.leader === 'c' ? 'b' : 'c');
+    const client = cluster.client();
+
+    await cluster.settle(client.holdLevel());
+
+    expect(await cluster.settle(client.inspect(levelHold.name))).toMatchObject({ limit: levelHold.held });
+    expect(simulated.runtime(simulated.leader() ?? '').level).toBeLessThan(servedLevel);
   });
 
   it('keeps a remote client waiting until an operator raises the level', () => {
