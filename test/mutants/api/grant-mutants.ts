@@ -180,8 +180,8 @@ export const grantMutants: readonly Mutant[] = [
     id: 'grant-overdue-entered',
     guard: 'nobody gets a reentry of an overdue hold',
     in: 'Acquisition',
-    find: "grant.cause?.reason === 'overdue'",
-    plant: "grant.cause?.reason === 'closed'",
+    find: 'this.#reentries.some(isOverdue)',
+    plant: 'false',
     killer: entries,
   },
   {
