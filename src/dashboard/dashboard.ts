@@ -1,4 +1,5 @@
 import type { LockInspection, SessionList } from '../api/queries/index.ts';
+import type { NodeStatus } from '../gateway/index.ts';
 import { type Clock, raceClock } from '../platform/index.ts';
 import type { LockDetails, LockPage, Overview, SessionPage } from './answers.ts';
 import { ClusterRecord } from './cluster-record.ts';
@@ -6,6 +7,7 @@ import { FreshValue } from './fresh-value.ts';
 import { healthOf, membersOf } from './health.ts';
 import { LongWaitSearch } from './long-waits.ts';
 import { holderOf, partitionsAt, type SessionTtls, waiterOf } from './parties.ts';
+import { RefusedRequest } from './refusal.ts';
 import { lossesAt } from './remembered-losses.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
@@ -62,8 +64,7 @@ export class Dashboard {
 
   /** The locks whose names begin with `prefix` and come after `after`, by name, and the losses of such locks. */
   async locks(prefix: string, after: string | undefined): Promise<LockPage> {
-    // First, because only this call fails quickly if no node answers.
-    await this.#record.status.read();
+    await this.#statusWithTable();
     const [{ locks, appliedIndex }, losses] = await Promise.all([
       this.#provider.list({ ...local, prefix, after, limit: pageMax + 1 }),
       prefix === '' ? null : lossesAt(this.#provider, { prefix }),
@@ -116,7 +117,7 @@ export class Dashboard {
 
   /** Sessions whose label, node or number contains `search`. */
   async sessions(search: string): Promise<SessionPage> {
-    await this.#record.status.read();
+    await this.#statusWithTable();
     const { sessions, appliedIndex, readAt } = await this.#sessions.get();
     const searchText = search.toLowerCase();
     const hasText = (text: string | null): boolean => text?.toLowerCase().includes(searchText) === true;
@@ -131,6 +132,13 @@ export class Dashboard {
       readAt,
       matching: matching.length,
     };
+  }
+
+  /** Call it before reading the lock table: a read would wait while no node answers, or the node is blank. */
+  async #statusWithTable(): Promise<NodeStatus> {
+    const status = await this.#record.status.read();
+    if (status.members.length > 0) return status;
+    throw new RefusedRequest(503, `node ${status.nodeId} knows no cluster, so it cannot show locks or sessions`);
   }
 
   async #readOverview(): Promise<Overview> {
@@ -184,7 +192,7 @@ export class Dashboard {
 
   /** A quorum confirms the answer if there is one. */
   async #inspect(name: string): Promise<LockInspection> {
-    const { leader } = await this.#record.status.read();
+    const { leader } = await this.#statusWithTable();
     if (leader === undefined) return this.#provider.inspect(name, local);
     const confirmed = this.#provider.inspect(name).catch(() => undefined);
     return (await raceClock(this.#clock, quorumMsMax, confirmed)) ?? this.#provider.inspect(name, local);

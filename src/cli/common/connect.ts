@@ -33,6 +33,7 @@ export interface ConnectOverrides {
   readonly requireLeader?: boolean;
   readonly waitForLeader?: boolean;
   readonly endpoints?: readonly string[];
+  readonly clusterId?: string;
 }
 
 /** The certificate of this command, or that of its authority, has expired. */
@@ -50,6 +51,7 @@ export async function connectWith(flags: ClientFlags, params: ConnectOverrides =
     tls: clientTls(tlsSettings(flags, process.env)),
     token: tokenFrom(flags, process.env),
     label: ownLabel(),
+    clusterId: params.clusterId,
     readyTimeout: Math.max(1, flags.connectTimeout),
     requireLeader: params.requireLeader ?? true,
     waitForLeader: params.waitForLeader,

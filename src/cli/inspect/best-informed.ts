@@ -1,6 +1,7 @@
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import type { WatchedProvider } from '../../dashboard/index.ts';
 import type { NodeStatus } from '../../gateway/index.ts';
+import type { AnyNode } from './any-node.ts';
 
 /** How long the client of the majority may take to show that there is one, in milliseconds. */
 const answerMsMax = 1_000;
@@ -10,7 +11,7 @@ const answerMsMax = 1_000;
  * client would not do: the first gets no answer without a majority, and the second stays with a node that is cut off.
  * Each call of `status` decides anew.
  */
-export function bestInformed(majority: HoldfastClient, anyNode: HoldfastClient): WatchedProvider {
+export function bestInformed(majority: HoldfastClient, anyNode: AnyNode): WatchedProvider {
   let current = majority;
   let changed = new AbortController();
   let isLooking = false;
@@ -33,9 +34,10 @@ export function bestInformed(majority: HoldfastClient, anyNode: HoldfastClient):
     async status() {
       const led = current === majority ? await ledStatus() : undefined;
       if (led !== undefined) return led;
-      use(anyNode);
+      use(anyNode.client);
       if (!isLooking) void lookForMajority();
-      return await anyNode.status();
+      void anyNode.preferMember();
+      return await anyNode.client.status();
     },
     // A reader must not go on waiting at the former node. It continues from its position.
     events: (options = {}) => {

@@ -7,6 +7,7 @@ import { foregroundStopSignals } from '../common/stop-signals.ts';
 import { tokenIn } from '../common/token-file.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
+import { AnyNode } from './any-node.ts';
 import { bestInformed } from './best-informed.ts';
 
 export interface UiFlags extends ClientFlags {
@@ -22,7 +23,7 @@ export async function showUi(flags: UiFlags): Promise<void> {
     throw usageFailure('--listen: expected a loopback address and a port');
   }
   const token = uiTokenFile === undefined ? undefined : tokenIn(homePath(uiTokenFile), '--ui-token-file');
-  await using anyNode = await connectWith(flags, { requireLeader: false });
+  await using anyNode = await AnyNode.connect(flags);
   await using majority = await connectWith(flags, { waitForLeader: false });
   const serving = serveUi(bestInformed(majority, anyNode), { listen, token, operate });
   await using server = await serving.catch((error: unknown) => {
