@@ -14,8 +14,6 @@ export class Part {
   dueAt = 0;
   /** Why the last question has failed. */
   error: ServerError | undefined;
-  /** Whether the last question took long although the server was reachable. */
-  isSlow = false;
   readonly #load: (signal: AbortSignal) => Promise<void>;
   /** By both clocks: one can be set back, and the other may stand still while the computer sleeps. */
   #answeredAt = { wall: Date.now(), steady: performance.now() };

@@ -4,8 +4,7 @@ import { isReachable } from './server.ts';
 /** How often the page looks whether a question is due or an answer is old, in milliseconds. */
 const tickMs = 200;
 
-/** After this time without an answer the page tries whether the server is reachable, and then at each interval. */
-const doubtMs = 3_500;
+/** While a question is open, the page tries at this interval whether the server is reachable, in milliseconds. */
 const probeMs = 1_000;
 
 /**
@@ -68,26 +67,20 @@ export class Poll {
 
 /**
  * A question that was lost in an outage is never answered, and one to a slow server must not be repeated. So it is given
- * up when the server becomes reachable again. If that was reachable all the time, it is given up once, and the server
- * counts as slow.
+ * up only when the server was unreachable and is back.
  */
 async function load(part: Part): Promise<void> {
   const question = new AbortController();
-  let [isOpen, wasLate, wasUnreachable] = [true, false, false];
+  let [isOpen, wasUnreachable] = [true, false];
   const probe = async (): Promise<void> => {
-    wasLate = true;
     const isThere = await isReachable(2 * probeMs);
     if (!isOpen) return;
-    if (isThere && (wasUnreachable || !part.isSlow)) {
-      part.isSlow = !wasUnreachable;
-      return question.abort();
-    }
+    if (isThere && wasUnreachable) return question.abort();
     wasUnreachable = !isThere;
     timer = setTimeout(() => void probe(), probeMs);
   };
-  let timer = setTimeout(() => void probe(), doubtMs);
+  let timer = setTimeout(() => void probe(), probeMs);
   await part.load(question.signal);
   isOpen = false;
   clearTimeout(timer);
-  if (!wasLate) part.isSlow = false;
 }

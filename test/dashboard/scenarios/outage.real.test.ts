@@ -19,6 +19,12 @@ const green = (page: Page): Promise<void> => page.locator('.health.good').waitFo
 const heading = (page: Page, name: string): Promise<void> => page.getByRole('heading', { name }).waitFor();
 const silent = 'The server of this page does not answer';
 
+/** In two steps, so that a probe of the server begins and does not reach its time limit. */
+async function twoSeconds(page: Page): Promise<void> {
+  await page.clock.fastForward(1_000);
+  await page.clock.fastForward(1_000);
+}
+
 /** Lets time pass for the page until it shows `text`, for what a real cluster takes its own time to do. */
 const eventually = (page: Page, text: string): Promise<boolean> =>
   until(text, async () => {
@@ -108,11 +114,30 @@ describe.skipIf(browserPath === undefined)(
       await page.clock.fastForward(2_000);
       await until('the question', () => questions.length > 0);
 
-      gate.answer = handler;
-      const answered = page.waitForResponse(/api\/overview/);
-      await page.clock.fastForward(4_000);
+      gate.answer = (request) => request.socket.destroy();
+      await Promise.all([page.waitForEvent('requestfailed'), page.clock.fastForward(4_000)]);
 
-      expect((await answered).status()).toBe(200);
+      gate.answer = handler;
+      const [answer] = await Promise.all([page.waitForResponse(/api\/overview/), twoSeconds(page)]);
+
+      expect(answer.status()).toBe(200);
+      await green(page);
+      await page.close();
+    });
+
+    it('asks a slow server nothing else until it has answered', async () => {
+      const { page, gate } = await openBehindGate();
+      const { hold, questions, release } = holding();
+      gate.answer = (request, response) => (request.method === 'HEAD' ? handler : hold)(request, response);
+      await page.clock.fastForward(2_000);
+      await until('the question', () => questions.length > 0);
+
+      await Promise.all([page.waitForResponse(/icon/), page.clock.fastForward(4_000)]);
+      await Promise.all([page.waitForResponse(/icon/), twoSeconds(page)]);
+
+      expect(questions).toHaveLength(1);
+      gate.answer = handler;
+      release();
       await green(page);
       await page.close();
     });
