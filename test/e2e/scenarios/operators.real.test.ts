@@ -144,4 +144,6 @@ it('holdfast ui takes its secret from a file, and keeps that out of its log', as
   const answer = await fetch(`${url}api/locks`, { headers: withSecretOf(`${url}#token=correct-horse-battery`) });
 
   expect([answer.status, new URL(url).hash]).toEqual([200, '']);
+  await ui.kill('SIGTERM');
+  expect(`${ui.out.join('')}${ui.stderr}`).not.toContain('correct-horse-battery');
 });
