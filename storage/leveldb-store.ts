@@ -11,7 +11,6 @@ import { KnownFiles } from './directory/known-files.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
 import { writeQuarantineReason } from './directory/quarantine.ts';
 import { StallWatch } from './directory/stall-watch.ts';
-import { readTimeMark, TimeMarkFile } from './directory/time-mark-file.ts';
 import { assertContract, StorageError } from './errors.ts';
 import type { Files } from './files/files.ts';
 import { poolFiles } from './files/pool-files.ts';
@@ -39,6 +38,7 @@ import type {
 } from './store.ts';
 import { LevelDbRowReader, LevelDbSnapshotReader, LevelDbSnapshotReceiver } from './table/snapshots.ts';
 import type { TableDatabase } from './table/table-database.ts';
+import { readTimeMark, TimeMarkFile } from './time-mark-file.ts';
 import { toStorageError } from './translate-error.ts';
 
 export interface LevelDbStoreOptions {

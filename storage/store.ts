@@ -1,5 +1,4 @@
 import type { Configuration, LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
-import type { TimeMark } from './directory/time-mark-file.ts';
 
 /**
  * Called exactly once. After a failed write, the data may or may not be on disk, so the store must not be used any
@@ -69,7 +68,19 @@ export type Opened =
   /** The data is damaged, lost or older than expected. This node must not vote, acknowledge or answer. */
   | { readonly kind: 'quarantined'; readonly identity: Identity; readonly reason: string };
 
-export type { TimeMark };
+/** When a node had applied its log up to one entry, by the boot clock of its machine. */
+export interface TimeMark {
+  /** Names the boot and the time namespace. */
+  readonly clockId: string;
+  readonly sinceBootMs: number;
+  /** The entry. */
+  readonly index: number;
+  readonly chain: number;
+  /** At least so long before, the last start or extension of a time limit up to that entry was applied. */
+  readonly changeAgeMs: number;
+  /** The same for the last time record. */
+  readonly recordAgeMs: number;
+}
 
 /** A part of a snapshot: rows in key order with a checksum. Opaque outside the store. */
 export type Chunk = Uint8Array;

@@ -95,7 +95,7 @@ export class WatchedResponse {
   /** Call this before the lock ends. If work may go on behind the output of the handler, the hold will end as a loss. */
   async outlastSources(): Promise<void> {
     const sources = this.#sources;
-    const isCutOff = this.#isAnswered ? this.#wasCutOff : this.#isOutputUnfinished;
+    const isCutOff = this.#isAnswered ? this.#wasCutOff : this.#hasOutput;
     // After a disconnect, the handler can end when its `pipeline` has only asked the source to stop.
     const stopping = sources.filter(({ stream }) => stream.destroyed && stream.closed === false);
     if (stopping.length > 0)
@@ -105,7 +105,7 @@ export class WatchedResponse {
     for (const source of sources) source.forget();
   }
 
-  /** For a handler that is done without ending the response: whether something may still be producing its output. */
+  /** For a handler that answers without ending the response: whether something may still be producing its output. */
   get #isOutputUnfinished(): boolean {
     return this.#hasPipeline || this.#isOutputCutOff;
   }

@@ -22,7 +22,7 @@ export class WebReader {
     this.#reader = this.#open();
   }
 
-  /** Whether the source has closed or failed by itself. */
+  /** Whether the source has closed. An error shows nothing, because it may be that of a later stage. */
   get isComplete(): boolean {
     return this.#isComplete;
   }
@@ -47,9 +47,6 @@ export class WebReader {
     try {
       const { done, value } = await this.#reader.read();
       return done ? { done, value } : { value };
-    } catch (error) {
-      this.#noteEnd();
-      throw error;
     } finally {
       this.#isReading = false;
     }

@@ -79,19 +79,22 @@ function* withSnapshotError(steps: Steps, row: FenceRow): Steps {
   try {
     yield* steps;
   } catch (cause) {
-    throw isChangedRecord(cause, 4) ? outdatedSnapshot(row, { cause }) : cause;
+    throw causesOf(cause).some(isChangedRecord) ? outdatedSnapshot(row, { cause }) : cause;
   }
 }
 
 /** The fields in which libraries keep the error of their driver. */
 const innerErrors = ['cause', 'original', 'meta', 'driverAdapterError'];
 
-/** Whether the server has sent its error 1020, `ER_CHECKREAD`. Prisma has the number as text. */
-function isChangedRecord(error: unknown, depthMax: number): boolean {
-  if (typeof error !== 'object' || error === null || depthMax === 0) return false;
-  if (Reflect.get(error, 'errno') === 1020 || Reflect.get(error, 'originalCode') === '1020') return true;
-  return innerErrors.some((field) => isChangedRecord(Reflect.get(error, field), depthMax - 1));
+/** The error, and those that it wraps. */
+function causesOf(error: unknown, depthMax = 4): readonly object[] {
+  if (typeof error !== 'object' || error === null || depthMax === 0) return [];
+  return [error, ...innerErrors.flatMap((field) => causesOf(Reflect.get(error, field), depthMax - 1))];
 }
+
+/** Whether the server has sent its error 1020, `ER_CHECKREAD`. Prisma has the number as text. */
+const isChangedRecord = (error: object): boolean =>
+  Reflect.get(error, 'errno') === 1020 || Reflect.get(error, 'originalCode') === '1020';
 
 /** It has the code of SQL's serialization failure, which PostgreSQL reports in the same case. */
 function outdatedSnapshot({ resource }: FenceRow, options?: ErrorOptions): Error {
@@ -125,10 +128,11 @@ function* isInTransaction(): Generator<string, boolean, unknown> {
   try {
     yield 'PRAGMA temp.synchronous = OFF';
     return false;
-  } catch {
-    // This fails too if the connection is broken, or if the library allows no pragmas.
-    yield 'PRAGMA temp.synchronous';
-    return true;
+  } catch (error) {
+    // SQLite has no code for this. Any other error proves nothing, such as a library's for a statement without rows.
+    if (causesOf(error).some((cause) => String(Reflect.get(cause, 'message')).includes('inside a transaction')))
+      return true;
+    throw error;
   }
 }
 

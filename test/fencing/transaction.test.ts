@@ -12,7 +12,7 @@ const dialects = ['postgresql', 'mysql', 'sqlite'] as const;
 const admitting = {
   postgresql: ['8,70', '70'],
   mysql: [undefined, undefined, '3,3,0', undefined, undefined, '8'],
-  sqlite: ['8', new Error('within a transaction'), undefined],
+  sqlite: ['8', new Error('Safety level may not be changed inside a transaction')],
 } as const;
 
 type Answer = string | Error | undefined;

@@ -114,7 +114,7 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-late-release-is-fine',
     guard: 'a pending release of a revoked hold reports the loss and its actor',
     in: 'HoldView',
-    find: "revocation ?? (cause?.reason === 'overdue' ? cause : unknownHold)",
+    find: 'revocation ?? (isEndedByHolder(cause) ? cause : unknownHold)',
     plant: 'unknownHold',
     killer: pool,
   },

@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const marks = { tests: ['test/node/time-limits/time-marks.test.ts'] };
-const file = { tests: ['test/storage/directory/time-mark-file.test.ts'] };
+const file = { tests: ['test/storage/time-mark-file.test.ts'] };
 const clients = { tests: ['test/node/peers/former-clients.test.ts'] };
 
 /** The time between the runs of a single node. */

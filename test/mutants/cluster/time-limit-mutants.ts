@@ -32,7 +32,7 @@ export const timeLimitMutants: readonly Mutant[] = [
     id: 'time-limit-measured-from-an-old-checkpoint',
     guard: 'the periods of time records do not overlap',
     in: 'LimitClock',
-    find: 'this.#recordedAt = this.#clock.now();',
+    find: "this.#recordedAt = this.#appliedAt('recordedAt');",
     plant: '',
     killer,
   },

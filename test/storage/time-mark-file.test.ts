@@ -1,9 +1,9 @@
 import { copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { type Layout, layoutOf } from '../../../storage/directory/layout.ts';
-import { readTimeMark, TimeMarkFile } from '../../../storage/directory/time-mark-file.ts';
-import { poolFiles } from '../../../storage/files/pool-files.ts';
-import { temporaryDirectory } from '../../support/directory.ts';
+import { type Layout, layoutOf } from '../../storage/directory/layout.ts';
+import { poolFiles } from '../../storage/files/pool-files.ts';
+import { readTimeMark, TimeMarkFile } from '../../storage/time-mark-file.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const mark = { clockId: 'boot', sinceBootMs: 9_000, index: 7, chain: 1, changeAgeMs: 2, recordAgeMs: 3 };
 

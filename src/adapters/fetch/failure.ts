@@ -1,5 +1,5 @@
-import { fieldOf } from './name-template.ts';
-import { neutralAnswer } from './refusal.ts';
+import { fieldOf } from '../name-template.ts';
+import { neutralAnswer } from '../refusal.ts';
 
 /**
  * Returns a function that makes the 500 which replaces a handler's answer. Call this before the handler, with the first

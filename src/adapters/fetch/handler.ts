@@ -1,12 +1,12 @@
-import { checkWorkResult } from '../api/locks/index.ts';
-import { wrongType } from '../errors.ts';
-import { isAbortOf } from '../platform/index.ts';
-import { holdForBody } from './fetch-body.ts';
-import { isResponse } from './lazy-result.ts';
-import { neutralized } from './neutral-error.ts';
-import type { RequestLock } from './request-lock.ts';
-import { headOf } from './response-head.ts';
-import { afterHandler, chosenStatus } from './route-lock.ts';
+import { checkWorkResult } from '../../api/locks/index.ts';
+import { wrongType } from '../../errors.ts';
+import { isAbortOf } from '../../platform/index.ts';
+import { isResponse } from '../lazy-result.ts';
+import { neutralized } from '../neutral-error.ts';
+import type { RequestLock } from '../request-lock.ts';
+import { headOf } from '../response-head.ts';
+import { afterHandler, chosenStatus } from '../route-lock.ts';
+import { holdForBody } from './body.ts';
 
 /** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. `failure` answers a loss. */
 export async function runHandler(

@@ -1,8 +1,8 @@
-import { whenDisconnected } from './disconnect.ts';
-import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from './lazy-result.ts';
-import type { RequestLock } from './request-lock.ts';
-import { cutOff } from './unfinished-work.ts';
-import { WebReader } from './web-reader.ts';
+import { whenDisconnected } from '../disconnect.ts';
+import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from '../lazy-result.ts';
+import type { RequestLock } from '../request-lock.ts';
+import { cutOff } from '../unfinished-work.ts';
+import { WebReader } from '../web-reader.ts';
 
 /**
  * How long a reader may leave the next chunk unasked for, in milliseconds. A pipe that a middleware has dropped, or a server

@@ -1,21 +1,8 @@
 import { readFile, stat } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import type { Files, OpenFile } from '../files/files.ts';
-import type { Layout } from './layout.ts';
-
-/** When a node had applied its log up to one entry, by the boot clock of its machine. */
-export interface TimeMark {
-  /** Names the boot and the time namespace. */
-  readonly clockId: string;
-  readonly sinceBootMs: number;
-  /** The entry. */
-  readonly index: number;
-  readonly chain: number;
-  /** At least so long before, the last start or extension of a time limit up to that entry was applied. */
-  readonly changeAgeMs: number;
-  /** The same for the last time record. */
-  readonly recordAgeMs: number;
-}
+import type { Layout } from './directory/layout.ts';
+import type { Files, OpenFile } from './files/files.ts';
+import type { TimeMark } from './store.ts';
 
 /** Each write replaces all of the former one. The first bytes are the checksum of the rest, in hex. */
 const bytes = { file: 512, checksum: 8 };
