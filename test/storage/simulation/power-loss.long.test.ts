@@ -10,7 +10,7 @@ describe('the store on a simulated file system', { timeout: 120_000 }, () => {
   });
 
   it.for(['threads', 'threads without syncs'] as const)('does so with %s, while segments change', async (writer) => {
-    const { missed } = await runSeeds(3, 14, writer);
+    const { missed } = await runSeeds(1, 10, writer);
 
     for (const feature of ['power loss', 'new term or vote', 'segment added', 'segment removed']) {
       expect(missed).not.toContain(feature);

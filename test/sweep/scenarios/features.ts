@@ -34,9 +34,14 @@ const requested = (provider: HoldfastProvider, lock: string, work: Work, options
     .request(lock, options, (held) => held && work(held))
     .catch((error: unknown) => Promise.reject(error instanceof DOMException ? error.cause : error));
 
+/** The rival of a steal is a steal, so that loss is no fault. */
 async function under(acquired: Promise<Held & AsyncDisposable>, work: Work): Promise<void> {
-  await using handle = await acquired;
-  await work(handle);
+  try {
+    await using handle = await acquired;
+    await work(handle);
+  } catch (error) {
+    if (Object(error).reason !== 'forced') throw error;
+  }
 }
 
 /** The worker ends after one piece of work. */

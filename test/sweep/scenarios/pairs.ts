@@ -70,7 +70,7 @@ const plainCalls: readonly Inner[] = [
       claims: (result) => Object(result).count > 0,
       finishesInGrace: always,
     }),
-    rival: ({ rival }) => rival.acquireLock('y').then((handle) => handle[Symbol.asyncDispose]()),
+    rival: ({ rival }) => rival.acquireLock('y').then((handle) => handle.releaseQuietly()),
   },
   {
     name: 'provider.inspect',
