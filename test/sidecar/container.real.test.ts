@@ -25,7 +25,7 @@ async function place() {
     writeFileSync(tokenFile, token.repeat(8));
     const tokens = { app: `sha256:${createHash('sha256').update(token.repeat(8)).digest('hex')}` };
     const auth = { tokens, rules: [{ who: 'app', acquire: ['*'] }] };
-    return Holdfast.open({ dataDir: join(folder, data), listen, auth, logger });
+    return Holdfast.open({ dataDir: join(folder, data), listen, auth, insecure: true, logger });
   };
   const start = (flags: string[] = [], more = {}) =>
     listening(new Cli(['sidecar', '--connect-timeout', '120s', ...flags], { ...environment, ...more }));

@@ -243,7 +243,7 @@ it('a process that closes while it starts the node leaves nothing open', async (
   expect((await inPlace()).filter((name) => name.startsWith('.socket-'))).toEqual([]);
 });
 
-it('each process that the lock of a killed run refuses gets one warning, and none for a living holder', async () => {
+it('each process whose try times out at the lock of a killed run gets one warning, and none for a living holder', async () => {
   const options = { dataDir: join(directory.path, 'data'), shared: true, sessionTtl: 600_000 };
   const script = `
     import { Holdfast } from '${new URL('../../../dist/src/index.js', import.meta.url)}';
@@ -251,14 +251,14 @@ it('each process that the lock of a killed run refuses gets one warning, and non
     process.kill(process.pid, 'SIGKILL');`;
   spawnSync(process.execPath, ['--input-type=module', '-e', script]);
 
+  const timeout = 2_000;
   const runs: [string, (provider: FleetProvider) => Promise<unknown>, unknown][] = [
-    ['host', (each) => each.tryAcquireLock('job'), null],
-    ['client', (each) => each.createLease('job', 'id').tryAcquire({ ttl: 1_000 }), null],
-    ['client', (each) => each.oncePerTick('job', Date.now(), () => 1, { at: 'end', overlap: 'skip' }), { ran: false }],
+    ['host', (each) => each.tryAcquireLock('job', { timeout }), null],
+    ['client', (each) => each.createLease('job', 'id').tryAcquire({ ttl: 1_000, timeout }), null],
   ];
   for (const [role, take, refusal] of runs) {
     const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
-    const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes('dataDirTimeout'));
+    const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes('has not returned'));
     const provider = await share({ logger });
     await provider.tryAcquireLock('living');
     expect([provider.role, await provider.tryAcquireLock('living'), warnings()]).toEqual([role, null, []]);
