@@ -17,15 +17,15 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   combinations: {
     seeds: [
       6, 10, 11, 15, 24, 25, 28, 31, 34, 36, 46, 55, 57, 59, 63, 73, 74, 79, 83, 90, 92, 99, 105, 111, 136, 145, 158,
-      14, 17, 48, 81, 112, 9, 214,
+      14, 17, 48, 81, 112, 9, 214, 2, 19, 26, 33, 43, 47, 52, 58, 76, 82, 89, 110, 165, 236,
     ],
   },
   core: { seeds: [2, 6, 23, 24, 30, 149, 448, 486, 1016, 1339] },
-  losses: { seeds: [5, 29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 170, 186] },
+  losses: { seeds: [5, 29, 53, 66, 71, 85, 102, 108, 122, 130, 155, 163, 169, 186, 26, 131] },
   nodes: {
     seeds: [
       3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183, 104, 132, 276, 281, 839,
-      749249670,
+      749249670, 6,
     ],
     required: [
       ...nodeWorkloadEvents,
@@ -37,7 +37,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   },
   fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
   sick: {
-    seeds: [2, 4, 191, 292, 297, 370, 389, 406, 535, 588, 590, 711],
+    seeds: [2, 17, 191, 292, 297, 370, 389, 406, 535, 588, 590, 711],
     required: ['pairs that were timed', ...majorityEvents],
   },
   limits: { seeds: [1, 2, 3, 977050212], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },

@@ -90,7 +90,8 @@ it('the former permissions stay in force when their file becomes too large', asy
 });
 
 it('a backup is refused at its first line if that is endless or deeply nested', async () => {
-  await expect(readBackup(linesOfFile(fileOfSize(2 ** 33)))).rejects.toThrow(/^line 1 .* longer than 65536/);
+  truncateSync(fileWith('x'.repeat(2 ** 20)), 2 ** 33);
+  await expect(readBackup(linesOfFile(path))).rejects.toThrow(/^line 1 .* longer than 65536/);
   const nested = `${'['.repeat(30_000)}${']'.repeat(30_000)}`;
   await expect(readBackup(linesOfFile(fileWith(nested)))).rejects.toThrow(/^line 1 .* not the first line/);
 });

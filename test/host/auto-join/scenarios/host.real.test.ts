@@ -49,7 +49,8 @@ describe("a process with join: 'auto' has the checks and calls of a node", () =>
           listen: founders[nodeId] ?? '',
           healthListen: health[nodeId],
           dataDir: join(directory.path, `data-${nodeId}`),
-          tls: issue(nodeId, 1).directory,
+          // A reload closes the connections of peers whose certificates have expired.
+          tls: issue(nodeId, nodeId === 'a' ? 1 : 10).directory,
         }),
       ),
     );
@@ -71,6 +72,7 @@ describe("a process with join: 'auto' has the checks and calls of a node", () =>
     issue('a', 10);
     await providers[0]?.reload();
 
-    expect([before, await failing('a')]).toEqual([['certificate'], []]);
+    expect(before).toEqual(['certificate']);
+    await expect.poll(() => failing('a')).toEqual([]);
   });
 });
