@@ -14,11 +14,7 @@ const setUp = (lead: Lead) => {
   const asked = one.acquire('x');
   clock.pass(10);
   const term = new LeaderWork(
-    new Leadership(
-      asked.hold,
-      { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined } },
-      'v',
-    ),
+    new Leadership(asked.hold, { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined } }, 'v'),
     lead,
   );
   const outcomes: unknown[] = [];

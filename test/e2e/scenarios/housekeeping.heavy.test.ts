@@ -177,10 +177,10 @@ const outcomes = {
     for (const id of ids) expect(site.identityOf(id).clusterId).toBe(before.get(id)?.clusterId);
   },
 
-  async 'the founders found a new cluster, as after the loss of all disks'(site, _, before) {
-    await vi.waitFor(() => expect(site.identityOf('a').clusterId).toEqual(expect.any(String)), pollMsMax);
+  async 'the founders begin no new cluster, and say why'(site, victims) {
+    await site.untilLogged(victims, 'its files have vanished while it ran');
 
-    expect(site.identityOf('a').clusterId).not.toBe(before.get('a')?.clusterId);
+    expect(pathsOf(site, victims).filter((path) => existsSync(join(path, 'identity.json')))).toEqual([]);
   },
 
   async 'all stay live and refuse the copy, until their own files return'(site, victims, before) {
@@ -205,16 +205,16 @@ const programs = { 'fixed members': serve, 'a fleet': serveInFleet };
 type Row = readonly [keyof typeof programs, keyof typeof accidents, one: OutcomeName, all: OutcomeName];
 type OutcomeName = keyof typeof outcomes;
 
-const [same, ends, replaced, founded, refused] = [
+const [same, ends, replaced, waits, refused] = [
   'the same members serve again',
   'serve ends for good',
   'a new member takes its place',
-  'the founders found a new cluster, as after the loss of all disks',
+  'the founders begin no new cluster, and say why',
   'all stay live and refuse the copy, until their own files return',
 ] as const;
 
 const table: readonly Row[] = [
-  ['a fleet', 'a slow deletion begins with lock/', replaced, founded],
+  ['a fleet', 'a slow deletion begins with lock/', replaced, waits],
   ['a fleet', 'the folder is away for 10 s', same, same],
   ['a fleet', 'the folder is away for 1.5 s', same, same],
   ['a fleet', 'lock files are removed', same, same],
