@@ -23,11 +23,13 @@ app.get('/orders/:id', async (request) => {
   return { isShipping: holders.length > 0 };
 });
 
-const ship = () => app.inject({ method: 'POST', url: '/orders/7/ship' });
-const refused = await app.holdfast.createLock('orders/7').use(ship);
+// A service calls app.listen here. This example sends requests to itself instead, for an order of its own.
+const order = `orders/${process.pid}`;
+const ship = () => app.inject({ method: 'POST', url: `/${order}/ship` });
+const refused = await app.holdfast.createLock(order).use(ship);
 console.log(refused.statusCode, refused.headers['retry-after']); // 503 1: the order was locked for too long
 const shipped = await ship();
 console.log(shipped.statusCode); // 200
-console.log((await app.inject('/orders/7')).json()); // { isShipping: false }
+console.log((await app.inject(`/${order}`)).json()); // { isShipping: false }
 await app.close();
 if (refused.headers['retry-after'] !== '1' || shipped.statusCode !== 200) process.exitCode = 1;

@@ -1,4 +1,5 @@
 import { types } from 'node:util';
+import type { RouteOptions } from 'fastify';
 import type { LockLostError } from '../errors.ts';
 import { errorsIn } from '../platform/index.ts';
 import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
@@ -44,4 +45,14 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
   }
   if (failure !== undefined) throw failure.error;
   return outcome.status === 'fulfilled' ? outcome.value : undefined;
+}
+
+/** For a route without a lock, whose handler may call Holdfast itself. Fastify would send the message of the error to the caller. */
+export function neutralizeErrors(route: RouteOptions): void {
+  const { handler } = route;
+  route.handler = function (request, reply) {
+    const result: unknown = Reflect.apply(handler, this, [request, reply]);
+    if (!types.isPromise(result)) return result;
+    return result.catch((error: unknown) => Promise.reject(neutralized(error, chosenStatus(error, reply.statusCode))));
+  };
 }

@@ -8,7 +8,7 @@ import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
 import { type HttpCaller, httpCaller, isDisconnect, whileConnected } from './disconnect.ts';
-import { runHandler } from './fastify-handler.ts';
+import { neutralizeErrors, runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
 import { NameTemplate } from './name-template.ts';
@@ -135,7 +135,7 @@ function missedRouteError({ routeOptions: { config, url } }: FastifyRequest): Er
 
 function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   const config = route.config?.lock;
-  if (config === undefined) return;
+  if (config === undefined) return neutralizeErrors(route);
   if (typeof config === 'function')
     throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
   const { name, ...wait } = checkRouteLock<string | ComputedRouteLock['name']>(config);

@@ -1,0 +1,19 @@
+import Fastify from 'fastify';
+import { expect, it } from 'vitest';
+import { holdfastPlugin } from '../../src/adapters/fastify.ts';
+import { start } from '../testing/start.ts';
+
+it('a route without a lock tells its caller nothing of a holder, and keeps its other results and errors', async () => {
+  const cluster = await start({ nodes: 1 });
+  await cluster.client('secret-label').acquireLock('busy');
+  const app = Fastify();
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+  app.get('/busy', () => app.holdfast.acquireLock('busy', { timeout: 0 }));
+  app.get('/own', () => Promise.reject(new Error('an error of the application')));
+  app.get('/reply', (_request, reply) => reply.send('sent'));
+
+  const [busy, own, reply] = await Promise.all(['/busy', '/own', '/reply'].map((url) => app.inject(url)));
+
+  expect(busy?.json()).toMatchObject({ statusCode: 500, code: 'TIMEOUT', message: 'Internal Server Error' });
+  expect([own?.json().message, reply?.body]).toEqual(['an error of the application', 'sent']);
+});
