@@ -181,7 +181,7 @@ export const grantMutants: readonly Mutant[] = [
     guard: 'nobody gets a reentry of an overdue hold',
     in: 'Acquisition',
     find: 'this.#reentries.some(isOverdue)',
-    plant: 'false',
+    plant: 'this.#reentries.some(() => false)',
     killer: entries,
   },
   {
