@@ -185,14 +185,19 @@ describe('a restore', () => {
 it.each(['linearizable', 'local'] as const)(
   'a %s read of a register fails from the start of a sealed cluster',
   (consistency) => {
-    const cluster = sealedCluster();
-    const failures: unknown[] = [];
-    cluster.runtime('a').query({ kind: 'register', name: 'a', consistency }, (outcome) => {
-      failures.push(outcome.ok ? outcome.value : outcome.failure.text);
-    });
-    cluster.time.advance(1_000);
+    const cluster = new SimulatedCluster(ids);
+    cluster.isSealed = true;
+    cluster.startAll();
+    const outcomes = new Set<string>();
+    while (cluster.time.now < 5_000) {
+      cluster.runtime('a').query({ kind: 'register', name: 'a', consistency }, (outcome) => {
+        outcomes.add(outcome.ok ? 'answered' : outcome.failure.text);
+      });
+      cluster.time.advance(2);
+    }
 
-    expect(failures).toEqual([expect.stringContaining('sealed')]);
+    expect(outcomes).not.toContain('answered');
+    expect([...outcomes]).toContainEqual(expect.stringContaining('sealed'));
   },
 );
 

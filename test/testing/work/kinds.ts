@@ -1,7 +1,10 @@
 import { randomUUID } from 'node:crypto';
+import Fastify from 'fastify';
+import { holdfastPlugin } from '../../../src/adapters/fastify.ts';
+import { withLock } from '../../../src/adapters/fetch.ts';
 import { Mutex } from '../../../src/facades/mutex.ts';
 import { WebLocks } from '../../../src/facades/web-locks.ts';
-import type { HoldfastProvider } from '../../../src/index.ts';
+import type { HoldfastClient, HoldfastProvider } from '../../../src/index.ts';
 
 /** What every kind of work is given. */
 export interface Held {
@@ -56,4 +59,21 @@ export const kinds: Readonly<Record<string, Run>> = {
   oncePerTick: (provider, work) => provider.oncePerTick('x', slot, work, { at: 'end' }),
   singleFlight: (provider, work) => provider.singleFlight('x', work),
   'a web lock': (provider, work) => new WebLocks(provider).request('x', (lock) => lock && work(lock)),
+};
+
+/** The adapters that need no socket, and so run in virtual time. They answer a failure instead of rejecting. */
+export const adapterKinds: Readonly<Record<string, Run>> = {
+  'a fetch handler': (provider, work) => {
+    const handler = withLock(provider, 'x', async (handle) => {
+      await work(handle);
+      return new Response(null, { status: 204 });
+    });
+    return handler(new Request('http://localhost/'));
+  },
+  'a route of Fastify': async (provider, work) => {
+    const app = Fastify();
+    await app.register(holdfastPlugin, { provider: provider as HoldfastClient });
+    app.get('/', { config: { lock: 'x' } }, async ({ lock }) => (lock && (await work(lock))) ?? 'done');
+    return await app.inject('/');
+  },
 };

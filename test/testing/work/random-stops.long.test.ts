@@ -5,7 +5,9 @@ import { answerMs } from '../../../src/session/index.ts';
 import { createTestCluster, type TestCluster } from '../../../src/testing/public.ts';
 import { closeTimeoutMs } from '../../../src/testing/test-hosts.ts';
 import { runs } from '../../linearizability/runs.ts';
-import { kinds, kindsWithOptions } from './kinds.ts';
+import { adapterKinds, kinds, kindsWithOptions } from './kinds.ts';
+
+const allKinds = { ...kinds, ...adapterKinds };
 
 const ms = (max: number) => fc.integer({ min: 0, max });
 
@@ -57,7 +59,7 @@ async function tell(kind: string, story: Story) {
   const { seed, networkDelay, sessionTtl, closesAt, gracePeriod, worksFor, fault } = story;
   await using cluster = await createTestCluster({ nodes: 5, seed, networkDelay, sessionTtl });
   const { host, provider } = holderOf(cluster, story);
-  const run = kinds[kind] ?? expect.unreachable();
+  const run = allKinds[kind] ?? expect.unreachable();
   const times: Partial<Record<'begun' | 'aborted' | 'settled' | 'close' | 'closed' | 'fault' | 'rival', number>> = {};
   const note = (what: keyof typeof times) => (): void => {
     times[what] ??= cluster.now;
@@ -96,7 +98,7 @@ async function tell(kind: string, story: Story) {
   return times;
 }
 
-it.each(Object.keys(kinds))(
+it.each(Object.keys(allKinds))(
   '%s: no next holder starts before the work has settled, is overdue or has lost its lock',
   async (kind) => {
     const property = fc.asyncProperty(stories, async (story) => {
