@@ -49,10 +49,19 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
 
 /** For a route without a lock, whose handler may call Holdfast itself. Fastify would send the message of the error to the caller. */
 export function neutralizeErrors(route: RouteOptions): void {
-  const { handler } = route;
-  route.handler = function (request, reply) {
-    const result: unknown = Reflect.apply(handler, this, [request, reply]);
-    if (!types.isPromise(result)) return result;
-    return result.catch((error: unknown) => Promise.reject(neutralized(error, chosenStatus(error, reply.statusCode))));
-  };
+  // A proxy, because the hooks of other plugins read the name and properties of a handler.
+  route.handler = new Proxy(route.handler, {
+    apply(handler, self, args): unknown {
+      const result: unknown = Reflect.apply(handler, self, args);
+      return types.isPromise(result) ? result.catch(rethrowNeutral) : result;
+    },
+  });
+}
+
+/** The status stays the application's choice. */
+function rethrowNeutral(thrown: unknown): never {
+  const status = chosenStatus(thrown);
+  const error = neutralized(thrown, status);
+  if (error !== thrown && status === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
+  throw error;
 }

@@ -17,3 +17,19 @@ it('a route without a lock tells its caller nothing of a holder, and keeps its o
   expect(busy?.json()).toMatchObject({ statusCode: 500, code: 'TIMEOUT', message: 'Internal Server Error' });
   expect([own?.json().message, reply?.body]).toEqual(['an error of the application', 'sent']);
 });
+
+it('a route without a lock leaves the status to the error handler, and its handler to other plugins', async () => {
+  const cluster = await start({ nodes: 1 });
+  await cluster.client().acquireLock('busy');
+  const app = Fastify();
+  const names: string[] = [];
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+  app.addHook('onRoute', ({ handler }) => void names.push(handler.name));
+  app.setErrorHandler((error, _request, reply) => reply.code(409).send(error));
+  const ship = () => app.holdfast.acquireLock('busy', { timeout: 0 });
+  app.post('/', ship);
+
+  const { statusCode } = await app.inject({ method: 'POST', url: '/' });
+
+  expect([statusCode, names]).toEqual([409, ['ship']]);
+});
