@@ -22,6 +22,8 @@ it('only the texts of other releases and of runtimes are searched for words', ()
   );
 
   expect(paths.filter(searchesForWords).sort()).toEqual([
+    // SQLite has no code for an open transaction. Other words fail the fence, and admit nothing.
+    'src/fencing/transaction-steps.ts',
     'src/gateway/frozen-texts.ts',
     // These two only choose the advice for an error of Node.js or of its loader of native modules.
     'src/host/modes/modes.ts',
