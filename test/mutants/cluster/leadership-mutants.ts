@@ -100,6 +100,6 @@ export const leadershipMutants: readonly Mutant[] = [
     in: 'Bootstrap',
     find: 'return this.#deps.isFounder && this.#seal',
     plant: 'return !this.#deps.isFounder && this.#seal',
-    killer: early,
+    killer: { tests: ['test/backup/nodes.test.ts'] },
   },
 ];
