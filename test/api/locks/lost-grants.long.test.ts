@@ -159,9 +159,10 @@ it('maxHold ends a hold in the cluster although its upgrade has overtaken the re
   await cluster.settle(handle.upgrade());
   await cluster.advance(2_000);
 
-  cluster.kill(host);
+  cluster.pause(host);
 
-  expect(await cluster.settle(endOf(other.acquireWriteLock('rates', { timeout: 30_000 })))).toBe('done');
+  // Its session lasts for longer than this wait.
+  expect(await cluster.settle(endOf(other.acquireWriteLock('rates', { timeout: 5_000 })))).toBe('done');
 });
 
 describe('upgrades that wait', () => {
