@@ -160,6 +160,27 @@ describe('a client behind a balancer', () => {
     }
   });
 
+  it('is not dismissed by four refusals in a row, however long they take', () => {
+    const { cluster, balancer, route } = balanced(blind);
+    // Without a session, it pauses for long between its dials.
+    const client = clientOf(cluster, route);
+    cluster.time.until(() => nodeOf(client) !== '', 10_000, 'a connection');
+    for (const nodeId of three) cluster.kill(nodeId);
+    cluster.time.advance(10_000);
+    let dials = 0;
+    balancer.refusalAt = () => {
+      dials += 1;
+      return dials % 5 === 0 ? undefined : unknownToken;
+    };
+    cluster.start('c');
+
+    for (let step = 0; step < 300; step += 1) {
+      cluster.time.advance(100);
+      expect(client.remote.gateway.dismissal).toBeUndefined();
+    }
+    expect(dials).toBeGreaterThan(5);
+  });
+
   it('reports a loss if it finds another cluster before it could send its release and its close', () => {
     const { cluster, route } = balanced(checking);
     const client = clientOf(cluster, route);
