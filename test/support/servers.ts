@@ -82,7 +82,8 @@ export const mysqlServer: ServerKind = serverKind('MySQL', {
   async prepare(_micromamba, folder, port) {
     const program = join(await fromCondaForge(['mysql-server']), 'mysqld');
     await run([...mysqlFiles(folder), '--initialize-insecure'], { program, cwd: folder });
-    return { program, args: [...mysqlArguments(folder, port), '--mysqlx=OFF', '--skip-log-bin'] };
+    // Without TLS, so that a proxy can read the statements. PyMySQL uses it whenever it is offered.
+    return { program, args: [...mysqlArguments(folder, port), '--mysqlx=OFF', '--skip-log-bin', '--tls-version='] };
   },
 });
 
