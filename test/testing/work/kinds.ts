@@ -64,7 +64,7 @@ export const kinds: Readonly<Record<string, Run>> = {
 /** The adapters that need no socket, and so run in virtual time. They answer a failure instead of rejecting. */
 export const adapterKinds: Readonly<Record<string, Run>> = {
   'a fetch handler': (provider, work) => {
-    const handler = withLock(provider, 'x', async (handle) => {
+    const handler = withLock(provider, 'x', async (handle, _request: Request) => {
       await work(handle);
       return new Response(null, { status: 204 });
     });
