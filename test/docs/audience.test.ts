@@ -21,6 +21,9 @@ const pagesOfRecommendedSetup = [
   'errors',
 ].map((name) => `docs/${name}.md`);
 
+/** A link to the page of fleets, or the mark of a step or a block that other readers skip. */
+const markedForFleets = /\]\((?:\.\.\/)?fleets\.md|^\*\*Fleet:|^<!-- for fleet -->$/;
+
 /** The pages that messages of this and the last release name, with the headings that they quote. A running release cannot learn of a move. */
 const cited: Readonly<Record<string, readonly string[]>> = {
   administration: ['Adding nodes', 'From one node to three', 'Quotas'],
@@ -34,6 +37,7 @@ const cited: Readonly<Record<string, readonly string[]>> = {
   platforms: [],
   production: [],
   'recovery/fleet': ['The majority is lost'],
+  'recovery/machines': ['The majority is lost'],
   security: ['Permissions'],
   threads: [],
   troubleshooting: ['A node is sick', 'Most nodes are down', 'Two clusters'],
@@ -52,7 +56,7 @@ describe('the manual', () => {
     const lines = document(path)
       .prose.split('\n')
       .filter((line) => !line.startsWith('|'));
-    const aboutFleets = lines.filter((line) => /fleet\b|\bfounde[rd]/i.test(line) && !line.includes('](fleets.md'));
+    const aboutFleets = lines.filter((line) => /fleet\b|\bfounde[rd]/i.test(line) && !markedForFleets.test(line));
     const aboutReleases = lines.filter((line) => /(?<![\d.])0\.\d+\.0(?!\.?\d)|\blevel \d/i.test(line));
 
     expect([...aboutFleets, ...aboutReleases]).toEqual([]);

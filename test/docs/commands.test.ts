@@ -75,18 +75,15 @@ it('no command of the manual, the examples or the deployments can fetch a packag
   }
 });
 
-it.each(['kubernetes', 'fleet', 'kubernetes-fleet'])(
-  'a restore has the same steps on machines and for %s',
-  (platform) => {
-    const stepsFor = (name: string) =>
-      document(`docs/recovery/${name}.md`)
-        .prose.split('\n## The majority is lost\n')[1]
-        ?.match(/^### .+/gm);
+it('a restore has the same steps on machines and in Kubernetes', () => {
+  const stepsFor = (name: string) =>
+    document(`docs/recovery/${name}.md`)
+      .prose.split('\n## The majority is lost\n')[1]
+      ?.match(/^### .+/gm);
 
-    expect(stepsFor(platform)).toContain('### 6. Restore');
-    expect(stepsFor(platform)).toEqual(stepsFor('machines'));
-  },
-);
+  expect(stepsFor('kubernetes')).toContain('### 6. Restore');
+  expect(stepsFor('kubernetes')).toEqual(stepsFor('machines'));
+});
 
 describe('the documents mention', () => {
   it('only scripts that package.json has', () => {

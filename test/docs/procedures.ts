@@ -1,6 +1,6 @@
 import { type Block, blocksOf, type Document } from './markdown.ts';
 
-/** The ways to run nodes on machines. A comment such as `<!-- for serve fleet -->` precedes a block that is not for all. */
+/** The ways to run nodes. A comment such as `<!-- for serve fleet -->` precedes a block that is not for all. */
 export type Mode = 'serve' | 'embedded' | 'fleet';
 
 /** The modes that a block is meant for. Undefined if it names none. */

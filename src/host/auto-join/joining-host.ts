@@ -184,7 +184,7 @@ export class JoiningHost extends SwitchingHost {
 }
 
 const ifDisksAreLost =
-  'If they are running, and voters have lost their data, see "The majority is lost" in docs/recovery/fleet.md';
+  'If they are running, and voters have lost their data, see "The majority is lost" in docs/recovery/machines.md';
 
 /** Says what was found, and what to do next. */
 function whyNot(

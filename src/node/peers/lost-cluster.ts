@@ -26,7 +26,7 @@ export interface LostClusterDeps {
 
 const ifVotersAreEmpty =
   'If half of the voters or more have lost their data, starting them does not help: follow "The majority is lost" in ' +
-  'docs/recovery/fleet.md';
+  'docs/recovery/machines.md';
 
 /** How often the members are looked at, in milliseconds. */
 const pollMs = 500;

@@ -18,6 +18,7 @@ const typesAll = wanted === 'all';
 const documentedPorts = [3001, 3002, 3003, 7401, 7402, 7403, 8401, 8402, 8403];
 
 const rehearsalPage = 'docs/recovery/rehearsal.md';
+const recoveryPage = 'docs/recovery/machines.md';
 
 type Mode = 'embedded' | 'fleet';
 
@@ -106,7 +107,6 @@ async function expectAliveWithoutLocks(rehearsal: Rehearsal): Promise<void> {
 }
 
 async function rehearse(mode: Mode): Promise<void> {
-  const recovery = mode === 'fleet' ? 'docs/recovery/fleet.md' : 'docs/recovery/machines.md';
   await using rehearsal = new Rehearsal(mode, await freePorts(documentedPorts.length));
   await rehearsal.follow(rehearsalPage, '## Setting up');
   await rehearsal.follow(mode === 'fleet' ? 'docs/fleets.md' : 'docs/deployment.md', '## First start');
@@ -115,14 +115,14 @@ async function rehearse(mode: Mode): Promise<void> {
     await rehearsal.follow('docs/upgrades.md', '## Upgrading a cluster');
     tokens.push(...(await rehearsal.tokens()));
     await rehearsal.follow(rehearsalPage, '## Losing one disk');
-    await rehearsal.follow(recovery, '## A disk is lost');
+    await rehearsal.follow(recoveryPage, '## A disk is lost');
     tokens.push(...(await rehearsal.tokens()));
   }
   await writeRegister(rehearsal);
 
   await rehearsal.follow(rehearsalPage, '## Losing two disks');
   await expectAliveWithoutLocks(rehearsal);
-  await rehearsal.follow(recovery, '## The majority is lost');
+  await rehearsal.follow(recoveryPage, '## The majority is lost');
 
   tokens.push(...(await rehearsal.tokens()));
   expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));

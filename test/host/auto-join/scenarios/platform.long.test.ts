@@ -224,7 +224,7 @@ it('a fleet whose emptied voters are not all founders keeps its data, names the 
   expect(fleet.leader()).toBeUndefined();
   for (const name of ['p0', 'p1']) {
     expect(fleet.cluster.runtime(name).status().clusterId).toBe(clusterId);
-    expect(fleet.journal.lines).toContainEqual(expect.stringMatching(`${name}: .*does not help.*recovery/fleet.md`));
+    expect(fleet.journal.lines).toContainEqual(expect.stringMatching(`${name}: .*does not help.*recovery/machines.md`));
   }
   const { grants } = fleet.oracle;
   restartEmpty(fleet.names);
