@@ -106,6 +106,7 @@ export class Link {
   #viewedAt = 0;
   #facts: ClusterFacts | undefined;
   #levels: LevelRange | undefined;
+  #carriesReleases = false;
   /** Takes the place of the ticker after a ping, whose answer gets a whole interval. */
   #timer: Timer | undefined;
   #isClosed = false;
@@ -142,10 +143,11 @@ export class Link {
       answerTimeoutMs: options.answerTimeoutMs,
       progressed: () => options.progressed?.(this),
       attempt: options.attempt,
-      opened: ({ clusterId, nodeId, levels }) => {
+      opened: ({ clusterId, nodeId, levels, carriesReleases = false }) => {
         if ((levels?.max ?? firstLevel) < servedLevel) return this.#closeIncompatible(tooOld(`node ${nodeId}`));
         this.#clusterId = clusterId;
         this.#levels = levels;
+        this.#carriesReleases = carriesReleases;
         this.#ping = { id: statusId, sentAt: this.#clock.now() };
         this.#schedulePing();
         this.send({ kind: 'query', id: statusId, query: { kind: 'status' } });
@@ -234,6 +236,7 @@ export class Link {
 
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
+    if (message.kind === 'submit' && message.carriedBy !== undefined && !this.#carriesReleases) return;
     this.#askedAt ??= this.#clock.now();
     // Only requests wait here, and the close of a session, which would void them. Heartbeats and other messages go first.
     const mayWait = message.kind === 'submit' || (message.kind === 'end' && this.#waiting.length > 0);

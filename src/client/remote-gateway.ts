@@ -2,6 +2,7 @@ import {
   firstLevel,
   type HoldName,
   levelToSend,
+  type Release,
   type Sequence,
   type SessionId,
   type SessionRequest,
@@ -280,6 +281,11 @@ export class RemoteGateway implements Gateway {
     this.#connection.requested();
   }
 
+  submitWith(release: Release, write: Sequence): void {
+    this.#sessions.get(release.session)?.carried.add(release.sequence);
+    if (!this.#isAttaching) this.#queries.sendChange({ kind: 'submit', request: release, carriedBy: write });
+  }
+
   forget(session: SessionId, sequence: Sequence): void {
     const known = this.#sessions.get(session);
     if (known?.open.delete(sequence) !== true || !known.isAttached) return;
@@ -501,7 +507,7 @@ export class RemoteGateway implements Gateway {
   #answered({ session, sequence, answer }: ServerMessage & { readonly kind: 'answer' }): void {
     this.#repeats.answered(session, sequence);
     const known = this.#sessions.get(session);
-    if (known?.open.has(sequence) !== true) return;
+    if (known === undefined || !(known.carried.delete(sequence) || known.open.has(sequence))) return;
     if (answer.kind !== 'queued') known.open.delete(sequence);
     if (answer.kind === 'granted' || answer.kind === 'already-granted' || answer.kind === 'leased')
       this.#connection.replacement.granted(answer.token);

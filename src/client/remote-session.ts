@@ -32,6 +32,8 @@ export class RemoteSession {
   confirmedAt: number;
   /** Requests without a final answer, in the order in which they were made. */
   readonly open: ChurnMap<Sequence, Submitted> = new ChurnMap();
+  /** Releases that were only given to a write to carry. They can be answered, but are not repeated. */
+  readonly carried: Set<Sequence> = new Set();
   /** By token: holds whose handles listen for `contended`. */
   readonly watched: Map<number, HoldName> = new Map();
   /** Whether the session is attached to the node that serves this client. */

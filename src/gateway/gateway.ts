@@ -2,6 +2,7 @@ import type {
   Answer,
   HoldName,
   OperatorAction,
+  Release,
   RevokedHold,
   Sequence,
   SessionEnd,
@@ -67,6 +68,11 @@ export interface Gateway {
    * session has ended. A request that has to wait is first answered with `queued`, perhaps repeatedly.
    */
   submit(request: SessionRequest): void;
+  /**
+   * Lets an open write of the same session carry a release, so that both share a log entry. The release is executed directly
+   * after that write, or not at all. It is not repeated: `submit` it if its answer does not follow that of the write.
+   */
+  submitWith?(release: Release, write: Sequence): void;
   /** The answer does not matter any more. The request may still be executed. */
   forget(session: SessionId, sequence: Sequence): void;
   /** Sends one heartbeat. It is repeated only if a client changes its node, so it must count from this call. */

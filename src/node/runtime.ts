@@ -6,6 +6,7 @@ import {
   type HoldName,
   knownLevels,
   type LevelRange,
+  type Release,
   type RevokedHold,
   type Sequence,
   type SessionEnd,
@@ -393,6 +394,10 @@ export class Runtime implements Gateway {
   submit(request: SessionRequest, sender: object = this): void {
     this.#pendingRequests.submit(request, sender);
     this.#replica?.driver.wake();
+  }
+
+  submitWith(release: Release, write: Sequence): void {
+    this.#pendingRequests.submitWith(release, write);
   }
 
   forget(session: SessionId, sequence: Sequence): void {

@@ -32,7 +32,8 @@ export type ClientMessage =
     }
   /** Continues a session that was opened on another stream. The nonce proves that it belongs to this client. */
   | { readonly kind: 'attach'; readonly session: SessionId; readonly nonce: string }
-  | { readonly kind: 'submit'; readonly request: SessionRequest }
+  /** `carriedBy`: see `Gateway.submitWith`. That field is only for nodes that announce `carriesReleases`. */
+  | { readonly kind: 'submit'; readonly request: SessionRequest; readonly carriedBy?: Sequence }
   | { readonly kind: 'forget'; readonly session: SessionId; readonly sequence: Sequence }
   | { readonly kind: 'beat'; readonly session: SessionId; readonly counter: number }
   | { readonly kind: 'end'; readonly session: SessionId }
@@ -142,7 +143,9 @@ export const clientTuple = (message: ClientMessage): Value => {
     case 'attach':
       return [message.kind, message.session, message.nonce];
     case 'submit':
-      return [message.kind, commandTuple(message.request)];
+      return message.carriedBy === undefined
+        ? [message.kind, commandTuple(message.request)]
+        : [message.kind, commandTuple(message.request), message.carriedBy];
     case 'forget':
       return [message.kind, message.session, message.sequence];
     case 'beat':

@@ -88,8 +88,10 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReade
       const session = fields.count('session');
       return { kind, session, nonce: fields.text('nonce', nonceCharsMax) };
     }
-    case 'submit':
-      return { kind, request: readRequest(fields.any()) };
+    case 'submit': {
+      const request = readRequest(fields.any());
+      return fields.hasMore ? { kind, request, carriedBy: fields.count('carriedBy') } : { kind, request };
+    }
     case 'forget': {
       const session = fields.count('session');
       return { kind, session, sequence: fields.count('sequence') };

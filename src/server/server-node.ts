@@ -1,4 +1,12 @@
-import type { Answer, RevokedHold, Sequence, SessionEnd, SessionId, SessionRequest } from '../commands/index.ts';
+import type {
+  Answer,
+  Release,
+  RevokedHold,
+  Sequence,
+  SessionEnd,
+  SessionId,
+  SessionRequest,
+} from '../commands/index.ts';
 import type { Failure, Gateway, NodeStatus, NodeSummary, SessionListener } from '../gateway/index.ts';
 
 /** What the server needs of its node. */
@@ -28,6 +36,8 @@ export interface SessionNode
   readonly blockage: Failure | undefined;
   /** Like `Gateway.submit`. Senders take turns. */
   submit(request: SessionRequest, sender: object): void;
+  /** See `Gateway.submitWith`. */
+  submitWith(release: Release, write: Sequence): void;
   /** Whether the node has an answer to the request already, including `queued`. */
   isKnown(session: SessionId, sequence: Sequence): boolean;
   finalAnswerTo(request: SessionRequest): Answer | undefined;

@@ -1,6 +1,6 @@
 import type { StateChanges } from './state-changes.ts';
 
-/** The holds that a closing provider keeps, because their work is still running. */
+/** The holds that a closing provider keeps, because their work is still running or their release waits for a write. */
 export class KeptHolds {
   readonly #changes: StateChanges;
   readonly #holds = new Set<object>();
@@ -8,6 +8,10 @@ export class KeptHolds {
 
   constructor(changes: StateChanges) {
     this.#changes = changes;
+  }
+
+  get isEmpty(): boolean {
+    return this.#holds.size === 0;
   }
 
   has(hold: object): boolean {

@@ -139,6 +139,8 @@ export class GatewayRelay {
     switch (call.kind) {
       case 'submit':
         return gateway.submit(call.request);
+      case 'submitWith':
+        return gateway.submitWith?.(call.release, call.write);
       case 'forget':
         return gateway.forget(session.id, call.sequence);
       case 'beat':

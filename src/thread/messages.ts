@@ -2,6 +2,7 @@ import type {
   Answer,
   HoldName,
   OperatorAction,
+  Release,
   RevokedHold,
   Sequence,
   SessionEnd,
@@ -29,6 +30,7 @@ export type Slot = number;
 export type Call =
   | { readonly kind: 'open'; readonly slot: Slot; readonly request: OpenRequest }
   | { readonly kind: 'submit'; readonly slot: Slot; readonly request: SessionRequest }
+  | { readonly kind: 'submitWith'; readonly slot: Slot; readonly release: Release; readonly write: Sequence }
   | { readonly kind: 'forget'; readonly slot: Slot; readonly sequence: Sequence }
   | { readonly kind: 'beat'; readonly slot: Slot; readonly counter: number }
   | { readonly kind: 'end'; readonly slot: Slot; readonly isLost: boolean }

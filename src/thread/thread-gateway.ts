@@ -1,4 +1,11 @@
-import { firstLevel, type HoldName, type Sequence, type SessionId, type SessionRequest } from '../commands/index.ts';
+import {
+  firstLevel,
+  type HoldName,
+  type Release,
+  type Sequence,
+  type SessionId,
+  type SessionRequest,
+} from '../commands/index.ts';
 import type {
   AdminOutcome,
   AdminRequest,
@@ -166,6 +173,10 @@ export class ThreadGateway implements Gateway {
 
   submit(request: SessionRequest): void {
     this.#send({ kind: 'submit', slot: this.#slotOf(request.session), request }, request.kind === 'begun');
+  }
+
+  submitWith(release: Release, write: Sequence): void {
+    this.#send({ kind: 'submitWith', slot: this.#slotOf(release.session), release, write });
   }
 
   forget(session: SessionId, sequence: Sequence): void {

@@ -1,4 +1,4 @@
-import type { HoldName, Sequence, SessionId, SessionRequest } from '../../src/commands/index.ts';
+import type { HoldName, Release, Sequence, SessionId, SessionRequest } from '../../src/commands/index.ts';
 import type { Gateway, OpenOutcome, OpenRequest, SessionListener } from '../../src/gateway/index.ts';
 import type { Clock } from '../../src/platform/index.ts';
 
@@ -53,6 +53,10 @@ export class FaultyGateway implements Gateway {
   submit(request: SessionRequest): void {
     this.submitted.push(request);
     this.#carry(() => this.#node.submit(request));
+  }
+
+  submitWith(release: Release, write: Sequence): void {
+    this.#carry(() => this.#node.submitWith?.(release, write));
   }
 
   forget(session: SessionId, sequence: Sequence): void {

@@ -78,6 +78,7 @@ export const coverage: Coverage = {
     ...each('in a grace period, work takes:', ...withLocalOwner),
     'extension that a release overtakes',
     'release that meets a close',
+    'release that a write carries',
     'release that its session leaves unconfirmed',
     'close at once',
     'close with a grace period',

@@ -101,7 +101,7 @@ export class SessionWatch {
   /** Returns the gateway for the provider of this host. */
   watched(host: string, gateway: Gateway): Gateway {
     for (const traffic of this.#sessionsOf(host)) traffic.isOver = true;
-    const overrides: Pick<Gateway, 'open' | 'submit' | 'forget' | 'end' | 'query'> = {
+    const overrides: Pick<Gateway, 'open' | 'submit' | 'submitWith' | 'forget' | 'end' | 'query'> = {
       open: (request, listener, done) => {
         this.#countFurtherSession(host);
         let id: SessionId = 0;
@@ -125,6 +125,11 @@ export class SessionWatch {
       submit: (request) => {
         this.#submitted(request);
         gateway.submit(request);
+      },
+      submitWith: (release, write) => {
+        this.#submitted(release);
+        this.#journal.count('release that a write carries');
+        gateway.submitWith?.(release, write);
       },
       forget: (session, sequence) => {
         this.#settled(session, sequence);

@@ -55,7 +55,7 @@ it('reads the forwarded requests of the last release, and forwards and replies i
   const handlers: ForwardHandlers = {
     ...idleHandlers,
     proposals: {
-      take: (commands, receipt) => {
+      take: ({ commands }, receipt) => {
         heard.commands = commands;
         receipt('try-there');
         receipt('slow-down');

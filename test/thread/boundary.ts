@@ -21,6 +21,7 @@ export class ScriptedGateway implements Gateway {
   route: Route = 'open';
   readonly queries: Query[] = [];
   readonly listeners: SessionListener[] = [];
+  readonly carried: { readonly release: SessionRequest; readonly write: number }[] = [];
   readonly submitted: SessionRequest[] = [];
   readonly ended: SessionId[] = [];
   /** The virtual times of all heartbeats. */
@@ -81,6 +82,10 @@ export class ScriptedGateway implements Gateway {
 
   submit(request: SessionRequest): void {
     this.submitted.push(request);
+  }
+
+  submitWith(release: SessionRequest, write: number): void {
+    this.carried.push({ release, write });
   }
 
   beat(_session: SessionId, counter: number): void {

@@ -28,6 +28,7 @@ export { type AttachOptions, attachHold } from './attach-lock.ts';
 export { awaitCleanUp, cleanUpMs } from './clean-up.ts';
 export { CompositeHandle, multiLockTarget, type PartHandle } from './composite.ts';
 export {
+  errorOfLastWrite,
   exclusiveTarget,
   type HandleContext,
   type HandleEvent,

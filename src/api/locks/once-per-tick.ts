@@ -16,7 +16,7 @@ import { decodeFlag, decodeRegister, type LockInspection, type ReadQueue } from 
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
 import { awaitCleanUp } from './clean-up.ts';
-import type { LockHandle } from './handle.ts';
+import { errorOfLastWrite, type LockHandle } from './handle.ts';
 import type { DistributedLock } from './lock.ts';
 import type { DistributedRegister, RegisterDeps } from './register.ts';
 import { checkWork, checkWorkResult } from './work.ts';
@@ -135,10 +135,10 @@ export async function oncePerTick<T>(
   );
   if (turn === undefined) return { ran: false };
   const { handle, record } = turn;
-  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle);
+  let failureOfRecord: Promise<unknown> | undefined;
   const run = async (): Promise<TickResult<T>> => {
     if (at === 'start') {
-      await markDone();
+      await writeRecord(parts.register, record.with(due), handle);
       const isWanted = options[onRecorded]?.(parts.clock.now() - calledAt) ?? true;
       if (!isWanted) {
         await writeRecord(parts.register, record.text, handle).catch(rethrowAfterEffect);
@@ -149,10 +149,19 @@ export async function oncePerTick<T>(
     const value = checkWorkResult(await work(handle), workOfJob);
     // The signal may have cut the work short. The cluster would take the record of a hold that is kept while its provider closes.
     if (handle.loss !== undefined) throw handle.loss;
-    if (at === 'end') await markDone().catch(rethrowAfterEffect);
+    if (at === 'end') {
+      // The release never passes this write, so both can share a commit.
+      failureOfRecord = parts.register.set(record.with(due), { guard: handle }).then(
+        () => undefined,
+        (error: unknown) => errorOfLastWrite(error, handle),
+      );
+    }
     return { ran: true, value };
   };
-  return await runWhileHeld(handle, run, parts.logger);
+  const result = await runWhileHeld(handle, run, parts.logger);
+  const failure = await failureOfRecord;
+  if (failure !== undefined) throw afterEffect(failure);
+  return result;
 }
 
 const rethrowAfterEffect = (error: unknown): never => {

@@ -1,7 +1,6 @@
 import type { CoreStatus, MemberId } from '../../../raft/index.ts';
 import {
   type Command,
-  commandTuple,
   nameBytesMax,
   type UnguardedCommand,
   valueBytesMax,
@@ -20,12 +19,13 @@ import type { ProposalBatcher } from '../leader/proposal-batcher.ts';
 import type { SessionDeadlines } from '../leader/session-deadlines.ts';
 import type { ProcessAddress } from '../peers/peer-addresses.ts';
 import type { PresenceMessage } from '../presence/messages.ts';
+import type { CommandBatch } from '../requests/pending-request.ts';
 import type { PendingRequest, PendingRequests, Receipt } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import type { WaitingFollowers } from '../requests/waiting-followers.ts';
 import { PendingAdminRequests } from './admin-requests.ts';
 import { DelayedAcknowledgements } from './delayed-acknowledgements.ts';
-import { batchNamesMax, parseForwarded, receiptOf } from './messages.ts';
+import { batchNamesMax, commandsMessageOf, parseForwarded, receiptOf } from './messages.ts';
 import type { RevocationIndexes } from './revocation-indexes.ts';
 
 /** Handles messages between nodes other than Raft: requests from followers, and answers from the leader. */
@@ -114,7 +114,7 @@ export class Forwarder {
       const id = this.#takeId();
       this.#lastBatchId = id;
       this.#batches.set(id, batch);
-      const body = ['commands', id, batch.map(({ command }) => commandTuple(command))];
+      const body = commandsMessageOf(id, batch);
       this.#transport.send(to, [{ kind: 'forward', isReply: false, body, prefersBulk: true, followsOthers }]);
     }
   }
@@ -180,7 +180,7 @@ export class Forwarder {
     const message = parseForwarded(body);
     switch (message.kind) {
       case 'commands':
-        return this.#receiveCommands(from, message.id, message.commands);
+        return this.#receiveCommands(from, message.id, message);
       case 'beats':
         this.#handlers.deadlines.beat(message.beats, (acked) => this.#acknowledge(from, acked));
         return this.#handlers.wake();
@@ -209,13 +209,13 @@ export class Forwarder {
     }
   }
 
-  #receiveCommands(from: MemberId, id: number, commands: readonly Command[]): void {
-    this.#handlers.waiting.forwarded(from, commands);
+  #receiveCommands(from: MemberId, id: number, batch: CommandBatch): void {
+    this.#handlers.waiting.forwarded(from, batch.commands);
     const answer = (receipt: Receipt): void => {
       if (receipt === 'accepted') this.#acceptedFrom(from, id);
       else this.#send(from, true, receiptOf(id, receipt));
     };
-    this.#handlers.proposals.take(commands, answer, from);
+    this.#handlers.proposals.take(batch, answer, from);
     this.#handlers.wake();
   }
 
@@ -300,8 +300,8 @@ function ownNames(asked: UnguardedCommand): number {
 function* batchesOf(pendingRequests: readonly PendingRequest[]): Iterable<readonly PendingRequest[]> {
   let from = 0;
   let names = 0;
-  for (const [at, { command }] of pendingRequests.entries()) {
-    const more = namesIn(command);
+  for (const [at, { command, carries }] of pendingRequests.entries()) {
+    const more = namesIn(command) + (carries === undefined ? 0 : 1);
     if (names + more > batchNamesMax) {
       yield pendingRequests.slice(from, at);
       from = at;

@@ -1,4 +1,4 @@
-import { type Command, parseCommand } from '../../commands/index.ts';
+import { type Command, commandTuple, parseCommand, type Release } from '../../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
@@ -12,12 +12,13 @@ import type { Value } from '../../transport/index.ts';
 import { isPositive } from '../integers.ts';
 import type { ProcessAddress } from '../peers/peer-addresses.ts';
 import { type PresenceMessage, parsePresence } from '../presence/messages.ts';
+import type { CommandBatch, PendingRequest } from '../requests/pending-request.ts';
 import type { Receipt } from '../requests/pending-requests.ts';
 import type { ForwardedHeartbeat } from './delayed-acknowledgements.ts';
 
 /** The decoded body of a `forward` packet. */
 export type ForwardedMessage =
-  | { readonly kind: 'commands'; readonly id: number; readonly commands: readonly Command[] }
+  | ({ readonly kind: 'commands'; readonly id: number } & CommandBatch)
   | { readonly kind: 'beats' | 'beat-acks'; readonly beats: readonly ForwardedHeartbeat[] }
   /** For a batch of commands, or for an admin request. */
   | { readonly kind: 'receipt'; readonly id: number; readonly receipt: Receipt }
@@ -67,6 +68,13 @@ export function parseForwarded(body: Value): ForwardedMessage {
   }
 }
 
+/** Carried releases are a further field, each with the index of its write. A leader of release 0.9.0 ignores them. */
+export function commandsMessageOf(id: number, requests: readonly PendingRequest[]): Value {
+  const message = ['commands', id, requests.map(({ command }) => commandTuple(command))];
+  if (requests.every(({ carries }) => carries === undefined)) return message;
+  return [...message, requests.flatMap(({ carries }, at) => (carries ? [[at, commandTuple(carries)]] : []))];
+}
+
 /** `no-space` travels as `slow-down` with a further value, which releases up to 0.3.0 ignore. */
 export function receiptOf(id: number, receipt: Receipt): Value {
   if (receipt === 'no-space') return ['receipt', id, receipts.indexOf('slow-down'), receipt];
@@ -81,7 +89,7 @@ function parseReceipt([, id, code, detail]: readonly unknown[]): ForwardedMessag
   return { kind: 'receipt', id, receipt: receipt === 'slow-down' && detail === 'no-space' ? detail : receipt };
 }
 
-function parseCommands([, id, tuples]: readonly unknown[]): ForwardedMessage {
+function parseCommands([, id, tuples, releases]: readonly unknown[]): ForwardedMessage {
   if (!isPositive(id) || !Array.isArray(tuples) || tuples.length > batchNamesMax)
     return malformed('its commands are not a batch');
   const commands: Command[] = [];
@@ -93,7 +101,21 @@ function parseCommands([, id, tuples]: readonly unknown[]): ForwardedMessage {
     if (command.kind === 'raise-level') return malformed('it raises the level');
     commands.push(command);
   }
-  return { kind: 'commands', id, commands };
+  if (releases === undefined) return { kind: 'commands', id, commands };
+  const carried = parseCarried(releases, commands);
+  return carried ? { kind: 'commands', id, commands, carried } : malformed('its carried releases are invalid');
+}
+
+function parseCarried(rows: unknown, commands: readonly Command[]): CommandBatch['carried'] {
+  if (!Array.isArray(rows)) return undefined;
+  const carried = new Map<Command, Release>();
+  for (const row of rows) {
+    const [at, tuple]: readonly unknown[] = Array.isArray(row) ? row : [];
+    const [write, release] = [typeof at === 'number' ? commands[at] : undefined, parseCommand(tuple)];
+    if (write === undefined || release.kind !== 'release') return undefined;
+    carried.set(write, release);
+  }
+  return carried;
 }
 
 function parseBeats(kind: 'beats' | 'beat-acks', [, rows]: readonly unknown[]): ForwardedMessage {

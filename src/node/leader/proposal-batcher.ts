@@ -5,10 +5,12 @@ import {
   commandTuple,
   levelOfTuple,
   parseCommand,
+  type Release,
   type UnguardedCommand,
   withoutGuard,
 } from '../../commands/index.ts';
 import type { RuntimeOptions } from '../options.ts';
+import { batchOf, type CommandBatch } from '../requests/pending-request.ts';
 import type { PendingRequests, Receipt } from '../requests/pending-requests.ts';
 import { encodeBatch } from '../state/batch-codec.ts';
 import type { EnqueueDelay } from './enqueue-delay.ts';
@@ -32,6 +34,8 @@ interface GatheredCommand {
   readonly handler: ReceiptHandler;
   /** The follower that has forwarded the command. */
   readonly from: MemberId | undefined;
+  /** It follows the command in the same log entry, so it is never accepted without that. */
+  readonly carries: Release | undefined;
 }
 
 export interface ProposalBatcherDeps {
@@ -64,20 +68,20 @@ export class ProposalBatcher {
   }
 
   /** Adds the commands of sessions, if this node leads and accepts them. Of the calls of `handler`, the last one counts. */
-  take(commands: readonly Command[], handler: ReceiptHandler, from?: MemberId): void {
+  take({ commands, carried }: CommandBatch, handler: ReceiptHandler, from?: MemberId): void {
     if (this.#deps.core.role !== 'leader') return handler('try-there');
     const isRefused = this.#deps.refused();
     const accepted = isRefused === undefined ? commands : commands.filter((command) => !isRefused(command));
     this.#deps.beforeProposing(accepted);
-    this.add(accepted, handler, from);
+    for (const command of accepted) this.#waiting.push({ command, handler, from, carries: carried?.get(command) });
     // This may come before or after the receipt for the accepted commands. In both cases the refused ones are sent
     // again later.
     if (accepted.length < commands.length) handler(this.#deps.lacksSpace() ? 'no-space' : 'slow-down');
   }
 
   /** Adds commands. `handler` is called once for each log entry that contains some of them. */
-  add(commands: readonly Command[], handler: ReceiptHandler, from?: MemberId): void {
-    for (const command of commands) this.#waiting.push({ command, handler, from });
+  add(commands: readonly Command[], handler: ReceiptHandler): void {
+    for (const command of commands) this.#waiting.push({ command, handler, from: undefined, carries: undefined });
   }
 
   /**
@@ -101,10 +105,7 @@ export class ProposalBatcher {
   flush(now: number): void {
     const { core, requests, enqueueDelay } = this.#deps;
     const own = core.role === 'leader' ? requests.takeOutbox() : [];
-    if (own.length > 0) {
-      const commands = own.map(({ command }) => command);
-      this.take(commands, (receipt) => requests.receipt(own, receipt));
-    }
+    if (own.length > 0) this.take(batchOf(own), (receipt) => requests.receipt(own, receipt));
     if (!this.isEmpty && !enqueueDelay.delays(this.#waiting, now)) this.#propose(now);
   }
 
@@ -131,7 +132,7 @@ export class ProposalBatcher {
     };
     const later: GatheredCommand[] = [];
     for (const each of this.#waiting) {
-      const { command, handler, from } = each;
+      const { command, handler, from, carries } = each;
       if (mustWait?.(command) === true) {
         later.push(each);
         continue;
@@ -150,10 +151,12 @@ export class ProposalBatcher {
         handler('slow-down');
         continue;
       }
-      const size = sizeOf(tuple);
-      if (tuples.length >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
+      const carried = carries && commandTuple(carries);
+      const size = sizeOf(tuple) + (carried ? sizeOf(carried) : 0);
+      if (tuples.length + (carried ? 1 : 0) >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
       leaderCommitsFirst ||= mayRevoke(command);
       tuples.push(tuple);
+      if (carried && parseCommand(carried).kind === 'release') tuples.push(carried);
       if (handlers.at(-1) !== handler) handlers.push(handler);
       if (from !== undefined && !awaitedBy.includes(from)) awaitedBy.push(from);
       bytes += size;

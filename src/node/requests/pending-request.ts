@@ -1,4 +1,4 @@
-import type { Command } from '../../commands/index.ts';
+import type { Command, Release } from '../../commands/index.ts';
 
 /** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
 export interface PendingRequest {
@@ -25,6 +25,22 @@ export interface PendingRequest {
   overdueAtIndex?: number | undefined;
   /** Of a cancel: its target, if that was taken out of the lane. */
   holdsBack?: PendingRequest | undefined;
+  /** Of a write: the release that goes with each further copy of it. See `Gateway.submitWith`. */
+  carries?: Release | undefined;
+}
+
+/** Commands for the leader, and the releases that some of them carry. */
+export interface CommandBatch {
+  readonly commands: readonly Command[];
+  readonly carried?: ReadonlyMap<Command, Release> | undefined;
+}
+
+export function batchOf(requests: readonly PendingRequest[]): CommandBatch {
+  let carried: Map<Command, Release> | undefined;
+  for (const { command, carries } of requests) {
+    if (carries !== undefined) carried = (carried ?? new Map()).set(command, carries);
+  }
+  return { commands: requests.map(({ command }) => command), carried };
 }
 
 export const pendingOf = (
@@ -44,4 +60,5 @@ export const pendingOf = (
   sentAt: undefined,
   overdueAtIndex: undefined,
   holdsBack: undefined,
+  carries: undefined,
 });

@@ -5,6 +5,7 @@ import {
   levelToSend,
   type OpenSession,
   type OperatorAction,
+  type Release,
   type Sequence,
   type SessionEnd,
   type SessionId,
@@ -55,6 +56,8 @@ interface Attachment {
   isResuming: boolean;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
+  /** The release that the last answered request may have carried. Its answer is the next one. */
+  carried: Sequence | undefined;
   /** The counter of the last heartbeat until it is acknowledged, and when that heartbeat arrived. */
   beat: number | undefined;
   beatAt: number;
@@ -166,7 +169,7 @@ export class PendingRequests {
     const known = this.#attached.get(session);
     if (known === undefined) {
       const open = new ChurnMap<Sequence, PendingRequest>();
-      const unused = { lane: undefined, closeRequest: undefined, beat: undefined, beatAt: 0 };
+      const unused = { lane: undefined, closeRequest: undefined, carried: undefined, beat: undefined, beatAt: 0 };
       this.#attached.set(session, { nonce, listener, open, isResuming, ...unused });
       return;
     }
@@ -219,6 +222,12 @@ export class PendingRequests {
     attachment.open.set(request.sequence, pending);
     if (request.kind === 'cancel') this.#holdBackTarget(pending, attachment.open.get(request.target), attachment.lane);
     attachment.lane.add(pending);
+  }
+
+  /** See `Gateway.submitWith`. */
+  submitWith(release: Release, write: Sequence): void {
+    const pending = this.#attached.get(release.session)?.open.get(write);
+    if (pending !== undefined) pending.carries = release;
   }
 
   /**
@@ -471,8 +480,10 @@ export class PendingRequests {
     const attachment = this.#attached.get(session);
     const pending = attachment?.open.get(sequence);
     this.#lanes.served(attachment?.lane, pending);
+    if (pending === undefined && attachment?.carried === sequence) attachment.listener.answered(sequence, answer);
     if (attachment === undefined || pending === undefined) return;
     attachment.isResuming = false;
+    attachment.carried = pending.carries?.sequence;
     if (pending.firstSentAt !== undefined && pending.firstSentAt >= this.#progress.sentAt) {
       this.#progress.sentAt = pending.firstSentAt;
       this.#progress.answeredAt = this.#clock.now();

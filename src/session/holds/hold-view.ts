@@ -162,6 +162,12 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     return (cause ?? (isOverdue ? session.explainSilence() : undefined))?.text;
   }
 
+  lossDespiteRelease(): LockLostError | undefined {
+    const { cause, session } = this.grant;
+    const found = cause ?? (session.remainingMs <= 0 ? session.explainSilence() : undefined);
+    return found && this.#lossBeforeRelease(found);
+  }
+
   workFor(owner: string | undefined): void {
     if (this.isGone) return;
     this.localOwner = owner;
@@ -374,11 +380,14 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   #loseRelease(cause: TerminationCause, advice = ''): void {
-    const { reason, text, by } = cause;
     const isLogged = this.#state.kind === 'releasing';
-    const message = escapeControls(`${shownHold(this)} was lost before its release: ${text}${advice}`);
-    this.#settleRelease({ kind: 'lost', error: new LockLostError(message, { reason, by, outcome: 'unknown' }) });
+    this.#settleRelease({ kind: 'lost', error: this.#lossBeforeRelease(cause, advice) });
     if (isLogged) this.#deps.losses.add(this.name, cause);
+  }
+
+  #lossBeforeRelease({ reason, text, by }: TerminationCause, advice = ''): LockLostError {
+    const message = escapeControls(`${shownHold(this)} was lost before its release: ${text}${advice}`);
+    return new LockLostError(message, { reason, by, outcome: 'unknown' });
   }
 
   #settleRelease(outcome: ReleaseOutcome): void {

@@ -56,6 +56,8 @@ export interface Hold {
   afterDeliveries<T>(read: () => T): T;
   /** Why the hold was lost, or else why it is about to be. Undefined while its heartbeats are acknowledged in time. */
   explainLoss(): string | undefined;
+  /** For a write that has failed after the release was called: the loss that the hold would have by now without that call. */
+  lossDespiteRelease(): LockLostError | undefined;
   /**
    * Counts the hold for this owner too, so that its work gets further locks during a grace period. The cluster is not told, so
    * it is neither reentered nor part of a deadlock. Call it at most once.

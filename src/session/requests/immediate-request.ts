@@ -18,8 +18,8 @@ export interface ImmediateRequestParams {
   /** See `Outgoing`. */
   readonly isPatient?: boolean | undefined;
   readonly place?: KeptPlace | undefined;
-  /** Called when the request leaves this process. */
-  readonly leaving?: (() => void) | undefined;
+  /** Called when the request leaves this process. It can return another request about the same lock, which is sent instead. */
+  readonly leaving?: (() => RequestBody | undefined) | undefined;
 }
 
 /** The requests of administrators, such as a forced release. */
@@ -53,6 +53,8 @@ export class ImmediateRequest implements ReplyHandler {
   readonly #leaving: ImmediateRequestParams['leaving'];
   #done: ((outcome: ImmediateOutcome) => void) | undefined;
   #isSent = false;
+  /** Set while a release must wait for it. */
+  #endWrite: (() => void) | undefined;
 
   /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
@@ -72,9 +74,10 @@ export class ImmediateRequest implements ReplyHandler {
   }
 
   begin(session: RequestSession): void {
-    this.#leaving?.();
+    const body = this.#leaving?.() ?? this.body;
     this.#isSent = true;
-    session.send(this.body, this);
+    const sequence = session.send(body, this);
+    if (sequence > 0) this.#endWrite = this.#deps.writes.add(body, session.id, sequence);
   }
 
   /** Drops the request if it has not left this process, and returns why it has not. One that was sent goes on. */
@@ -82,6 +85,7 @@ export class ImmediateRequest implements ReplyHandler {
     const { changes, sends, outage } = this.#deps;
     const delay = this.#isSent ? undefined : sends.delayOf(this);
     changes.batch(() => sends.givenUp(this));
+    this.#letReleasesPass();
     if (delay === undefined) return undefined;
     this.#timer.cancel();
     return outage?.() ?? delay;
@@ -113,6 +117,12 @@ export class ImmediateRequest implements ReplyHandler {
     const done = this.#done;
     this.#done = undefined;
     this.#timer.cancel();
+    this.#letReleasesPass();
     if (done !== undefined) this.#deps.changes.defer(() => done(outcome));
+  }
+
+  #letReleasesPass(): void {
+    this.#endWrite?.();
+    this.#endWrite = undefined;
   }
 }

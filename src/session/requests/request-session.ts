@@ -9,6 +9,7 @@ import type { PendingReleases } from '../pending-releases.ts';
 import type { SendQueue } from '../sending/send-queue.ts';
 import type { StateChanges } from '../state-changes.ts';
 import type { UnreportedLosses } from '../unreported-losses.ts';
+import type { OpenWrites } from './open-writes.ts';
 import type { ParkedRequest, ReplyHandler, TerminationCause } from './reply-handler.ts';
 import type { SessionLimits } from './session-limits.ts';
 
@@ -25,6 +26,7 @@ export interface SessionDeps {
   readonly kept: KeptHolds;
   readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;
+  readonly writes: OpenWrites;
   readonly sends: SendQueue<RequestSession>;
   /** Logs the loss of a hold. */
   readonly losses: { add(name: string, cause: TerminationCause): void };

@@ -193,9 +193,27 @@ export class SendQueue<Session> {
    * on it wait.
    */
   keepPlace(body: LeaseBody): KeptPlace {
+    const order = this.#order;
+    return this.#keep(
+      body,
+      (waiting) => order.addPlaceholder(waiting, body),
+      () => order.removePlaceholder(),
+    );
+  }
+
+  /** For a request that has had its turn, but cannot leave yet. All requests that depend on it wait until the place is freed. */
+  keepFirstPlace(request: OrderedRequest): KeptPlace {
+    return this.#keep(request.body, (waiting) => this.#order.add(waiting, request, 'unshift'));
+  }
+
+  #keep(
+    body: OrderedRequest['body'],
+    positionOf: (waiting: Waiting<Session>) => Position<Waiting<Session>>,
+    freed?: () => void,
+  ): KeptPlace {
     const placeholder: Placeholder<Session> = { blocked: new Map() };
     const waiting = this.#entryOf({ body, begin: () => undefined }, placeholder);
-    waiting.position = this.#order.addPlaceholder(waiting, body);
+    waiting.position = positionOf(waiting);
     move(waiting, this.#blocked);
     const free = (): void => {
       if (!this.#places.delete(place)) return;
@@ -203,7 +221,7 @@ export class SendQueue<Session> {
         if (each.priorityClass === this.#blocked) move(each, priorityClass, 'unshift');
       }
       this.#leaveClass(waiting);
-      this.#order.removePlaceholder();
+      freed?.();
       this.wake();
     };
     const place = { free };

@@ -2,7 +2,7 @@ import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import type { ReservePart, Timer } from '../../platform/index.ts';
 import { encryptionNeeded } from '../../platform/index.ts';
 import { decodeClientHello, encodeRefusal, encodeServerHello } from '../codec/handshake.ts';
-import { headersWith, levelsIn, tokenIn } from '../codec/headers.ts';
+import { headersOfServer, levelsIn, tokenIn } from '../codec/headers.ts';
 import type { ConnectionListener } from '../listen/connection-listener.ts';
 import { hostOf } from '../streams/grpc.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
@@ -145,7 +145,7 @@ export class ClientStreams {
       // A broken connection may look like an orderly end of the stream.
       ended: () => stream.ended('the client ended the stream or its connection', undefined),
     };
-    call.sendHeaders(headersWith(answer.hello.levels));
+    call.sendHeaders(headersOfServer(answer.hello));
     call.write(encodeServerHello(answer.hello));
     stream.open(call);
     stream.attach({

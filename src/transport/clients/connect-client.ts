@@ -1,9 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
-import type { LevelRange } from '../../commands/index.ts';
 import { type Address, type Clock, invariant, isLoopback, type Timer } from '../../platform/index.ts';
 import { decodeServerHello, encodeClientHello } from '../codec/handshake.ts';
-import { addToken, headersWith, levelsIn } from '../codec/headers.ts';
+import { addToken, headersWith, serverFactsIn } from '../codec/headers.ts';
 import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts';
 import { requireAddress } from '../errors.ts';
 import { defaultTransportLimits, defaultTransportTiming, type TransportLimits } from '../limits.ts';
@@ -80,8 +79,8 @@ class Connecting {
   #isOver = false;
   #isGreeted = false;
   #endCall: HangUp | undefined;
-  /** The levels of the node. Its headers arrive before its introduction. */
-  #levels: LevelRange | undefined;
+  /** What the node announces in its headers, which arrive before its introduction. */
+  #announced: ReturnType<typeof serverFactsIn> = {};
   #cancelProbe = (): void => undefined;
 
   /** `target`: an address, or the path of a socket. */
@@ -172,7 +171,7 @@ class Connecting {
       headers: headersWith(hello.levels),
       hello: encodeClientHello(hello),
       answered: (headers) => {
-        this.#levels = levelsIn(headers);
+        this.#announced = serverFactsIn(headers);
       },
       message: (bytes, writer) => (this.#isGreeted ? this.channel.receive(bytes) : this.#greet(writer, bytes)),
       ended: (text) => this.#fail(text),
@@ -188,7 +187,7 @@ class Connecting {
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
     if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, undefined, greeting.refused);
     this.#limit?.cancel();
-    this.#options.opened?.({ ...greeting.hello, levels: this.#levels });
+    this.#options.opened?.({ ...greeting.hello, ...this.#announced });
     this.channel.open(writer);
   }
 

@@ -5,7 +5,7 @@
 
 import { Metadata } from '@grpc/grpc-js';
 import type { LevelRange } from '../../commands/index.ts';
-import type { Hello, NamedLeader, Refused } from '../transport.ts';
+import type { Hello, NamedLeader, Refused, ServerHello } from '../transport.ts';
 import { decodeLeader, encodeLeader } from './handshake.ts';
 
 /** The headers of a stream, in either direction. */
@@ -62,6 +62,18 @@ export const announceBulk = (headers: Metadata): void => headers.set(names.bulk,
 
 export const isBulkAnnounced = (headers: Metadata): boolean => headers.get(names.bulk)[0] === bulkVersion;
 
+/** The headers of a node that accepts a client. */
+export function headersOfServer({ levels, carriesReleases }: ServerHello): Metadata {
+  const headers = headersWith(levels);
+  if (carriesReleases === true) headers.set(names.carriesReleases, '1');
+  return headers;
+}
+
+export const serverFactsIn = (headers: Metadata): Pick<ServerHello, 'levels' | 'carriesReleases'> => ({
+  levels: levelsIn(headers),
+  carriesReleases: headers.get(names.carriesReleases)[0] === '1',
+});
+
 /** Names the process that the caller hopes to have reached. */
 export const askForProcess = (headers: Metadata, process: Hello): void => headers.set(names.process, bytesOf(process));
 
@@ -77,6 +89,7 @@ const names = {
   token: 'authorization',
   leader: 'holdfast-leader-bin',
   leaderTerm: 'holdfast-leader-term',
+  carriesReleases: 'holdfast-carries-releases',
   bulk: 'holdfast-bulk',
   process: 'holdfast-process-bin',
 } as const;

@@ -68,7 +68,7 @@ describe('singleFlight', () => {
     finish('first');
     await cluster.advance(0);
     cluster.pause('slow');
-    await cluster.until(() => resultsIn(cluster) === 1);
+    await cluster.until(async () => (await cluster.node('a').inspect('k')).holders.length === 0);
     const late = client.singleFlight('k', () => 'late');
     cluster.resume('slow');
 

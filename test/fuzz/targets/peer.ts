@@ -28,7 +28,9 @@ function acceptsForwarded(bytes: Buffer): boolean {
   const refusals: string[] = [];
   const forwarder = new Forwarder(transport, systemClock, {
     ...idleHandlers,
-    proposals: { take: (commands) => commands.forEach(assertSurvivesLog) },
+    proposals: {
+      take: ({ commands, carried }) => [...commands, ...(carried?.values() ?? [])].forEach(assertSurvivesLog),
+    },
     malformed: (_from, reason) => refusals.push(reason),
   });
   for (const body of bodies ?? []) forwarder.receive('a@1', body);

@@ -52,8 +52,8 @@ export const sharedWorkMutants: readonly Mutant[] = [
     id: 'flight-result-for-a-late-local-caller',
     guard: 'a caller that joins after the publication needs a read',
     in: 'Flight',
-    find: '[...concurrent, ...earlier]',
-    plant: 'this.#waiting',
+    find: 'this.#resolve(concurrent, value)',
+    plant: 'this.#resolve(this.#waiting, value)',
     killer: flight,
   },
   {

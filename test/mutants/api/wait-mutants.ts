@@ -82,8 +82,8 @@ export const waitMutants: readonly Mutant[] = [
     id: 'room-filled-by-later-requests',
     guard: 'later requests leave room for a release that is delayed',
     in: 'OpenRequests',
-    find: "body.kind === 'confirm' || this.room.fits(sequence)",
-    plant: 'sequence > 0',
+    find: "body.kind !== 'confirm' && !this.room.fits(sequence)",
+    plant: 'sequence < 0',
     killer: room,
   },
 ];

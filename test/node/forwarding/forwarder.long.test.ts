@@ -180,7 +180,7 @@ it.each(Object.entries(largeRequests))('%s are sent in messages that a peer can 
   const clock = new NodeClock(new VirtualTime());
   const handlers: ForwardHandlers = {
     ...idleHandlers,
-    proposals: { take: (commands) => taken.push(commands.length) },
+    proposals: { take: ({ commands }) => taken.push(commands.length) },
   };
   const leads: Forwarder = new Forwarder({ send: () => {} }, clock, handlers);
   const asks = new Forwarder(

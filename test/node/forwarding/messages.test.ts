@@ -4,9 +4,20 @@ import { batchNamesMax, type ForwardedMessage, parseForwarded } from '../../../s
 import type { Value } from '../../../src/transport/index.ts';
 
 const open: Command = { kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'worker' };
+const hold = { session: 1, mark: 0, name: 'k', token: 3 };
+const publish: Command = { kind: 'publish', ...hold, sequence: 1, value: '1', keepMs: 0 };
+const release = { kind: 'release', ...hold, sequence: 2 } as const;
+
+it.each<[Value]>([['text'], [[[1, commandTuple(release)]]], [[[0, commandTuple(open)]]], [[7]]])(
+  'refuses commands that carry %j',
+  (rows) => expect(parseForwarded(['commands', 1, [commandTuple(publish)], rows]).kind).toBe('malformed'),
+);
 
 it.each<[readonly Value[], ForwardedMessage]>([
-  [['commands', 1, [commandTuple(open)]], { kind: 'commands', id: 1, commands: [open] }],
+  [
+    ['commands', 1, [commandTuple(open), commandTuple(publish)], [[1, commandTuple(release)]]],
+    { kind: 'commands', id: 1, commands: [open, publish], carried: new Map([[publish, release]]) },
+  ],
   [['beats', [[2, 3]]], { kind: 'beats', beats: [{ session: 2, counter: 3, revokedUntil: 0 }] }],
   [['beat-acks', [[2, 3, 4, 'extra']]], { kind: 'beat-acks', beats: [{ session: 2, counter: 3, revokedUntil: 4 }] }],
   [['receipt', 1, 2], { kind: 'receipt', id: 1, receipt: 'slow-down' }],

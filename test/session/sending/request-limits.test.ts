@@ -31,6 +31,7 @@ describe('limits.openRequests', () => {
     p.write('r');
     p.acquire('held', { parts: [{ name: 'held', mode: 'X', permits: 1, limit: 0 }], owner: 'ann', reenters: true });
     p.hold.release(() => undefined);
+    p.answerWrites();
 
     expect(p.sent).toEqual(['acquire first', 'extend-lease l', 'write r', 'acquire held', 'release held']);
   });

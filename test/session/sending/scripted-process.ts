@@ -77,6 +77,13 @@ export class ScriptedProcess {
     for (const { sequence } of requests) this.gateway.listener.answered(sequence, answer);
   }
 
+  /** Confirms all writes that were sent, and lets the releases go that have waited for them. */
+  answerWrites(): void {
+    const writes = this.gateway.submitted.filter((request) => withoutGuard(request).kind === 'write');
+    this.answer(writes, { kind: 'written', version: 1 });
+    this.clock.pass(0);
+  }
+
   grantAll(requests: readonly SessionRequest[] = this.take()): void {
     for (const request of requests) this.answer([request], { kind: 'granted', token: ++this.#tokens, grantedAt: 0 });
   }

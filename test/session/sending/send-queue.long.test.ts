@@ -191,6 +191,7 @@ describe('the order', () => {
     p.write('held');
     p.hold.proclaim({ value: 'v', limitMs: 100 }, () => undefined);
     p.hold.release(() => undefined);
+    p.answerWrites();
 
     expect(p.sent).toEqual(['write held', 'proclaim held', 'release held']);
   });
@@ -219,6 +220,7 @@ describe('the order', () => {
 
     for (const p of [one, other]) p.hold.release(() => undefined);
     other.run(extension('lease'));
+    one.answerWrites();
 
     expect([one.sent.at(-1), other.sent.at(-1)]).toEqual(['release held', 'extend-lease lease']);
   });

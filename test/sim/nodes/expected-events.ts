@@ -54,7 +54,7 @@ export const expectedEvents: readonly string[] = [
     'hand-overs',
     'orphans',
   ] as const),
-  ...(['register writes', 'fenced writes', 'verifications'] as const),
+  ...(['register writes', 'fenced writes', 'writes just before a release', 'verifications'] as const),
   ...(['metadata', 'positions', 'full queues', 'bounded holds', 'delays'] as const),
   'remembered losses',
   'gaps in remembered losses',

@@ -34,6 +34,10 @@ export class RegisterWorker {
   #writes = 0;
   /** The last known version of each register. */
   readonly #seen = new Map<string, number>();
+  /** The tokens under which writes found no hold, although they were called before its release. */
+  readonly #fenced = new WeakMap<Claim, number>();
+  /** The tokens under which the cluster has confirmed releases. */
+  readonly #released = new WeakMap<Claim, number>();
 
   constructor(simulation: NodeSimulation, access: WorkerAccess) {
     this.#simulation = simulation;
@@ -57,6 +61,30 @@ export class RegisterWorker {
     }
   }
 
+  /**
+   * Call it just before a release, which often has a write in its own turn. Returns a function to call if the cluster confirms
+   * the release. O21: then no earlier write has missed the hold.
+   */
+  beforeRelease(claim: Claim): () => void {
+    const { conditions, checker, isOver } = this.#simulation;
+    const { hold } = claim;
+    if (conditions.registers > 0 && !isOver && this.#stream.chance(0.2)) {
+      checker.count('writes just before a release');
+      this.#write(claim, hold.token);
+    }
+    return () => {
+      if (hold.isPassedOn || hold.lossDespiteRelease() !== undefined) return;
+      this.#released.set(claim, hold.token);
+      this.#checkOrder(claim);
+    };
+  }
+
+  #checkOrder(claim: Claim): void {
+    const isInOrder = !this.#released.has(claim) || this.#fenced.get(claim) !== this.#released.get(claim);
+    const text = (): string => `the release of ${claim.hold.name} has passed a write`;
+    this.#simulation.check(() => this.#simulation.checker.assert(isInOrder, 'O21', text));
+  }
+
   #later(ms: number, act: () => void): void {
     this.#access.connection.clock.after(ms, () => {
       if (!this.#simulation.isOver) act();
@@ -77,6 +105,7 @@ export class RegisterWorker {
     const settle = ask(`write ${register}`);
     const guard = { name: claim.hold.name, token };
     const request = { kind: 'write', register, value, expected } as const;
+    const { isReleased } = claim;
     pool.run({ body: { kind: 'guarded', guard, request }, undone: 'not written' }, (outcome) => {
       settle();
       this.#simulation.trace(
@@ -86,6 +115,8 @@ export class RegisterWorker {
       );
       if (!outcome.ok) return;
       const { answer } = outcome;
+      if (answer.kind === 'fenced' && answer.highest === 0 && !isReleased) this.#fenced.set(claim, token);
+      this.#checkOrder(claim);
       const result: WriteResult | undefined =
         answer.kind === 'written'
           ? { version: answer.version }

@@ -365,6 +365,7 @@ export class Worker implements HolderProcess {
     if (left === 0) return done();
     for (const claim of claims) {
       const { hold } = claim;
+      const confirmed = this.#registerWorker.beforeRelease(claim);
       this.#simulation.lockChecker.released(claim);
       this.#simulation.trace(this.name, `${hold.name} let go`, hold.token);
       const settle = this.#ask(`release ${hold.name}`);
@@ -379,6 +380,7 @@ export class Worker implements HolderProcess {
           ),
         );
         settle();
+        if (outcome.kind === 'released') confirmed();
         if (outcome.kind === 'released') this.#transferWorker.released(hold);
         left -= 1;
         if (left === 0) done();

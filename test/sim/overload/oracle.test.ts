@@ -109,21 +109,6 @@ it.each([
 });
 
 it.each([
-  ['that write', call.id, []],
-  ['another call', 'other', ['R6']],
-])('a write that is fenced by its release after the leader has refused %s', (_title, refusedId, violated) => {
-  const { oracle, rules } = setUp();
-  const write = { ...call, guard: 7 };
-  oracle.began(write);
-
-  oracle.refusedByLeader(refusedId);
-  oracle.released(7);
-  oracle.rejected(write, { ...timedOut, code: 'FENCED' });
-
-  expect(rules).toEqual(violated);
-});
-
-it.each([
   [999, ['R7']],
   [1_000, []],
 ])('a timeout of a second that ends after %i ms violates %j', (ms, violated) => {

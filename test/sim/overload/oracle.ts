@@ -58,7 +58,6 @@ export class OverloadOracle {
   /** By id of the call. */
   readonly #effects = new Set<string>();
   readonly #notApplied = new Set<string>();
-  readonly #refused = new Set<string>();
   /** By token. */
   readonly #received = new Set<number>();
   readonly #released = new Set<number>();
@@ -100,10 +99,8 @@ export class OverloadOracle {
     this.#checkEffect(call.id);
     if (message.includes('never left this process') && outcome === 'not-applied')
       this.#deps.count('calls that ended unsent');
-    if (code === 'FENCED' && call.guard !== undefined && this.#released.has(call.guard)) {
-      if (this.#refused.has(call.id)) this.#deps.count('refused writes that their release has passed');
-      else journal.violate('R6', `${call.id} of ${call.host} was fenced by the later release of its guard`);
-    }
+    if (code === 'FENCED' && call.guard !== undefined && this.#released.has(call.guard))
+      journal.violate('R6', `${call.id} of ${call.host} was fenced by the later release of its guard`);
     // The tolerance covers rounding errors.
     if (code === 'TIMEOUT' && time.now - beganAt < (call.timeoutMs ?? 0) - 0.01)
       journal.violate('R7', `${call.id} timed out after ${time.now - beganAt} of ${call.timeoutMs} ms`);
@@ -132,11 +129,6 @@ export class OverloadOracle {
   tookEffect(id: string): void {
     this.#effects.add(id);
     this.#checkEffect(id);
-  }
-
-  /** The request of this call is repeated, and may then arrive after later ones. */
-  refusedByLeader(id: string): void {
-    this.#refused.add(id);
   }
 
   released(token: number): void {

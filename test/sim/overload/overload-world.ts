@@ -1,11 +1,10 @@
-import { type Core, commitNotice } from '../../../raft/index.ts';
+import { commitNotice } from '../../../raft/index.ts';
 import type { Query } from '../../../src/gateway/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import type { NodeClock } from '../../../src/testing/index.ts';
 import { ProviderWorld } from '../world/provider-world.ts';
-import { RefusalWatch } from '../world/refusal-watch.ts';
 import { Threads } from '../world/threads.ts';
 import type { OverloadConditions } from './conditions.ts';
 import { OverloadOracle } from './oracle.ts';
@@ -110,14 +109,7 @@ export class OverloadWorld extends ProviderWorld {
         this.processors.get(nodeId)?.spend(commands.length * this.conditions.workMs);
       this.watch.applied(entry.index, commands, events, table);
     };
-    const refusals = new RefusalWatch();
-    return {
-      began: ignore,
-      stepped: (_input, core) => refusals.watch(core as Core),
-      asked: (effects) => this.watch.refused(refusals.refusedIn(effects)),
-      installed: ignore,
-      applied,
-    };
+    return { began: ignore, stepped: ignore, asked: ignore, installed: ignore, applied };
   }
 }
 

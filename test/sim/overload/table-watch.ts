@@ -35,11 +35,6 @@ export class TableWatch {
     for (const event of events) this.#onEvent(event);
   }
 
-  /** A leader has refused these commands, so their senders repeat them. */
-  refused(commands: readonly Command[]): void {
-    for (const id of commands.map(callOf)) if (id !== undefined) this.#oracle.refusedByLeader(id);
-  }
-
   #onEvent(event: TableEvent): void {
     if (event.kind === 'released') this.#oracle.released(event.token);
     if (event.kind === 'granted' && event.name === popularLock) this.#oracle.grantedPopular(event.token);

@@ -10,7 +10,7 @@ import type { HistogramName, PackedFigures } from './packed-figures.ts';
  * Raise it with each change to the messages between the two threads. After an upgrade in place, or in a bundle, the
  * program of the thread can be of another version than the application's side.
  */
-export const contractVersion = 9;
+export const contractVersion = 10;
 
 /** The `workerData` of the thread. */
 export interface ThreadTask {
