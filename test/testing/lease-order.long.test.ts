@@ -69,8 +69,9 @@ it('a release ends the lease of an earlier call that still waits for its session
 
 it('a release that is aborted lets the later calls go on', async () => {
   const cluster = await start({ networkDelay: 1 });
-  const lease = cluster.client().createLease('cart', 'order-1');
-  await cluster.settle(lease.tryAcquire({ ttl }));
+  const locks = cluster.client();
+  await cluster.settle(locks.createLease('cart', 'order-1').tryAcquire({ ttl }));
+  const lease = locks.createLease('cart', 'order-1');
   const stop = new AbortController();
   const calls = Promise.all([codeOf(lease.release({ signal: stop.signal })), lease.extend({ ttl })]);
 
