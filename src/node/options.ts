@@ -36,7 +36,7 @@ export interface NodeLimits {
   readonly burstSlowdownMax: number;
   /** For how many milliseconds expensive queries may occupy the node before others get a turn; see `QuerySlices`. */
   readonly querySliceMs: number;
-  /** After how many names a page of `list` can be interrupted. */
+  /** After how many names the sorting for a first `list` can be interrupted. */
   readonly namesPerStep: number;
   /** After how many records the copy for a backup can be interrupted. */
   readonly factsPerStep: number;
@@ -76,7 +76,7 @@ export const defaultNodeLimits: NodeLimits = {
   aloneInProgressMax: 2_048,
   burstSlowdownMax: 3,
   querySliceMs: 5,
-  namesPerStep: 4_096,
+  namesPerStep: 512,
   factsPerStep: 1_024,
   timeLimitsPerRead: 2_048,
   timeLimitsPerStep: 512,

@@ -1,5 +1,4 @@
 import {
-  ChurnMap,
   firstLevel,
   type HoldName,
   type MemberSettings,
@@ -11,6 +10,7 @@ import {
 import { AdminChanges } from './cluster/admin-changes.ts';
 import type { NodeRun } from './cluster/node-runs.ts';
 import { noSeal, type Seal } from './cluster/seal.ts';
+import { PagedMap } from './collections/paged-map.ts';
 import { OwnerIndex } from './owner-index.ts';
 import {
   type Lock,
@@ -63,7 +63,7 @@ export interface TableState {
   readonly adminChanges: AdminChanges;
   /** Undefined if the cluster was founded with the option `members`. */
   founders: RecordedFounders | undefined;
-  readonly locks: ChurnMap<string, Lock>;
+  readonly locks: PagedMap<Lock>;
   /** In order of their ids. */
   readonly sessions: Map<SessionId, Session>;
   readonly sessionsByNonce: Map<string, Session>;
@@ -147,7 +147,7 @@ export const newState = (limits: TableLimits): TableState => ({
   memberSettings: undefined,
   adminChanges: new AdminChanges(),
   founders: undefined,
-  locks: new ChurnMap(),
+  locks: new PagedMap(),
   sessions: new Map(),
   sessionsByNonce: new Map(),
   siblings: new SiblingSessions(),

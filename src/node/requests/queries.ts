@@ -112,17 +112,9 @@ export class Queries {
       yield* this.#backups.take(query.backup, replica.applier, this.#limits.factsPerStep);
     }
     while (query.kind === 'list' && !replica.isSealed) {
-      const { applier, limitClock } = replica;
-      const { table } = applier;
-      const value = yield* table.views.listInSteps(
-        query,
-        () => Math.round(this.#clock.wall()),
-        limitClock,
-        this.#limits.namesPerStep,
-      );
-      // Otherwise a snapshot has replaced the table meanwhile.
-      if (applier.table === table)
-        return this.#settle(asked, { ok: true, value, appliedIndex: applier.head.position.index });
+      // Each step asks for the table again, because a snapshot may have replaced it.
+      if (replica.applier.table.views.prepareList(this.#limits.namesPerStep)) break;
+      yield;
     }
     this.#answer(asked, replica);
   }

@@ -31,9 +31,9 @@ const aboutOneName: ReadonlySet<Query['kind']> = new Set([
   'position',
 ] as const);
 
-/** Whether the work for this query of the table grows with the number of locks or sessions. */
+/** Whether the work for this query of the table can grow with the number of locks or sessions. */
 export const isExpensive = (query: Query): boolean =>
-  query.kind === 'list' ? query.limit > 0 : !aboutOneName.has(query.kind);
+  query.kind === 'list' ? query.limit !== 0 || query.prefix === '' : !aboutOneName.has(query.kind);
 
 /**
  * Keeps expensive queries, such as lists of locks, from occupying the event loop. They are executed in order of arrival. When

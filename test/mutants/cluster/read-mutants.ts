@@ -2,9 +2,10 @@ import type { Mutant } from '../mutant.ts';
 
 const queue = { tests: ['test/server/client-reads.long.test.ts'] };
 const jobs = { tests: ['test/client/job-reads.long.test.ts'] };
+const pages = { tests: ['test/table/paged-map.test.ts'] };
 const faults = { tests: ['test/client/narrow-link.property.long.test.ts'] };
 
-/** Bugs of reads that have no round to the quorum of their own. */
+/** Bugs of reads that have no round to the quorum of their own, and of lists. */
 export const readMutants: readonly Mutant[] = [
   {
     id: 'read-uses-round-before-it',
@@ -101,5 +102,29 @@ export const readMutants: readonly Mutant[] = [
     find: 'replica.isSealed &&',
     plant: 'replica.applier.table.isSealed &&',
     killer: { tests: ['test/backup/nodes.test.ts'] },
+  },
+  {
+    id: 'list-misses-new-locks',
+    guard: 'a lock that is taken after the first list is in later ones',
+    in: 'PagedMap',
+    find: 'this.#orderForChange()?.add(name);',
+    plant: 'this.#orderForChange();',
+    killer: pages,
+  },
+  {
+    id: 'list-of-part-of-the-names',
+    guard: 'a page is read only from the order of all names',
+    in: 'PagedMap',
+    find: 'unread: this.size,',
+    plant: 'unread: Math.max(0, this.size - 1),',
+    killer: pages,
+  },
+  {
+    id: 'list-looks-in-the-wrong-block',
+    guard: 'the name at a bound is found in the block after it',
+    in: 'SortedNames',
+    find: '=== name ? below + 1 : below',
+    plant: '=== name ? below : below',
+    killer: pages,
   },
 ];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { QueryOutcome } from '../../../src/gateway/index.ts';
+import { type QueryOutcome, sealedCluster } from '../../../src/gateway/index.ts';
 import { defaultNodeLimits } from '../../../src/node/options.ts';
 import { Queries } from '../../../src/node/requests/queries.ts';
 import type { ReadBarriers } from '../../../src/node/requests/read-barriers.ts';
@@ -31,7 +31,7 @@ function nodeWith(names: readonly string[]) {
     wake();
     return outcomes;
   };
-  return { clock, applier, ask };
+  return { clock, applier, replica, queries, ask };
 }
 
 const list = { kind: 'list', prefix: '', limit: 10, after: undefined, consistency: 'local' } as const;
@@ -45,6 +45,37 @@ it('a list that has begun when a snapshot replaces the table has the locks and t
   clock.pass(100);
 
   expect(outcomes).toMatchObject([{ ok: true, appliedIndex: 20, value: [{ name: 'x' }, { name: 'y' }] }]);
+});
+
+it('only the first list takes several steps, also with the limit 0', () => {
+  const { clock, ask } = nodeWith(['c', 'b', 'a']);
+  const first = ask({ ...list, limit: 0 });
+  expect(first).toEqual([]);
+  clock.pass(100);
+  expect(first).toMatchObject([{ ok: true, value: [{ name: 'a' }] }]);
+
+  expect(ask({ ...list, after: 'a' })).toMatchObject([{ ok: true, value: [{ name: 'b' }, { name: 'c' }] }]);
+});
+
+it('a list that has begun fails when the cluster is sealed for a restore', () => {
+  const { clock, replica, ask } = nodeWith(['a', 'b', 'c']);
+  const outcomes = ask(list);
+
+  replica.isSealed = true;
+  clock.pass(100);
+
+  expect(outcomes).toEqual([{ ok: false, failure: sealedCluster }]);
+});
+
+it('a list that has begun fails once when the node closes', () => {
+  const { clock, queries, ask } = nodeWith(['a', 'b', 'c']);
+  const outcomes = ask(list);
+  const closed = { ok: false, failure: { code: 'CONNECTION', text: 'closed' } } as const;
+
+  queries.close(closed);
+  clock.pass(100);
+
+  expect(outcomes).toEqual([closed]);
 });
 
 it('a list and the next page of another backup are answered while a backup is copied', () => {

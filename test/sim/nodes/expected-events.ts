@@ -5,6 +5,7 @@ import { sicknessKinds } from '../sickness.ts';
 import { featureEvents } from '../workloads/workloads.ts';
 import { queueEvents } from '../world/dialling.ts';
 import { diskPauseEvents } from '../world/faults.ts';
+import { snapshotListEvent } from './snapshot-lists.ts';
 import { stalledLeaderEvents } from './stalled-leaders.ts';
 
 /** Events that must be frequent in a search of 1,000 seeds. Otherwise the search tests less than it should. */
@@ -121,6 +122,7 @@ export const rareEvents: readonly string[] = [
   'extended holds that met the loss of all disks',
   'extensions by workers',
   'lists that overtake a backup',
+  snapshotListEvent,
   'outages of all clients',
   'slowdowns of all disks',
   'stalls of over a TTL',

@@ -33,6 +33,7 @@ import { OldCopies } from './old-copies.ts';
 import { throughCodec } from './packets.ts';
 import { countSharedReads } from './register-worker.ts';
 import { ResultChecker } from './result-checker.ts';
+import { listBesideSnapshots } from './snapshot-lists.ts';
 import { StalledLeaders } from './stalled-leaders.ts';
 import { TableChecker } from './table-checker.ts';
 import { mayUseThread } from './threads.ts';
@@ -218,6 +219,7 @@ export class NodeSimulation extends World {
     this.#observeHeartbeats(nodeId, runtime);
     countSharedReads(runtime, () => this.count('reads that use the round of another'));
     countBacklogEvents(runtime, (event) => this.count(event));
+    this.#listBesideSnapshots(nodeId, runtime);
     const connection = mayUseThread(this, {
       name: nodeId,
       gateway: runtime,
@@ -331,6 +333,18 @@ export class NodeSimulation extends World {
       },
     });
     this.#heartbeatObservers.set(nodeId, observer);
+  }
+
+  #listBesideSnapshots(nodeId: string, runtime: Runtime): void {
+    const observer = this.observers.get(nodeId);
+    if (observer === undefined || !this.conditions.faults.includes('small-bounds')) return;
+    listBesideSnapshots({
+      observer,
+      runtime,
+      clock: this.cluster.clock(nodeId),
+      count: (event) => this.count(event),
+      violated: (fault) => this.check(() => this.checker.assert(false, 'O5', () => `at ${nodeId}, ${fault}`)),
+    });
   }
 
   #hasRecordedNewer(nodeId: string, { nodeId: dialer, incarnation, run }: Hello): boolean {

@@ -1,9 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { defaultTableLimits } from '../../../src/commands/index.ts';
-import { firstNames, rangeOf } from '../../../src/table/collections/name-paging.ts';
-import type { Steps } from '../../../src/table/index.ts';
+import { type Steps, Table } from '../../../src/table/index.ts';
 import { runs } from '../../linearizability/runs.ts';
 import { CommandGenerator } from '../command-generator.ts';
 import { leaseSteps, randomSteps, type Step } from '../random-steps.ts';
@@ -68,47 +67,24 @@ describe('while random commands are applied', () => {
     expect(changed.scanning).toBeGreaterThan(20);
     expect(changed.sorting).toBeGreaterThan(5);
   });
-});
 
-it('a page has the first names at its last step, whichever come and go between the steps', async () => {
-  const some = fc.array(fc.nat(40).map(String), { maxLength: 40, size: 'max' });
-  let repeated = 0;
-  await fc.assert(
-    fc.property(
-      some,
-      fc.array(some),
-      fc.constantFrom('', '', '2'),
-      sizes,
-      sizes,
-      (first, changes, prefix, count, size) => {
-        const names = new Set(first);
-        const scans = vi.spyOn(names, 'keys');
-        const steps = firstNames(names, rangeOf(prefix, '1'), count, 2 * size);
-        let step = steps.next();
-        for (let at = 0; step.done !== true; step = steps.next()) {
-          for (const name of changes[at++] ?? []) if (!names.delete(name)) names.add(name);
-        }
+  it('a list has the locks that the rows of the table have at its last step', async () => {
+    let listed = 0;
+    function* list({ table }: TableHarness, size: number): Steps<void> {
+      for (let waits = 0; waits < 8 * size; waits += 1) yield;
+      while (!table.views.prepareList(1)) yield;
+      const restoring = Table.restoring(defaultTableLimits);
+      for (const row of rowsOf(table)) restoring.add(row);
+      const names = (each: Table): readonly string[] => each.views.list().map(({ name }) => name);
+      expect(names(table)).toEqual(names(restoring.finish()));
+      listed += names(table).length;
+    }
 
-        expect(step.value).toEqual(
-          [...names]
-            .filter((name) => name > '1' && name.startsWith(prefix))
-            .sort()
-            .slice(0, count),
-        );
-        if (scans.mock.calls.length > 1) repeated += 1;
-      },
-    ),
-    { numRuns: runs(1_000) },
-  );
+    await fc.assert(
+      fc.property(anySteps, sizes, (steps, size) => interleave(steps, (each) => list(each, size))),
+      { numRuns: runs(100) },
+    );
 
-  expect(repeated).toBeGreaterThan(5);
-});
-
-it('a page is finished although names are added faster than a step reads them', () => {
-  const names = new Set(['a', 'b']);
-
-  for (const _ of firstNames(names, rangeOf('', undefined), 1, 1)) {
-    for (let count = 0; count < 10; count += 1) names.add(`${names.size}`);
-    expect(names.size).toBeLessThan(200);
-  }
+    expect(listed).toBeGreaterThan(50);
+  });
 });
