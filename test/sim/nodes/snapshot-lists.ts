@@ -1,13 +1,15 @@
 import { decodeLocks } from '../../../src/api/queries/views.ts';
 import { levelHold, listMax } from '../../../src/commands/index.ts';
-import type { Observer, Runtime } from '../../../src/node/index.ts';
+import type { Consistency } from '../../../src/gateway/index.ts';
+import type { Runtime } from '../../../src/node/index.ts';
 import type { Clock } from '../../../src/platform/index.ts';
 import type { Table } from '../../../src/table/index.ts';
+import type { NodeObserver } from './node-observer.ts';
 
-export const snapshotListEvent = 'lists that a snapshot interrupts';
+export const snapshotListEvent = 'lists that are open while a snapshot is installed';
 
 interface SnapshotListDeps {
-  readonly observer: Observer & { readonly appliedIndex: number };
+  readonly observer: NodeObserver;
   readonly runtime: Runtime;
   readonly clock: Clock;
   count(event: string): void;
@@ -15,23 +17,27 @@ interface SnapshotListDeps {
   violated(fault: string): void;
 }
 
-/** Lists all locks of a node whenever it begins to install a snapshot, and compares the answer with the table of that moment. */
+/** Lists all locks of a node whenever it is about to load a snapshot, and compares the answer with the table of that moment. */
 export function listBesideSnapshots({ observer, runtime, clock, count, violated }: SnapshotListDeps): void {
-  const [asked, applied, installed] = [observer.asked, observer.applied, observer.installed];
+  const { wrote, applied, installed } = observer;
   let current: Table | undefined;
   let installs = 0;
-  const list = (): void => {
+  const list = (consistency: Consistency): void => {
     const installsBefore = installs;
-    runtime.query({ kind: 'list', prefix: '', limit: listMax, after: undefined, consistency: 'local' }, (outcome) => {
+    runtime.query({ kind: 'list', prefix: '', limit: listMax, after: undefined, consistency }, (outcome) => {
       if (!outcome.ok || current === undefined || outcome.appliedIndex !== observer.appliedIndex) return;
       if (installs > installsBefore) count(snapshotListEvent);
       const names = decodeLocks(outcome.value).map(({ name }) => name);
       if (!isWhole(names, current)) violated(`a list at index ${outcome.appliedIndex} has the locks ${names.join()}`);
     });
   };
-  observer.asked = (effects, status) => {
-    asked.call(observer, effects, status);
-    if (effects.persist?.write.install !== undefined) clock.soon(list);
+  observer.wrote = (write) => {
+    wrote.call(observer, write);
+    if (write.install === undefined) return;
+    clock.soon(() => {
+      list('local');
+      list('linearizable');
+    });
   };
   observer.applied = (entry, events, table, losses) => {
     applied.call(observer, entry, events, table, losses);
