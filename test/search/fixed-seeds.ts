@@ -1,6 +1,7 @@
 import { refusedMarkEvents } from '../sim/disconnects/refused-marks.ts';
 import { fleetWorkloadEvents } from '../sim/fleet/counts.ts';
 import { diskEvents, nodeWorkloadEvents } from '../sim/nodes/expected-events.ts';
+import { snapshotListEvent } from '../sim/nodes/snapshot-lists.ts';
 import { majorityEvents } from '../sim/sick/simulate.ts';
 import { queueEvents } from '../sim/world/dialling.ts';
 import { tableSeeds } from '../sweep/layer.ts';
@@ -25,7 +26,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   nodes: {
     seeds: [
       3, 4, 8, 11, 12, 17, 20, 21, 23, 26, 28, 39, 61, 66, 119, 197, 664, 2058, 2136, 2183, 104, 132, 276, 281, 839,
-      749249670, 6,
+      749249670, 6, 22,
     ],
     required: [
       ...nodeWorkloadEvents,
@@ -33,6 +34,7 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
       ...diskEvents,
       ...Object.values(refusedMarkEvents),
       'reads that hung',
+      snapshotListEvent,
     ],
   },
   fleet: { seeds: [5, 7, 8, 11, 43], required: fleetWorkloadEvents },
