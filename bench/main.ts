@@ -2,25 +2,19 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { drawChart } from './chart/draw.ts';
 import { clientsSuite } from './clients/suite.ts';
 import { diskSuite } from './disk/suite.ts';
 import { everydaySuite } from './everyday/suite.ts';
+import { featuresSuite } from './features/suite.ts';
 import { Figures } from './figures.ts';
 import { Journal, load1m, runEnvironment } from './journal.ts';
 import { locksSuite } from './locks/suite.ts';
-import { withDelay } from './network/delayed-loopback.ts';
-import { checkDelayTools, hasOwnNetwork, runInOwnNetwork } from './network/namespace.ts';
-import { helpLine, type Options, optionsHelp, parseOptions, positive, someOf, UsageError, word } from './options.ts';
-import { overloadSuite } from './overload/suite.ts';
+import { helpLine, type Options, optionsHelp, parseOptions, someOf, UsageError, word } from './options.ts';
 import { dieTogether } from './processes/children.ts';
 import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
-import { sickSuite } from './sick/suite.ts';
-import { sidecarSuite } from './sidecar/suite.ts';
 import { soakSuite } from './soak/suite.ts';
 import { type Run, recordFailure, type SharedSettings, type Suite } from './suite.ts';
-import { summarize } from './summary.ts';
 import { tableSuite } from './table/suite.ts';
 import { threadSuite } from './thread/suite.ts';
 
@@ -31,15 +25,11 @@ const suites: readonly Suite<object>[] = [
   everydaySuite,
   threadSuite,
   clientsSuite,
-  overloadSuite,
   tableSuite,
   diskSuite,
-  sickSuite,
-  sidecarSuite,
+  featuresSuite,
   soakSuite,
 ];
-
-const formerNames: ReadonlyMap<string, string> = new Map([['fleet', 'clients']]);
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -47,17 +37,15 @@ const elapsed = (): string => `${Math.round(process.uptime())} s`;
 const say = (line: string): void => console.error(`${elapsed().padStart(6)}  ${line}`);
 const print = (table: string): void => console.log(`${table}\n`);
 
-function optionsOf({ parts, takesCompare, takesDelay, options }: Suite<object>): Options<object> {
+function optionsOf({ parts, takesCompare, options }: Suite<object>): Options<object> {
   const only = someOf(
     parts.map(({ name }) => name),
     'the parts to run',
   );
   const compare = word('BASE', 'also a revision, or a folder with a built checkout, as the subject "other"');
-  const roundTripMs = positive('delays the packets between all processes; needs Linux and root');
   return {
     ...(parts.length > 0 ? { only } : {}),
     ...(takesCompare ? { compare } : {}),
-    ...(takesDelay === true ? { roundTripMs } : {}),
     out: word('FILE', 'gets every sample as a line of JSON (default: a file in .bench/results)'),
     ...options,
   };
@@ -68,7 +56,7 @@ function helpOf(suite: Suite<object>): string {
     helpLine(name, isOnlyByName === true ? `${about} (only if named)` : about),
   );
   return [
-    'npm run bench -- [SUITE] [options]\nnpm run bench -- chart FILE... [TARGET.svg]\nnpm run bench -- summary FILE...',
+    'npm run bench -- [SUITE] [options]',
     `Suites, of which the first is the default. Each has its own --help; see also bench/README.md.
 ${suites.map(({ name, about }) => helpLine(name, about)).join('\n')}`,
     ...(parts.length > 0 ? [`Parts of ${suite.name}:\n${parts.join('\n')}`] : []),
@@ -100,14 +88,6 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
   dieTogether(() => {
     for (const tidyUp of tidyUps.toReversed()) tidyUp();
   });
-  const { roundTripMs } = given;
-  if (roundTripMs !== undefined && !hasOwnNetwork()) {
-    checkDelayTools();
-    // A revision is built out here, where packages can be downloaded. The last `--compare` counts.
-    return await withOther(given.compare, folder, (otherRoot) =>
-      runInOwnNetwork([suite.name, ...args, ...(otherRoot === undefined ? [] : ['--compare', otherRoot])]),
-    );
-  }
   const journal = new Journal(given.out ?? join(root, '.bench/results', `${suite.name}-${Date.now()}.jsonl`));
   const environment = runEnvironment(suite.name, settings);
   journal.write({ line: 'run', ...environment });
@@ -115,10 +95,8 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
   const figures = new Figures((sample) => journal.write({ line: 'sample', load1m: load1m(), ...sample }));
   const atExit: Run['atExit'] = (tidyUp) => tidyUps.push(tidyUp);
   const run: Run = { root, otherRoot: undefined, folder, only: given.only, figures, journal, say, print, atExit };
-  const measure = (): Promise<void> =>
-    withOther(given.compare, folder, (otherRoot) => suite.measure({ ...run, otherRoot }, settings));
   try {
-    await (roundTripMs === undefined ? measure() : withDelay(run, roundTripMs, measure));
+    await withOther(given.compare, folder, (otherRoot) => suite.measure({ ...run, otherRoot }, settings));
   } catch (error) {
     if (!(error instanceof UsageError)) recordFailure(run, suite.name, error);
     throw error;
@@ -133,9 +111,7 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
 async function runCommand(args: readonly string[]): Promise<void> {
   const [name, ...rest] = args;
   if (name === undefined || name.startsWith('-')) return await runSuite(locksSuite, args);
-  if (name === 'chart') return console.log(drawChart(rest));
-  if (name === 'summary') return console.log(summarize(rest));
-  const suite = suites.find((each) => each.name === (formerNames.get(name) ?? name));
+  const suite = suites.find((each) => each.name === name);
   if (suite === undefined) throw new UsageError(`there is no suite "${name}"`);
   await runSuite(suite, rest);
 }

@@ -35,12 +35,6 @@ export const counts = (about: string): Option<readonly number[]> => ({
   read: (text, flag) => text.split(',').map((each) => count(about).read(each, flag)),
 });
 
-export const positives = (about: string): Option<readonly number[]> => ({
-  placeholder: 'LIST',
-  about,
-  read: (text, flag) => text.split(',').map((each) => positive(about).read(each, flag)),
-});
-
 /** A list of some of the `known` names, in the order in which they are given. */
 export const someOf = <T extends string>(known: readonly T[], about: string): Option<readonly T[]> => ({
   placeholder: 'LIST',

@@ -8,11 +8,9 @@ const noiseMark = '~';
 /** The subjects whose figures are also divided, if a run has both. */
 const comparedSubjects = [
   ['holdfast', 'other'],
-  ['sidecar', 'holdfast'],
   ['holdfast-thread', 'holdfast'],
-  ['etcd-go', 'etcd'],
   ...['holdfast', 'holdfast-thread'].flatMap((ours) =>
-    ['etcd', 'etcd-go', 'zookeeper', 'redlock-always', 'postgres'].map((theirs) => [ours, theirs] as const),
+    ['etcd', 'zookeeper', 'redlock-always', 'postgres'].map((theirs) => [ours, theirs] as const),
   ),
 ] as const;
 

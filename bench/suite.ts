@@ -11,8 +11,6 @@ export interface Suite<S extends object> {
   /** What `--only` chooses from. Without parts, the suite lacks that option. */
   readonly parts: readonly Part[];
   readonly takesCompare: boolean;
-  /** Whether it has `--round-trip-ms`, which delays only what is sent to 127.0.0.1. */
-  readonly takesDelay?: boolean;
   /** Default: `rounds`. */
   readonly comparison?: Comparison;
   readonly needsLinux: boolean;
@@ -35,7 +33,6 @@ export interface Part {
 export interface SharedSettings {
   readonly only?: readonly string[];
   readonly compare?: string;
-  readonly roundTripMs?: number;
   readonly out?: string;
 }
 

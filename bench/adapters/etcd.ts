@@ -1,33 +1,18 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import type { LockClient } from '../load-generator/lock-client.ts';
 import { type Etcd3, type Etcd3Package, withoutCircuitBreaker } from './etcd3-package.ts';
 import { packageAt } from './package-at.ts';
 import type { EtcdSettings } from './settings.ts';
 import { withinLimit } from './time-limit.ts';
 
-/** The package's lock does not wait: who did not get it asks again after 5 to 10 ms. */
-const retryMs = 5;
-
-/** A client of one server, with one of three ways to lock. */
+/** A client of one server. */
 export async function openEtcd(settings: EtcdSettings): Promise<LockClient> {
-  const { Etcd3, EtcdLockFailedError } = packageAt<Etcd3Package>(settings.packages, 'etcd3');
+  const { Etcd3 } = packageAt<Etcd3Package>(settings.packages, 'etcd3');
   const client = new Etcd3({ hosts: `http://127.0.0.1:${settings.port}`, faultHandling: withoutCircuitBreaker });
   const ttlS = settings.ttlMs / 1_000;
-  const locks = {
-    recipe: () => recipeLock(client, ttlS),
-    package: () => packageLock(client, ttlS, EtcdLockFailedError),
-    service: () => serviceLock(client, ttlS, settings.port),
-  };
-  const acquire = await locks[settings.lock]();
+  const acquire = await recipeLock(client, ttlS);
   return {
     acquire,
     acquireWithin: (name, timeoutMs) => withinLimit(timeoutMs, () => acquire(name, timeoutMs)),
-    keep: async (name) => {
-      await acquire(name);
-      // The package's lock has the name as its key. The others have a key below the name.
-      const prefix = settings.lock === 'package' ? name : `${name}/`;
-      return { isLost: async () => (await client.getAll().prefix(prefix).limit(1).exec()).kvs.length === 0 };
-    },
     status: async () => {
       const { leader, header } = await client.maintenance.status();
       return { isLeader: leader === header.member_id, leader };
@@ -37,50 +22,6 @@ export async function openEtcd(settings: EtcdSettings): Promise<LockClient> {
 }
 
 type Acquire = LockClient['acquire'];
-
-/** `lock(name).acquire()`: grants a lease, then a transaction; a release revokes the lease. */
-function packageLock(client: Etcd3, ttlS: number, Taken: Etcd3Package['EtcdLockFailedError']): Acquire {
-  return async (name, timeoutMs = Number.POSITIVE_INFINITY) => {
-    const giveUpAt = performance.now() + timeoutMs;
-    for (;;) {
-      try {
-        const lock = client.lock(name).ttl(ttlS);
-        await lock.acquire();
-        return { release: () => lock.release() };
-      } catch (error) {
-        if (!(error instanceof Taken) || performance.now() > giveUpAt) throw error;
-        await pause(retryMs * (1 + Math.random()));
-      }
-    }
-  };
-}
-
-/**
- * The server runs the recipe, and removes a waiter whose connection ends. The package has no client for this service, so
- * calls use the server's JSON gateway. Calls with one lease share their hold, so each open call has a lease of its own.
- */
-function serviceLock(client: Etcd3, ttlS: number, port: number): Acquire {
-  const idleLeases: string[] = [];
-  const call = async (method: string, body: object): Promise<{ readonly key?: string }> => {
-    const response = await fetch(`http://127.0.0.1:${port}/v3/lock/${method}`, {
-      method: 'POST',
-      body: JSON.stringify(body),
-    });
-    const text = await response.text();
-    if (!response.ok) throw new Error(`etcd refused ${method}: ${text}`);
-    return JSON.parse(text);
-  };
-  return async (name) => {
-    const lease = idleLeases.pop() ?? (await client.lease(ttlS).grant());
-    const { key } = await call('lock', { name: Buffer.from(name).toString('base64'), lease });
-    return {
-      release: async () => {
-        await call('unlock', { key });
-        idleLeases.push(lease);
-      },
-    };
-  };
-}
 
 /**
  * The recipe of etcd's own concurrency package: each client has a key below the name, the oldest key holds, and

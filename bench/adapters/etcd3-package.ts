@@ -1,8 +1,6 @@
 /** What the bench uses of the package `etcd3`. */
 export interface Etcd3Package {
   readonly Etcd3: new (options: EtcdOptions) => Etcd3;
-  /** Somebody else holds the lock. */
-  readonly EtcdLockFailedError: new () => Error;
 }
 
 interface EtcdOptions {
@@ -22,11 +20,6 @@ export interface Etcd3 {
   readonly maintenance: {
     status(): Promise<{ readonly leader: string; readonly header: { readonly member_id: string } }>;
   };
-  readonly leaseClient: {
-    leaseGrant(request: { readonly TTL: number }): Promise<{ readonly ID: string }>;
-    leaseRevoke(request: { readonly ID: string }): Promise<unknown>;
-  };
-  lock(name: string): EtcdLock;
   lease(ttlS: number): EtcdLease;
   if(key: string, column: 'Create', comparison: '==' | '!=', value: number): EtcdTransaction;
   put(key: string): EtcdPut;
@@ -36,16 +29,10 @@ export interface Etcd3 {
   close(): void;
 }
 
-export interface EtcdLock {
-  ttl(seconds: number): EtcdLock;
-  acquire(): Promise<unknown>;
-  release(): Promise<unknown>;
-}
-
 export interface EtcdLease {
   grant(): Promise<string>;
   revoke(): Promise<void>;
-  on(event: 'lost' | 'keepaliveEstablished' | 'keepaliveFired' | 'keepaliveSucceeded', listener: () => void): unknown;
+  on(event: 'lost', listener: () => void): unknown;
 }
 
 interface EtcdPut {

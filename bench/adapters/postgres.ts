@@ -51,19 +51,6 @@ export async function openPostgres({ packages, port, user }: PostgresSettings): 
         }
         return await lockOn(connection, name);
       }),
-    keep: async (name) => {
-      const connection = await pool.connect();
-      await lockOn(connection, name);
-      // The lock lasts as long as its connection.
-      const probe = { name: 'probe', text: 'select 1', values: [] };
-      return {
-        isLost: () =>
-          connection.query(probe).then(
-            () => false,
-            () => true,
-          ),
-      };
-    },
     status: async () => ({ isLeader: true }),
     close: () => pool.end(),
   };

@@ -1,5 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises';
-import type { Held, KeptLock, LockClient } from '../load-generator/lock-client.ts';
+import type { Held, LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { RedlockSettings } from './settings.ts';
 import { withinLimit } from './time-limit.ts';
@@ -24,9 +23,6 @@ type RedlockPackage = new (
 ) => { lock(name: string, ttlMs: number): Promise<RedisLock> };
 
 interface RedisLock {
-  /** The time of `Date.now` until which it is valid. An extension moves it. */
-  readonly expiration: number;
-  extend(ttlMs: number): Promise<unknown>;
   unlock(): Promise<unknown>;
 }
 
@@ -51,22 +47,9 @@ export async function openRedlock({ packages, ports, ttlMs }: RedlockSettings): 
   return {
     acquire,
     acquireWithin: (name, timeoutMs) => withinLimit(timeoutMs, () => acquire(name)),
-    keep: async (name) => extended(await redlock.lock(name, ttlMs), ttlMs),
     status: async () => ({ isLeader: true }),
     close: async () => {
       for (const client of clients) client.disconnect();
     },
   };
-}
-
-function extended(lock: RedisLock, ttlMs: number): KeptLock {
-  const extendAgainAndAgain = async (): Promise<never> => {
-    for (;;) {
-      await pause(ttlMs / 3, undefined, { ref: false });
-      await lock.extend(ttlMs);
-    }
-  };
-  // The package gives up only on a lock that has expired.
-  extendAgainAndAgain().catch(() => undefined);
-  return { isLost: async () => lock.expiration < Date.now() };
 }

@@ -14,8 +14,6 @@ export interface HoldfastNodeSettings {
   readonly nodeId: string;
   readonly members: Readonly<Record<string, string>>;
   readonly dataDir: string;
-  /** For measuring how a node catches up; the defaults otherwise. */
-  readonly limits?: { readonly checkpointEntries: number; readonly keptEntries: number } | undefined;
   /** Its log is not printed, but searched for installed snapshots. */
   readonly countsSnapshots?: boolean | undefined;
   /** Further options of `Holdfast.open`. */
@@ -27,14 +25,11 @@ export interface HoldfastNodeSettings {
     | undefined;
 }
 
-/** Clients of Holdfast without a node. */
+/** A client of Holdfast without a node. */
 export interface HoldfastClientSettings {
   readonly kind: 'holdfast-client';
   readonly root: string;
   readonly endpoints: readonly string[];
-  readonly sessionTtlMs: number;
-  /** This many sessions, used in turn: one session may hold 10,000 locks. */
-  readonly sessions: number;
   /** Further options of `Holdfast.connect`. */
   readonly options?: Pick<ConnectOptions, 'tls' | 'token' | ThreadOption> | undefined;
 }
@@ -46,11 +41,10 @@ interface PeerSettings {
   readonly ttlMs: number;
 }
 
-/** A client of one etcd server: the recipe in one transaction, the lock of the `etcd3` package, or the lock service. */
+/** A client of one etcd server. */
 export interface EtcdSettings extends PeerSettings {
   readonly kind: 'etcd';
   readonly port: number;
-  readonly lock: 'recipe' | 'package' | 'service';
 }
 
 /** A client of one ZooKeeper server. */

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import type { Held, KeptLock, LockClient } from '../load-generator/lock-client.ts';
+import type { Held, LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { ZooKeeperSettings } from './settings.ts';
 import { type ThrowIfLate, withinLimit } from './time-limit.ts';
@@ -43,7 +43,6 @@ export async function openZooKeeper({ packages, port, ttlMs }: ZooKeeperSettings
   return {
     acquire: (name) => recipe.acquire(name),
     acquireWithin: (name, timeoutMs) => withinLimit(timeoutMs, (throwIfLate) => recipe.acquire(name, throwIfLate)),
-    keep: (name) => recipe.keep(name),
     status: async () => ({ isLeader: /^Mode: leader$/m.test(await fourLetters(port, 'srvr')) }),
     close: async () => client.close(),
   };
@@ -73,11 +72,6 @@ class Recipe {
     return {
       release: () => new Promise<void>((resolve, reject) => this.#client.remove(path, -1, settle(resolve, reject))),
     };
-  }
-
-  async keep(name: string): Promise<KeptLock> {
-    await this.acquire(name);
-    return { isLost: async () => (await this.#children(parentOf(name))).length === 0 };
   }
 
   #children(parent: string): Promise<readonly string[]> {

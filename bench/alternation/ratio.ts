@@ -24,10 +24,6 @@ export const grantsPerSlot: SlotFigure = (slots) =>
 export const cpuPerPair: SlotFigure = (slots) =>
   slots.reduce((sum, { cpuUs }) => sum + cpuUs, 0) / slots.reduce((sum, { grants }) => sum + grants, 0);
 
-/** Processor time on the application's thread of the processes that generate load. */
-export const applicationCpuPerPair: SlotFigure = (slots) =>
-  cpuPerPair(slots.map((slot) => ({ ...slot, cpuUs: slot.applicationUs ?? 0 })));
-
 /** In every four slots the change is on twice. A part has at least as many. */
 const partMin = 4;
 

@@ -19,8 +19,6 @@ export interface SlotReport {
   readonly slot: number;
   /** Processor time of the process, in microseconds. */
   readonly cpuUs: number;
-  /** The part of it on the application's thread. Only on Linux, and only of a process that generates load. */
-  readonly applicationUs?: number | undefined;
   readonly grants: number;
   /** Milliseconds for each pair that began and ended in the slot. */
   readonly pairs: readonly number[];

@@ -8,20 +8,18 @@ import { Server, type ServerCommand } from '../processes/server.ts';
 import type { Target } from './generator/messages.ts';
 import type { Service } from './service.ts';
 
+const voterCount = 3;
+
 const askEveryMs = 100;
 
-/** Under a storm of connections, a server can take this long to start or to be elected. */
+/** Under a storm of connections, a server can take this long to start. */
 const answerMsMax = 120_000;
 
-/** One server of a cluster, through all its restarts. */
+/** One server of a cluster. */
 export class ClusterNode {
   readonly ports: readonly number[];
   readonly #service: Service;
-  #server: Server;
-  /** Processor time of its earlier processes. */
-  #earlierUs = 0;
-  #isDown = false;
-  #isFrozen = false;
+  readonly #server: Server;
 
   constructor(service: Service, command: ServerCommand, ports: readonly number[]) {
     this.#service = service;
@@ -30,7 +28,7 @@ export class ClusterNode {
   }
 
   get cpuUs(): number {
-    return this.#earlierUs + (this.#isDown ? 0 : cpuUsOf(this.#server.pid));
+    return cpuUsOf(this.#server.pid);
   }
 
   get residentMiB(): number {
@@ -41,11 +39,6 @@ export class ClusterNode {
     return openFilesOf(this.#server.pid);
   }
 
-  async isLeader(): Promise<boolean> {
-    if (this.#isDown || this.#isFrozen) return false;
-    return await this.#service.isLeader(this.ports).catch(() => false);
-  }
-
   async ready(): Promise<void> {
     await this.#server.listening(this.ports[0] ?? 0);
     await polled(`a server of ${this.#service.name} to be ready`, () =>
@@ -54,42 +47,7 @@ export class ClusterNode {
   }
 
   kill(): Promise<void> {
-    return this.#ending(() => this.#server.kill());
-  }
-
-  async stop(killAfterMs: number): Promise<void> {
-    const timer = setTimeout(() => void this.#server.kill(), killAfterMs);
-    await this.#ending(() => this.#server.stop()).finally(() => clearTimeout(timer));
-  }
-
-  /** Resolves when it is ready. */
-  start(): Promise<void> {
-    this.#server = new Server(this.#server.command);
-    this.#isDown = false;
-    return this.ready();
-  }
-
-  freeze(): void {
-    process.kill(this.#server.pid, 'SIGSTOP');
-    this.#isFrozen = true;
-  }
-
-  /** Resolves when it is ready. */
-  thaw(): Promise<void> {
-    process.kill(this.#server.pid, 'SIGCONT');
-    this.#isFrozen = false;
-    return this.ready();
-  }
-
-  /** The processor time of a process is gone with it, so it is read until the end. */
-  async #ending(end: () => Promise<void>): Promise<void> {
-    let usedUs = cpuUsOf(this.#server.pid);
-    const timer = setInterval(() => {
-      usedUs = Math.max(usedUs, cpuUsOf(this.#server.pid));
-    }, askEveryMs);
-    await end().finally(() => clearInterval(timer));
-    this.#earlierUs += usedUs;
-    this.#isDown = true;
+    return this.#server.kill();
   }
 }
 
@@ -104,13 +62,12 @@ export class Cluster {
   private constructor(nodes: readonly ClusterNode[], target: Target) {
     this.nodes = nodes;
     this.target = target;
-    this.hasSpares = target.kind === 'holdfast' && nodes.length > 1;
+    this.hasSpares = target.kind === 'holdfast';
     this.#filesAtStart = this.#openFiles;
   }
 
   /** Runs `work` with a new cluster, whose files are below `parent`. */
   static async with<T>(service: Service, parent: string, work: (cluster: Cluster) => Promise<T>): Promise<T> {
-    const voterCount = service.voters ?? 3;
     const folder = await mkdtemp(join(parent, `${service.name}-`));
     const folders = Array.from({ length: voterCount + (service.observers?.count ?? 0) }, (_, at) =>
       join(folder, `${at}`),
@@ -125,7 +82,7 @@ export class Cluster {
       await Promise.all(voters.map((node) => node.ready()));
       await service.observers?.admit(voters.map(endpointOf));
       await Promise.all(nodes.map((node) => node.ready()));
-      return await work(new Cluster(nodes, service.target(folders)));
+      return await work(new Cluster(nodes, service.target));
     } finally {
       await Promise.all(nodes.map((node) => node.kill()));
     }
@@ -156,15 +113,6 @@ export class Cluster {
       await pause(askEveryMs);
     }
     return true;
-  }
-
-  /** Waits until exactly one of the nodes that run says that it leads. */
-  leader(): Promise<ClusterNode> {
-    return polled('a leader', async () => {
-      const claims = await Promise.all(this.nodes.map((node) => node.isLeader()));
-      const [leader, second] = this.nodes.filter((_, at) => claims[at]);
-      return second === undefined && (leader ?? false);
-    });
   }
 
   /**

@@ -32,7 +32,7 @@ function measure(run: ClientsRun, service: Service): Promise<void> {
     ClientGroup.with(cluster, processesFor(run, clients), async (group) => {
       const [emptyMiB, emptyGroupMiB, emptyUs] = [cluster.residentMiB, group.residentMiB, cluster.cpuUs + group.cpuUs];
       run.say(`${name}: connecting ${countText(clients)} idle clients`);
-      await group.connect(clients, true);
+      await group.connect(clients);
       const connectMs = (cluster.cpuUs + group.cpuUs - emptyUs) / 1_000 / clients;
       await settle(run, cluster, clients, 0.99);
       const samples = await repeated(rounds, () => usageDuring(windowMs, cluster, group));

@@ -4,11 +4,10 @@ import { attempt, type Part, type Run } from '../suite.ts';
 import type { ClientGroup } from './client-group.ts';
 import type { Cluster } from './cluster.ts';
 import type { Service } from './service.ts';
-import type { FaultName, Sizes } from './settings.ts';
+import type { Sizes } from './settings.ts';
 
 export interface ClientsRun extends Run {
   readonly sizes: Sizes;
-  readonly faults: readonly FaultName[];
   readonly withoutObservers: boolean;
   readonly services: readonly Service[];
 }

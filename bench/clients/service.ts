@@ -3,22 +3,17 @@ import { libraryAt } from '../adapters/holdfast.ts';
 import { fourLetters } from '../adapters/zookeeper.ts';
 import type { ServerCommand } from '../processes/server.ts';
 import { etcd } from '../subjects/etcd.ts';
-import { makeCertificates } from '../subjects/feature.ts';
 import type { Peer } from '../subjects/peer.ts';
 import { redlockPeer } from '../subjects/redlock.ts';
 import { zookeeperPeer } from '../subjects/zookeeper.ts';
 import type { Target } from './generator/messages.ts';
 import { retried } from './generator/waiting.ts';
 
-export type ServiceName = 'holdfast' | 'other' | 'mixed' | 'etcd' | 'zookeeper' | 'redlock-always';
-
-export const isHoldfast = ({ name }: Service): boolean => ['holdfast', 'other', 'mixed'].includes(name);
+export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper' | 'redlock-always';
 
 /** How the servers of a service are started and watched. */
 export interface Service {
   readonly name: ServiceName;
-  /** How many servers vote. Default: three. */
-  readonly voters?: number;
   /** Further servers, which wait until `admit` has been called with the addresses of the voters. */
   readonly observers?: { readonly count: number; admit(endpoints: readonly string[]): Promise<void> };
   /** Its clients can only make pairs. */
@@ -27,10 +22,9 @@ export interface Service {
   readonly portsEach: number;
   /** Each of `folders` and `ports` is for one server. */
   commands(folders: readonly string[], ports: readonly (readonly number[])[]): Promise<readonly ServerCommand[]>;
-  target(folders: readonly string[]): Target;
-  /** Whether the server with these ports serves, so that the next one may be restarted. May reject if it does not. */
+  readonly target: Target;
+  /** Whether the server with these ports serves. May reject if it does not. */
   isReady(ports: readonly number[]): Promise<boolean>;
-  isLeader(ports: readonly number[]): Promise<boolean>;
 }
 
 const nodeIds = ['a', 'b', 'c'] as const;
@@ -39,23 +33,21 @@ const observerIds = ['d', 'e', 'f'] as const;
 
 const answerMsMax = 5_000;
 
-export const urlOf = (port: number | undefined, path: string): string => `http://127.0.0.1:${port}${path}`;
+const urlOf = (port: number | undefined, path: string): string => `http://127.0.0.1:${port}${path}`;
 
-async function jsonAt<T>(url: string, request: RequestInit = {}): Promise<T> {
-  const response = await fetch(url, { ...request, signal: AbortSignal.timeout(answerMsMax) });
+async function jsonAt<T>(url: string): Promise<T> {
+  const response = await fetch(url, { signal: AbortSignal.timeout(answerMsMax) });
   return JSON.parse(await response.text());
 }
 
 /** `holdfast serve` of the checkout at `root`, with default options. The second port is that of the health checks. */
-export function holdfastService(name: ServiceName, root: string, hasTls = false, clientsRoot: string = root): Service {
-  const certificatesOf = ([first = '']: readonly string[]): string => join(first, 'certificates');
-  const readiness = ([, healthPort]: readonly number[]): Promise<{ status: string; role: string }> =>
+export function holdfastService(name: ServiceName, root: string): Service {
+  const readiness = ([, healthPort]: readonly number[]): Promise<{ status: string }> =>
     jsonAt(urlOf(healthPort, '/readyz'));
   return {
     name,
     portsEach: 2,
     commands: async (folders, ports) => {
-      if (hasTls) makeCertificates(certificatesOf(folders), { root, nodeIds });
       const members = nodeIds
         .slice(0, folders.length)
         .map((id, at) => `${id}=127.0.0.1:${ports[at]?.[0]}`)
@@ -68,20 +60,14 @@ export function holdfastService(name: ServiceName, root: string, hasTls = false,
           '--listen': `127.0.0.1:${port}`,
           '--health-listen': `127.0.0.1:${healthPort}`,
           '--data-dir': join(folder, 'data'),
-          ...(hasTls ? { '--tls-dir': join(certificatesOf(folders), id) } : {}),
         };
         const joins = at < nodeIds.length ? [] : ['--join'];
         const args = [join(root, 'dist/src/cli/main.js'), 'serve', ...joins, ...Object.entries(flags).flat()];
         return { command: process.execPath, args, cwd: folder, log: join(folder, 'log') };
       });
     },
-    target: (folders) => ({
-      kind: 'holdfast',
-      root: clientsRoot,
-      tls: hasTls ? join(certificatesOf(folders), 'bench') : undefined,
-    }),
+    target: { kind: 'holdfast', root },
     isReady: async (ports) => (await readiness(ports)).status === 'ok',
-    isLeader: async (ports) => (await readiness(ports)).role === 'leader',
   };
 }
 
@@ -100,35 +86,25 @@ export const holdfastWithObservers = (root: string): Service => ({
 
 export const etcdService = (packages: string): Service => ({
   name: 'etcd',
-  ...serversOf(etcd('etcd', packages, 'recipe')),
-  target: () => ({ kind: 'etcd', packages }),
+  ...serversOf(etcd(packages)),
+  target: { kind: 'etcd', packages },
   isReady: async ([port]) => (await jsonAt<{ health: string }>(urlOf(port, '/health'))).health === 'true',
-  isLeader: async ([port]) => {
-    const status = urlOf(port, '/v3/maintenance/status');
-    const { leader, header } = await jsonAt<{ leader?: string; header: { member_id: string } }>(status, {
-      method: 'POST',
-      body: '{}',
-    });
-    return leader === header.member_id;
-  },
 });
 
 export const zookeeperService = (packages: string): Service => ({
   name: 'zookeeper',
   ...serversOf(zookeeperPeer(packages)),
-  target: () => ({ kind: 'zookeeper', packages }),
+  target: { kind: 'zookeeper', packages },
   isReady: async ([port = 0]) => /^Mode: (leader|follower)$/m.test(await fourLetters(port, 'srvr')),
-  isLeader: async ([port = 0]) => /^Mode: leader$/m.test(await fourLetters(port, 'srvr')),
 });
 
 /** The servers are independent, and each client waits until they are ready. */
 export const redlockService = (packages: string): Service => ({
   name: 'redlock-always',
   lacksSessions: true,
-  ...serversOf(redlockPeer(packages, 'always')),
-  target: () => ({ kind: 'redlock', packages }),
+  ...serversOf(redlockPeer(packages)),
+  target: { kind: 'redlock', packages },
   isReady: async () => true,
-  isLeader: async () => false,
 });
 
 /** Throws if the service is not installed. */

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import type { HoldfastClient } from 'holdfast';
 import { defaultTableLimits } from '../../src/commands/index.ts';
 import { libraryAt } from '../adapters/holdfast.ts';
-import { LightSessions } from '../clients/generator/light-sessions.ts';
-import { lineLogger } from '../sick/line-logger.ts';
+import { lineLogger } from '../line-logger.ts';
 import { many } from '../table/many.ts';
+import { LightSessions } from './light-sessions.ts';
 
 /** What a lock table contains. */
 export interface Contents {
@@ -59,7 +59,7 @@ export class Filler implements AsyncDisposable {
     await many(contents.leases, width, () => client.createLease(randomName(), 'sent').tryAcquire({ ttl: dayMs }));
     await this.#hold(contents.stickyHolds, true);
     await this.#hold(contents.holds, false);
-    await new LightSessions(endpoints, undefined).openSilent(contents.sessions, sessionTtl);
+    await new LightSessions(endpoints).openSilent(contents.sessions, sessionTtl);
   }
 
   /** Gives every register a new value in each round. */

@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isOnIn, type SlotReport, slotAt } from '../alternation/slots.ts';
 import { nowMs, sleepUntil } from '../clock.ts';
-import { threadCpuUs } from '../processes/cost.ts';
 import { FailureCounter } from './failure-counter.ts';
 import type { LockClient } from './lock-client.ts';
 import type { AlternationReport, Commands } from './messages.ts';
@@ -42,9 +41,8 @@ class AlternatingLoop {
 
   /** Begins each slot on time, and counts the processor time of the last one. */
   async turn(): Promise<void> {
-    const { fromMs, untilMs, serves, slotMs, workers } = this.#command;
+    const { fromMs, untilMs, serves, slotMs } = this.#command;
     let before = process.cpuUsage();
-    let threadBefore = threadCpuUs();
     while (nowMs() < untilMs) {
       const slot = slotAt(nowMs(), slotMs);
       this.#slot = slot;
@@ -55,12 +53,9 @@ class AlternatingLoop {
       const now = process.cpuUsage();
       const cpuUs = now.user + now.system - before.user - before.system;
       before = now;
-      const threadNow = workers > 0 ? threadCpuUs() : undefined;
-      const applicationUs = threadNow === undefined ? undefined : threadNow - (threadBefore ?? 0);
-      threadBefore = threadNow;
       const isWhole = slot * slotMs >= fromMs && (slot + 1) * slotMs <= untilMs;
       if (isWhole && isServed(serves, slot))
-        this.#slots.push({ slot, cpuUs, applicationUs, grants: this.#grants, pairs: this.#pairs });
+        this.#slots.push({ slot, cpuUs, grants: this.#grants, pairs: this.#pairs });
     }
     globalThis.experiment = false;
   }

@@ -1,5 +1,4 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import type { Answers } from './messages.ts';
 
 /** Measures how much later than due the event loop turns, from now on. */
 export class LoopDelay {
@@ -13,11 +12,11 @@ export class LoopDelay {
     this.#monitor.enable();
   }
 
-  stop(): Answers['unwatchLoop'] {
+  stop(): { readonly p99Ms: number } {
     const monitor = this.#monitor;
     monitor.disable();
     // What the monitor counts contains the gap.
     const delayMs = (ns: number): number => (monitor.count === 0 ? 0 : Math.max(0, ns / 1e6 - this.#gapMs));
-    return { p99Ms: delayMs(monitor.percentile(99)), maxMs: delayMs(monitor.max) };
+    return { p99Ms: delayMs(monitor.percentile(99)) };
   }
 }

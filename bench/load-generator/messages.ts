@@ -2,15 +2,12 @@ import type { AdapterSettings } from '../adapters/settings.ts';
 import type { SlotReport } from '../alternation/slots.ts';
 import type { Latency } from '../statistics.ts';
 import type { TurnLength } from '../turns.ts';
-import type { ArrivalPlan, ArrivalReport } from './arrivals.ts';
 import type { HotSpot } from './hot-spots.ts';
-import type { ClientStatus, ReadKind } from './lock-client.ts';
+import type { ClientStatus } from './lock-client.ts';
 
 /** What a load generator is started with. */
 export interface LoadProcessSettings {
   readonly adapter: AdapterSettings;
-  /** The profiler starts before the service is opened. */
-  readonly isProfiled: boolean;
 }
 
 /** When to measure, on the host's monotonic clock; load runs from the command on, so what comes before is warm-up. */
@@ -41,54 +38,18 @@ export interface Commands {
   };
   /** Makes this many pairs one at a time, on average one every `gapMs`. Fails if one of them does. */
   readonly pace: { readonly pairs: number; readonly gapMs: number; readonly name: string };
-  /** Starts this many pairs at once. Answers when they began and when the last one ended. */
-  readonly batch: { readonly pairs: number; readonly name: string };
-  /** Makes one pair at a time, until `stopNeighbour`. */
-  readonly startNeighbour: { readonly name: string };
-  /** Answers the latency of the pairs that overlap the window. */
-  readonly stopNeighbour: Window;
-  /** Reads `count` names below `name` at once, and then one name again and again for `windowMs`. */
-  readonly read: { readonly kind: ReadKind; readonly name: string; readonly count: number; readonly windowMs: number };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
   readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off'; readonly slotMs: number };
-  /** Calls arrive as planned, whether or not earlier ones have ended. Each takes a new lock below `name`. */
-  readonly arrive: ArrivalPlan & {
-    readonly name: string;
-    readonly timeoutMs: number;
-    /** Whether callers pass the time itself, or a signal that aborts after it. */
-    readonly limit: 'timeout' | 'signal';
-  };
-  /** Workers make the calls of `arrive`, each as soon as its last one has ended, and with a timeout that is long. */
-  readonly saturate: { readonly untilMs: number; readonly workers: number; readonly name: string };
-  /** Waits until pairs are quick again, or the time is over. */
-  readonly drain: { readonly name: string; readonly untilMs: number };
-  /** Acquires this many locks below `name`, one with each client in turn, and renews them if the service needs that. */
-  readonly keep: { readonly name: string; readonly count: number };
-  /** Checks the locks of `keep`. */
-  readonly audit: Record<never, never>;
-  /** Acquires this many locks below `name` and keeps them. */
-  readonly hold: { readonly name: string; readonly count: number };
   /** Acquires one lock and keeps it. */
   readonly take: { readonly name: string };
   /** Releases one that was taken. */
   readonly drop: { readonly name: string };
-  /** Counts the locks of `hold` and `take` that are lost. Beyond the first 10,000, only a sample is asked. */
-  readonly lost: Record<never, never>;
-  /** Blocks the event loop for half of the window, in blocks of this length and at a random phase. */
-  readonly blockHalf: Window & { readonly blockMs: number };
-  /** Measures the delay of the event loop, until `unwatchLoop`. */
-  readonly watchLoop: Record<never, never>;
-  readonly unwatchLoop: Record<never, never>;
   /** Workers that acquire, release and never give up, until `unwatch`. */
   readonly watch: { readonly workers: number; readonly name: string };
   /** When the first of their acquires that was asked for since `atMs` was granted. */
   readonly since: { readonly atMs: number };
   readonly unwatch: Record<never, never>;
   readonly status: Record<never, never>;
-  /** The longest turn of the event loop since the last such command. The first one begins to watch. */
-  readonly longestTurn: Record<never, never>;
-  /** Reads a whole backup. */
-  readonly backUp: Record<never, never>;
   /** Bytes in use, after a full collection. */
   readonly memory: Record<never, never>;
   /** Begins to sample stacks. */
@@ -104,30 +65,13 @@ export interface Answers {
   readonly pairs: PairsReport;
   readonly warm: Record<never, never>;
   readonly pace: Latency;
-  readonly batch: Window;
-  readonly startNeighbour: Record<never, never>;
-  readonly stopNeighbour: Latency;
-  readonly read: { readonly atOnceMs: number; readonly single: Latency };
   readonly alternate: AlternationReport;
-  readonly arrive: ArrivalReport;
-  readonly saturate: { readonly perSecond: number; readonly pairs: number };
-  readonly drain: { readonly isDrained: boolean };
-  readonly keep: Record<never, never>;
-  /** `unknown`: the service did not tell in time. */
-  readonly audit: { readonly kept: number; readonly lost: number; readonly unknown: number };
-  readonly hold: { readonly seconds: number };
   readonly take: { readonly grantedAtMs: number };
   readonly drop: Record<never, never>;
-  readonly lost: { readonly lost: number };
-  readonly blockHalf: { readonly blockedMs: number };
-  readonly watchLoop: Record<never, never>;
-  readonly unwatchLoop: { readonly p99Ms: number; readonly maxMs: number };
   readonly watch: Record<never, never>;
   readonly since: { readonly grantedAtMs: number | undefined };
   readonly unwatch: { readonly grants: number; readonly failures: number };
   readonly status: ClientStatus;
-  readonly longestTurn: { readonly cpuMs: number };
-  readonly backUp: { readonly lines: number };
   readonly memory: { readonly heapBytes: number; readonly usedBytes: number; readonly residentBytes: number };
   readonly profile: Record<never, never>;
   readonly profiled: { readonly hotSpots: readonly HotSpot[] };

@@ -32,7 +32,6 @@ export const locksSuite: Suite<Settings> = {
   about: 'latency, throughput and failover of three embedded nodes, and of other lock services',
   parts: workloads,
   takesCompare: true,
-  takesDelay: true,
   needsLinux: false,
   options: {
     peers: toggle('also Holdfast with threads, and each other lock service that is installed'),
@@ -48,11 +47,8 @@ export const locksSuite: Suite<Settings> = {
     warmPairs: count('pairs after the start of each subject; with turns, the fewest with which it is steady'),
     widths: counts('pairs at once; 1 with --alternate'),
     crowds: counts('waiters for one lock; 64 with --alternate'),
-    places: someOf(defaultSettings.places, 'where pairs, bursts, batches and reads come from'),
-    batchPairs: count('pairs at once in batch'),
-    reads: count('reads at once'),
+    places: someOf(defaultSettings.places, 'where pairs come from'),
     kills: count('leaders that failover kills, in all rounds together'),
-    locks: count('locks in held and profile-start'),
   },
   defaults: { ...defaultSettings, peers: false, features: [], with: [], subjects: undefined, alternate: false },
   defaultsFor: (given) => ({

@@ -31,9 +31,6 @@ export const costBetween = (before: Cost, after: Cost): Cost => ({
   stealUs: difference(before.stealUs, after.stealUs),
 });
 
-/** Processor time of the calling thread alone, in microseconds. Undefined unless this is Linux. */
-export const threadCpuUs = (): number | undefined => scheduledUs('/proc/thread-self');
-
 /** Processor time of each live thread of `pids`, in microseconds. Unlike `cpuUsOf`, it is fine enough for idle processes. */
 export function cpuUsByThread(pids: readonly number[]): ReadonlyMap<string, number> {
   const times = new Map<string, number>();

@@ -8,10 +8,6 @@ export async function bytesBelow(folder: string): Promise<number> {
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
 }
 
-/** Names of the folders in `folder`. */
-export const foldersIn = async (folder: string): Promise<readonly string[]> =>
-  (await readdir(folder, { withFileTypes: true })).filter((entry) => entry.isDirectory()).map(({ name }) => name);
-
 async function sizeOf(path: string): Promise<number> {
   try {
     return (await stat(path)).size;

@@ -11,9 +11,6 @@ export interface SubjectChoice {
   readonly subjects: string | undefined;
 }
 
-/** One way to lock for each service. `--subjects` can name the others. */
-const usualSubjects: readonly string[] = ['holdfast', 'other', 'etcd', 'zookeeper', 'redlock-always', 'postgres'];
-
 /** The chosen subjects. Missing services are reported and left out. Every cluster of Holdfast has `features`. */
 export function installedSubjects(
   run: Run,
@@ -27,7 +24,7 @@ export function installedSubjects(
     ...(peers ? peersOf(root) : []),
   ];
   const known = all.map(({ name }) => name);
-  const names = subjects === undefined ? usualSubjects : someOf(known, 'subjects').read(subjects, '--subjects');
+  const names = subjects === undefined ? known : someOf(known, 'subjects').read(subjects, '--subjects');
   return names.flatMap((name) => all.filter((subject) => subject.name === name && isInstalled(run, subject)));
 }
 

@@ -15,8 +15,6 @@ export interface Deployment {
   readonly serverPids: readonly number[];
   /** The load generator at a place as of now. */
   at(place: Place): Promise<LoadProcess>;
-  /** A process that can hold locks and be killed; its session lives two seconds after it is heard last. */
-  holder(): Promise<LoadProcess>;
   /** A client that can be killed, with a session of ten seconds. If it uses one server only, `at` chooses that. */
   contender(at: number): Promise<LoadProcess>;
   /** SIGKILL of the process that leads; answers when that was. Undefined if it has none that could be spared. */
@@ -26,6 +24,3 @@ export interface Deployment {
   /** Ends everything; also what is broken. */
   close(): Promise<void>;
 }
-
-/** The session time of holders that are killed, in milliseconds. */
-export const holderTtlMs = 2_000;

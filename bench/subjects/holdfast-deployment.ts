@@ -3,7 +3,7 @@ import { freePorts } from '../../test/support/ports.ts';
 import type { HoldfastNodeSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
 import { LoadProcess } from '../processes/load-process.ts';
-import { type Deployment, holderTtlMs, type Place } from './deployment.ts';
+import type { Deployment, Place } from './deployment.ts';
 import { type Feature, type FeatureOptions, featureOptions } from './feature.ts';
 
 const nodeIds = ['a', 'b', 'c'] as const;
@@ -16,10 +16,7 @@ export const catchUpTimeoutMs = 180_000;
 
 /** What differs from the defaults. */
 export interface HoldfastChoice {
-  readonly limits?: HoldfastNodeSettings['limits'];
   readonly countsSnapshots?: boolean;
-  /** Sessions of the remote client; one may hold 10,000 locks. */
-  readonly remoteSessions?: number;
   readonly features?: readonly Feature[];
   /** Further options of all nodes. */
   readonly options?: HoldfastNodeSettings['options'];
@@ -27,7 +24,6 @@ export interface HoldfastChoice {
 
 /** What differs for one start of a node. */
 interface NodeChoice {
-  readonly isProfiled?: boolean;
   readonly options?: HoldfastNodeSettings['options'];
 }
 
@@ -38,7 +34,7 @@ export class HoldfastDeployment implements Deployment {
   readonly #choice: HoldfastChoice;
   readonly #feature: FeatureOptions;
   readonly #nodes: Map<string, LoadProcess> = new Map();
-  readonly #holders: LoadProcess[] = [];
+  readonly #contenders: LoadProcess[] = [];
   #remote: LoadProcess | undefined;
 
   private constructor(
@@ -61,7 +57,7 @@ export class HoldfastDeployment implements Deployment {
     try {
       for (const id of nodeIds) deployment.startNode(id);
       await Promise.all(deployment.three.map((generator) => generator.ready()));
-      deployment.#remote = deployment.#client('remote', { ttlMs: 10_000, sessions: choice.remoteSessions ?? 1 });
+      deployment.#remote = deployment.#client('remote');
       await deployment.#remote.ready();
     } catch (error) {
       await deployment.close();
@@ -114,23 +110,11 @@ export class HoldfastDeployment implements Deployment {
     });
   }
 
-  async holder(): Promise<LoadProcess> {
-    const holder = this.#client('holder', { ttlMs: holderTtlMs, sessions: 1 });
-    this.#holders.push(holder);
-    await holder.ready();
-    return holder;
-  }
-
-  contender(): Promise<LoadProcess> {
-    return this.clients(1);
-  }
-
-  /** A further process with this many remote clients, which take its calls in turn. */
-  async clients(count: number): Promise<LoadProcess> {
-    const clients = this.#client('clients', { ttlMs: 10_000, sessions: count });
-    this.#holders.push(clients);
-    await clients.ready();
-    return clients;
+  async contender(): Promise<LoadProcess> {
+    const contender = this.#client('contender');
+    this.#contenders.push(contender);
+    await contender.ready();
+    return contender;
   }
 
   async killLeader(): Promise<number> {
@@ -149,18 +133,17 @@ export class HoldfastDeployment implements Deployment {
   }
 
   /** Starts a node, again if it was there before. */
-  startNode(id: string, { isProfiled = false, options }: NodeChoice = {}): LoadProcess {
+  startNode(id: string, { options }: NodeChoice = {}): LoadProcess {
     const settings: HoldfastNodeSettings = {
       kind: 'holdfast-node',
       root: this.#root,
       nodeId: id,
       members: this.#members,
       dataDir: this.dataDirOf(id),
-      limits: this.#choice.limits,
       countsSnapshots: this.#choice.countsSnapshots,
       options: { ...this.#feature.nodes[id], ...this.#choice.options, ...options },
     };
-    const generator = new LoadProcess(id, settings, isProfiled);
+    const generator = new LoadProcess(id, settings);
     this.#nodes.set(id, generator);
     return generator;
   }
@@ -196,14 +179,14 @@ export class HoldfastDeployment implements Deployment {
 
   async close(): Promise<void> {
     this.#feature.stop();
-    await Promise.all(this.#holders.map((holder) => holder.kill()));
+    await Promise.all(this.#contenders.map((contender) => contender.kill()));
     await this.#remote?.stop();
     await Promise.all(this.three.map((generator) => generator.stop()));
   }
 
-  #client(name: string, { ttlMs, sessions }: { readonly ttlMs: number; readonly sessions: number }): LoadProcess {
+  #client(name: string): LoadProcess {
     const { endpoints } = this;
-    const settings = { kind: 'holdfast-client', root: this.#root, endpoints, sessionTtlMs: ttlMs, sessions } as const;
+    const settings = { kind: 'holdfast-client', root: this.#root, endpoints } as const;
     return new LoadProcess(name, { ...settings, options: this.#feature.client });
   }
 }

@@ -8,5 +8,4 @@ export const holdfast = (name: string, root: string, features: readonly Feature[
   root,
   places: ['leader', 'follower', 'remote'],
   start: (folder) => HoldfastDeployment.start(root, folder, { features }),
-  startWith: (folder, choice) => HoldfastDeployment.start(root, folder, { ...choice, features }),
 });

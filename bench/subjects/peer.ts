@@ -5,10 +5,10 @@ import type { AdapterSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
 import { LoadProcess } from '../processes/load-process.ts';
 import { Server, type ServerCommand } from '../processes/server.ts';
-import { type Deployment, holderTtlMs, type Place } from './deployment.ts';
+import type { Deployment, Place } from './deployment.ts';
 import type { Subject } from './subject.ts';
 
-/** Of all clients but `holder`: the default of Holdfast. */
+/** Of all clients: the default of Holdfast. */
 const ttlMs = 10_000;
 
 const clients = 3;
@@ -23,15 +23,8 @@ export interface Peer {
   readonly portsEach: number;
   /** Why it cannot be started here, with what to install; undefined if it can. */
   missing(): string | undefined;
-  /**
-   * Makes what servers need before their first start, and says how they are started. `ports` and `hosts` are those of
-   * all. Only replicated services take `hosts`; the default is loopback.
-   */
-  commands(
-    folders: readonly string[],
-    ports: readonly (readonly number[])[],
-    hosts?: readonly string[],
-  ): Promise<readonly ServerCommand[]>;
+  /** Makes what servers need before their first start, and says how they are started. `ports` are those of all. */
+  commands(folders: readonly string[], ports: readonly (readonly number[])[]): Promise<readonly ServerCommand[]>;
   /** A client beside the server at `at`. */
   adapter(client: { readonly ports: readonly number[]; readonly at: number; readonly ttlMs: number }): AdapterSettings;
   /** Whether killing its leader, or one of its equals, means anything. */
@@ -52,7 +45,7 @@ class PeerDeployment implements Deployment {
   readonly #clientPorts: readonly number[];
   readonly #servers: Server[] = [];
   readonly #generators: LoadProcess[] = [];
-  readonly #holders: LoadProcess[] = [];
+  readonly #contenders: LoadProcess[] = [];
 
   private constructor(peer: Peer, clientPorts: readonly number[]) {
     this.#peer = peer;
@@ -106,17 +99,9 @@ class PeerDeployment implements Deployment {
     return found;
   }
 
-  async holder(): Promise<LoadProcess> {
-    const leader = await this.#leader();
-    const holder = new LoadProcess('holder', this.#adapter(leader, holderTtlMs));
-    this.#holders.push(holder);
-    await holder.ready();
-    return holder;
-  }
-
   async contender(at: number): Promise<LoadProcess> {
     const contender = this.#client('contender', at);
-    this.#holders.push(contender);
+    this.#contenders.push(contender);
     await contender.ready();
     return contender;
   }
@@ -145,7 +130,7 @@ class PeerDeployment implements Deployment {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#holders, ...this.#generators].map((generator) => generator.kill()));
+    await Promise.all([...this.#contenders, ...this.#generators].map((generator) => generator.kill()));
     await Promise.all(this.#servers.map((server) => server.stop()));
   }
 

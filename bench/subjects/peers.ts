@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../options.ts';
-import { etcdPackage, etcdRecipe, etcdService } from './etcd.ts';
+import { etcdRecipe } from './etcd.ts';
 import { postgres } from './postgres.ts';
 import { redlock } from './redlock.ts';
 import type { Subject } from './subject.ts';
@@ -19,13 +19,5 @@ export function peerPackagesOf(root: string): string {
 /** All services that Holdfast is held against; their clients are the packages of `bench/peers`. */
 export function peersOf(root: string): readonly Subject[] {
   const packages = peerPackagesOf(root);
-  return [
-    etcdRecipe(packages),
-    etcdPackage(packages),
-    etcdService(packages),
-    zookeeper(packages),
-    redlock(packages, 'always'),
-    redlock(packages, 'everysec'),
-    postgres(packages),
-  ];
+  return [etcdRecipe(packages), zookeeper(packages), redlock(packages), postgres(packages)];
 }

@@ -3,9 +3,9 @@ import { programNamed } from './installed.ts';
 import { type Peer, peerSubject } from './peer.ts';
 import type { Subject } from './subject.ts';
 
-/** Three independent servers that append every write to a file, and sync it each time or once a second. */
-export const redlockPeer = (packages: string, fsync: 'always' | 'everysec'): Peer => ({
-  name: `redlock-${fsync}`,
+/** Three independent servers that append every write to a file, and sync it each time. */
+export const redlockPeer = (packages: string): Peer => ({
+  name: 'redlock-always',
   places: ['leader'],
   servers: 3,
   portsEach: 1,
@@ -27,7 +27,7 @@ export const redlockPeer = (packages: string, fsync: 'always' | 'everysec'): Pee
         '--appendonly',
         'yes',
         '--appendfsync',
-        fsync,
+        'always',
       ],
       cwd: folder,
       log: join(folder, 'log'),
@@ -35,5 +35,4 @@ export const redlockPeer = (packages: string, fsync: 'always' | 'everysec'): Pee
   adapter: ({ ports, ttlMs }) => ({ kind: 'redlock', packages, ttlMs, ports }),
 });
 
-export const redlock = (packages: string, fsync: 'always' | 'everysec'): Subject =>
-  peerSubject(redlockPeer(packages, fsync));
+export const redlock = (packages: string): Subject => peerSubject(redlockPeer(packages));

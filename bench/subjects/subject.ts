@@ -1,5 +1,4 @@
 import type { Deployment, Place } from './deployment.ts';
-import type { HoldfastChoice, HoldfastDeployment } from './holdfast-deployment.ts';
 
 /** A lock service that is measured. */
 export interface Subject {
@@ -14,6 +13,4 @@ export interface Subject {
   start(folder: string): Promise<Deployment>;
   /** Of Holdfast: where it is built. */
   readonly root?: string | undefined;
-  /** Of Holdfast: a cluster with other options than the default ones. */
-  startWith?(folder: string, choice: HoldfastChoice): Promise<HoldfastDeployment>;
 }

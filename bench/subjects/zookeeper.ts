@@ -24,10 +24,10 @@ export const zookeeperPeer = (packages: string): Peer => ({
     if (!existsSync(jar)) return `${jar} is not there (apt-get install zookeeper)`;
     return programNamed('java') === undefined ? 'there is no java (apt-get install default-jre-headless)' : undefined;
   },
-  commands: async (folders, ports, hosts = folders.map(() => '127.0.0.1')) => {
-    const servers = ports.map(([, quorum, election], at) => `server.${at + 1}=${hosts[at]}:${quorum}:${election}`);
+  commands: async (folders, ports) => {
+    const servers = ports.map(([, quorum, election], at) => `server.${at + 1}=127.0.0.1:${quorum}:${election}`);
     await Promise.all(
-      folders.map((folder, at) => configure(folder, { id: at + 1, host: hosts[at], port: ports[at]?.[0], servers })),
+      folders.map((folder, at) => configure(folder, { id: at + 1, host: '127.0.0.1', port: ports[at]?.[0], servers })),
     );
     return folders.map((folder) => ({
       command: 'java',

@@ -15,53 +15,35 @@ interface Settings {
   readonly rate: number;
   readonly kills: number;
   readonly thread: boolean;
-  readonly throttled: boolean;
 }
 
 export const tableSuite: Suite<Settings> = {
   name: 'table',
-  about: 'memory, turns and failover of a cluster with a large table',
+  about: 'memory and failover of a cluster with a large table',
   parts: [],
   takesCompare: true,
   needsLinux: true,
   options: {
-    sizes: someOf(sizes, 'the tables, of which an empty one only has its leaders killed'),
+    sizes: someOf(sizes, 'the tables'),
     rounds: count('runs of each size, each with a new cluster'),
     rate: count('calls a second of all replicas'),
     kills: count('killed leaders in each run'),
-    thread: toggle('nodes have a thread; their turns and heaps are not measured then'),
-    throttled: toggle('only backups, a batch of leases and a transfer, while each node runs 25 ms in 100'),
+    thread: toggle('nodes have a thread; their heaps are not measured then'),
   },
-  defaults: { sizes, rounds: 1, rate: 100, kills: 3, thread: false, throttled: false },
-  defaultsFor: ({ throttled }) => (throttled === true ? { sizes: ['full'] } : {}),
+  defaults: { sizes, rounds: 1, rate: 100, kills: 3, thread: false },
   measure: async (run, settings) => {
     const roots = { holdfast: run.root, ...(run.otherRoot === undefined ? {} : { other: run.otherRoot }) };
-    // With a short log, a node that was down soon needs a snapshot.
-    const limits = settings.throttled ? undefined : { checkpointEntries: 8_192, keptEntries: 512 };
     for (const size of Array.from({ length: settings.rounds }, () => settings.sizes).flat()) {
       for (const [subject, root] of Object.entries(roots)) {
-        const given = { ...settings, root, limits, folder: run.folder, report: reportFor(run, subject, 'table', size) };
+        const given = { ...settings, root, folder: run.folder, report: reportFor(run, subject, 'table', size) };
         await attempt(run, `${subject}, ${size}`, () => Stage.with(given, (stage) => measure(stage, size, settings)));
       }
     }
   },
 };
 
-async function measure(stage: Stage, size: Size, { throttled, kills }: Settings): Promise<void> {
+async function measure(stage: Stage, size: Size, { kills }: Settings): Promise<void> {
   const steps = new TableSteps(stage, await stage.connect(), percents[size]);
   await steps.fill();
-  if (throttled) {
-    await stage.throttle(25);
-    await steps.backUp();
-    await steps.lease('more leases', 40_000);
-    return await steps.transfer();
-  }
-  if (size !== 'empty') {
-    await steps.backUp();
-    await steps.list();
-    await steps.expire();
-    await steps.endSession();
-    await steps.transfer();
-  }
-  await steps.killLeaders(kills, size !== 'empty');
+  await steps.killLeaders(kills);
 }

@@ -24,26 +24,6 @@ export const failover: Workload = {
   },
 };
 
-/** The process of a holder killed: when does a waiter have its lock? */
-export const holder: Workload = {
-  name: 'holder',
-  about: 'SIGKILL of a process that holds a lock, with a session time of 2 s, until a waiter has it',
-  run: async (round) => {
-    const { deployment } = round;
-    const name = `bench/holder/${round.round}`;
-    const [victim, waiter] = await Promise.all([deployment.holder(), deployment.at('follower')]);
-    await victim.ask('take', { name });
-    const taken = waiter.ask('take', { name });
-    // The waiter is queued, and the holder's session has sent a few heartbeats.
-    await pause(1_000);
-    const killedAt = nowMs();
-    await victim.kill();
-    const { grantedAtMs } = await taken;
-    await waiter.ask('drop', { name });
-    note(round, metric('holder', 'kill -> waiter has it'), grantedAtMs - killedAt);
-  },
-};
-
 async function killLeader(round: Round): Promise<void> {
   const { deployment } = round;
   for (const generator of deployment.three) {

@@ -4,7 +4,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { hotSpotsTable } from '../load-generator/hot-spots.ts';
 import type { LoadProcess } from '../processes/load-process.ts';
 import { contendedLoad } from './contended.ts';
-import { withHeldLocks } from './held.ts';
 import { type Load, runLoad } from './load.ts';
 import type { Round, Workload } from './round.ts';
 
@@ -32,15 +31,6 @@ export const profiles: readonly Workload[] = [
   profileOf('profile-idle', 'a cluster that nobody uses', (round) =>
     profileNodes(round, { title: 'idle' }, () => pause(round.settings.windowMs * windowsIdle)),
   ),
-  profileOf('profile-start', 'the start of a node with --locks held', (round) =>
-    withHeldLocks(round, async (deployment) => {
-      const victim = await deployment.at('follower');
-      await victim.kill();
-      const started = deployment.startNode(victim.name, { isProfiled: true });
-      await started.ready();
-      await report(round, started, `start-x${round.settings.locks}`);
-    }),
-  ),
 ];
 
 function profileOf(name: string, subject: string, run: (round: Round) => Promise<void>): Workload {
@@ -48,7 +38,7 @@ function profileOf(name: string, subject: string, run: (round: Round) => Promise
     name,
     about: `CPU profiles of ${subject}, into .bench/profiles`,
     run: async (round) => {
-      if (round.subject.startWith !== undefined && round.round === 0) await run(round);
+      if (round.subject.root !== undefined && round.round === 0) await run(round);
     },
   };
 }

@@ -15,18 +15,12 @@ export interface LoadSettings {
   readonly warmMs: number;
   /** Pairs under way at once, with distinct names. */
   readonly widths: readonly number[];
-  /** Where pairs, bursts, batches and reads come from. */
+  /** Where pairs come from. */
   readonly places: readonly Place[];
-  /** Pairs that a batch starts at once. */
-  readonly batchPairs: number;
-  /** Reads that start at once, with distinct names. */
-  readonly reads: number;
   /** Waiters for one lock. */
   readonly crowds: readonly number[];
   /** Leaders killed in all rounds together. */
   readonly kills: number;
-  /** Locks held while memory, restart and catching up are measured. */
-  readonly locks: number;
 }
 
 export const defaultSettings: LoadSettings = {
@@ -38,9 +32,6 @@ export const defaultSettings: LoadSettings = {
   warmMs: 1_000,
   widths: [1, 16, 64, 256, 1_024],
   places: ['leader', 'follower', 'remote'],
-  batchPairs: 5_000,
-  reads: 2_000,
   crowds: [16, 64],
   kills: 20,
-  locks: 100_000,
 };

@@ -58,8 +58,8 @@ describe('the benchmark', () => {
       '--steady-ms',
       '100',
     ];
-    const parts = 'pairs,contended,verify,kept-result,failover';
-    const what = ['--only', parts, '--places', 'leader,remote', '--reads', '4', '--kills', '1', '--out', out];
+    const parts = 'pairs,contended,failover';
+    const what = ['--only', parts, '--places', 'leader,remote', '--kills', '1', '--out', out];
 
     const { stdout } = await run(process.execPath, [join(root, 'bench/main.ts'), ...short, ...what], {
       env: { ...process.env, TMPDIR: folder },
@@ -74,19 +74,18 @@ describe('the benchmark', () => {
     expect(lines.find((line) => line.line === 'warmth')?.rates).toHaveLength(12);
     expect(figures).toContain('leader x 4: pairs/s');
     expect(figures).toContain('remote x 4: pair p50');
-    expect(figures.filter((figure) => figure === 'remote x 4: all reads')).toHaveLength(2);
     expect(figures).toContain('SIGKILL: kill -> next acquire');
   });
 
-  it('profiles waiters, idle nodes and a start', async () => {
-    const short = ['--window-ms', '100', '--warm-ms', '10', '--warm-pairs', '10', '--crowds', '4', '--locks', '10'];
-    const what = ['--only', 'profile-contended,profile-idle,profile-start', '--out', join(folder, 'profiles.jsonl')];
+  it('profiles waiters and idle nodes', async () => {
+    const short = ['--window-ms', '100', '--warm-ms', '10', '--warm-pairs', '10', '--crowds', '4'];
+    const what = ['--only', 'profile-contended,profile-idle', '--out', join(folder, 'profiles.jsonl')];
 
     const { stderr } = await run(process.execPath, [join(root, 'bench/main.ts'), ...short, ...what], {
       env: { ...process.env, TMPDIR: folder },
     });
 
-    for (const title of ['contended-x4-.-leader-with-the-load', 'idle-.-leader', 'start-x10']) {
+    for (const title of ['contended-x4-.-leader-with-the-load', 'idle-.-leader']) {
       expect(stderr).toMatch(new RegExp(`${title} +\\| +self \\|\\n(.*\\n)?.* [\\d.]+ %`));
     }
   });

@@ -23,7 +23,7 @@ vi.mock('../../bench/adapters/package-at.ts', () => {
 
 describe('the lock of etcd', () => {
   it('has a key for each open call, and reuses a released one', async () => {
-    const client = await openEtcd({ kind: 'etcd', packages: '.', port: 0, ttlMs: 10_000, lock: 'recipe' });
+    const client = await openEtcd({ kind: 'etcd', packages: '.', port: 0, ttlMs: 10_000 });
 
     const first = await client.acquire('a');
     await client.acquire('a');

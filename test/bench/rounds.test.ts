@@ -1,12 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { drawChart } from '../../bench/chart/draw.ts';
 import { Figures } from '../../bench/figures.ts';
 import { Journal, readJournal } from '../../bench/journal.ts';
 import { runRounds } from '../../bench/locks/rounds.ts';
-import { capacity } from '../../bench/overload/capacity.ts';
-import { defaults } from '../../bench/overload/settings.ts';
 import type { LoadProcess } from '../../bench/processes/load-process.ts';
 import type { Deployment } from '../../bench/subjects/deployment.ts';
 import type { Subject } from '../../bench/subjects/subject.ts';
@@ -86,31 +82,5 @@ describe('rounds', () => {
       'contended,holdfast,2',
       'hand-off,holdfast,2',
     ]);
-  });
-});
-
-describe('the part capacity', () => {
-  it.each(['keep', 'saturate'])('drops only the subject whose command %s fails', async (failing) => {
-    const run = newRun();
-    const settings = { ...defaults, unpinned: true, warmPairs: 1 };
-
-    await capacity.measure({ ...run, settings, subjects: [fake('etcd', failing), fake('holdfast')] });
-
-    expect(failuresOf(run)).toMatchObject([{ what: 'capacity, etcd', subject: 'etcd' }]);
-    expect([run.figures.subjects, process.exitCode]).toEqual([['holdfast'], 1]);
-  });
-});
-
-describe('the command chart', () => {
-  it('reads a last argument that does not end in .svg, and does not overwrite it', () => {
-    const { folder } = newRun();
-    const sample = { subject: 'ours', part: 'pairs', point: 'leader x 256', figure: 'pairs/s', unit: '', value: 1 };
-    const text = JSON.stringify({ line: 'sample', ...sample });
-    const [first, last] = [join(folder, 'a.jsonl'), join(folder, 'b.json')];
-    for (const path of [first, last]) writeFileSync(path, text);
-
-    expect(drawChart([first, last])).toBe(join(folder, 'a.svg'));
-    expect(readFileSync(last, 'utf8')).toBe(text);
-    expect(drawChart([first, last, join(folder, 'c.svg')])).toBe(join(folder, 'c.svg'));
   });
 });

@@ -3,8 +3,6 @@ export interface BenchClient {
   acquire(name: string): Promise<BenchLock>;
   /** The tokens that the cluster has for these names, which all begin with `prefix`. */
   tokens(prefix: string, names: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Whether it opens a new session by itself after a loss. */
-  readonly renewsSession: boolean;
   close(): Promise<void>;
 }
 
@@ -13,8 +11,6 @@ export interface BenchLock {
   readonly token: string;
   /** Whether the client has reported the loss. */
   isLost(): boolean;
-  /** Whether a heartbeat that was sent after this time of `nowMs` has been acknowledged. */
-  isConfirmedSince(sinceMs: number): boolean;
   release(): Promise<unknown>;
 }
 

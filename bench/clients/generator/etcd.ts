@@ -1,7 +1,5 @@
 import { type Etcd3, type Etcd3Package, type EtcdLease, withoutCircuitBreaker } from '../../adapters/etcd3-package.ts';
 import { packageAt } from '../../adapters/package-at.ts';
-import { nowMs } from '../../clock.ts';
-import type { OpenAndClose } from './churn.ts';
 import type { BenchClient, BenchLock, Connect } from './client.ts';
 import { ttlMs } from './messages.ts';
 
@@ -16,15 +14,6 @@ export function etcdClients(packages: string, endpoints: readonly string[]): Con
       client.close();
       throw error;
     }
-  };
-}
-
-/** Leases are granted and revoked over one connection. */
-export function etcdChurn(packages: string, endpoints: readonly string[]): OpenAndClose {
-  const { leaseClient } = connectTo(packages, endpoints);
-  return async () => {
-    const { ID } = await leaseClient.leaseGrant({ TTL: ttlMs / 1_000 });
-    await leaseClient.leaseRevoke({ ID });
   };
 }
 
@@ -53,27 +42,15 @@ function connectTo(packages: string, endpoints: readonly string[]): Etcd3 {
 
 /** The recipe of etcd's concurrency package, without waiting: the oldest key below a name holds the lock. */
 class EtcdClient implements BenchClient {
-  readonly renewsSession = false;
   readonly #client: Etcd3;
   readonly #lease: EtcdLease;
   readonly #leaseId: string;
   #isLost = false;
-  /** When the newest answered keep-alive was sent, or earlier. */
-  #confirmedAt = 0;
 
   constructor(client: Etcd3, lease: EtcdLease, leaseId: string) {
     this.#client = client;
     this.#lease = lease;
     this.#leaseId = leaseId;
-    // A stream answers its keep-alives in order.
-    let sentAt: number[] = [];
-    lease.on('keepaliveEstablished', () => {
-      sentAt = [];
-    });
-    lease.on('keepaliveFired', () => sentAt.push(nowMs()));
-    lease.on('keepaliveSucceeded', () => {
-      this.#confirmedAt = sentAt.shift() ?? this.#confirmedAt;
-    });
     lease.on('lost', () => {
       this.#isLost = true;
     });
@@ -95,7 +72,6 @@ class EtcdClient implements BenchClient {
     return {
       token: this.#leaseId,
       isLost: () => this.#isLost,
-      isConfirmedSince: (sinceMs) => this.#confirmedAt > sinceMs,
       release: async () => await client.delete().key(key),
     };
   }

@@ -1,34 +1,28 @@
 import type { HoldfastClient, LockHandle } from 'holdfast';
-import { marginOf } from '../../../src/session/session-liveness.ts';
 import { libraryAt } from '../../adapters/holdfast.ts';
-import { nowMs } from '../../clock.ts';
 import type { BenchClient, BenchLock, Connect } from './client.ts';
-import { type Target, ttlMs } from './messages.ts';
+import type { Target } from './messages.ts';
 
 /** Clients with the default options. */
 export async function holdfastClients(
-  { root, tls }: Target & { readonly kind: 'holdfast' },
+  { root }: Target & { readonly kind: 'holdfast' },
   endpoints: readonly string[],
 ): Promise<Connect> {
   const { Holdfast } = await libraryAt(root);
-  return async () => benchClientOf(await Holdfast.connect({ endpoints, tls }));
+  return async () => benchClientOf(await Holdfast.connect({ endpoints }));
 }
 
-/** A client or an embedded node. */
 type Provider = Pick<HoldfastClient, 'acquireLock' | 'list' | 'close'>;
 
-export const benchClientOf = (client: Provider): BenchClient => ({
+const benchClientOf = (client: Provider): BenchClient => ({
   acquire: async (name) => lockOf(await client.acquireLock(name)),
   tokens: (prefix) => tokensOf(client, prefix),
-  renewsSession: true,
   close: () => client.close(),
 });
 
 const lockOf = (handle: LockHandle): BenchLock => ({
   token: String(handle.fencingToken),
   isLost: () => !handle.isHeld,
-  // A lock is certain for the TTL less the margin, from when the newest acknowledged heartbeat was sent.
-  isConfirmedSince: (sinceMs) => nowMs() + handle.remaining() - (ttlMs - marginOf(ttlMs)) > sinceMs,
   release: () => handle.release(),
 });
 

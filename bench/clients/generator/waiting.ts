@@ -17,20 +17,6 @@ export async function retried<T>(attempt: () => Promise<T>): Promise<T> {
   }
 }
 
-/**
- * Waits until `isDecided` has held for each item, for at most four session TTLs, and returns the number of the others.
- * It polls one item at a time, so that waiting costs almost no processor time.
- */
-export async function undecidedOf<T>(items: readonly T[], isDecided: (item: T) => boolean): Promise<number> {
-  const giveUpAt = nowMs() + 4 * ttlMs;
-  let undecided = 0;
-  for (const item of items) {
-    while (!isDecided(item) && nowMs() < giveUpAt) await pause(20);
-    if (nowMs() >= giveUpAt && !isDecided(item)) undecided += 1;
-  }
-  return undecided;
-}
-
 /** Calls `work` for each item, at most `width` at a time. */
 export async function inParallel<T>(
   items: readonly T[],

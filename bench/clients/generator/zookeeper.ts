@@ -2,7 +2,6 @@ import type { Socket } from 'node:net';
 import { packageAt } from '../../adapters/package-at.ts';
 import { settle, type ZooKeeperClient, type ZooKeeperPackage } from '../../adapters/zookeeper.ts';
 import { nowMs } from '../../clock.ts';
-import type { OpenAndClose } from './churn.ts';
 import type { BenchClient, BenchLock } from './client.ts';
 import { ttlMs } from './messages.ts';
 
@@ -30,17 +29,10 @@ export function zookeeperClients(packages: string, endpoints: readonly string[])
   };
 }
 
-/** A connection has exactly one session, so each session needs a new connection. The server ends it with the session. */
-export function zookeeperChurn(packages: string, endpoints: readonly string[]): OpenAndClose {
-  const connect = zookeeperClients(packages, endpoints);
-  return async () => (await connect()).end();
-}
-
 const parentOf = (name: string): string => `/${name.replaceAll('/', '_')}`;
 
 /** The standard recipe, without waiting: the lowest sequential node below a name holds the lock. */
 class ZooKeeperSession implements BenchClient {
-  readonly renewsSession = false;
   readonly #client: ZooKeeperClient;
   readonly #modes: ZooKeeperPackage['CreateMode'];
   readonly #closed: () => void;
@@ -91,8 +83,6 @@ class ZooKeeperSession implements BenchClient {
     return {
       token: path,
       isLost: () => this.#state === 'expired',
-      // A server drops its clients when it loses its leader, and the next leader validates each session that returns.
-      isConfirmedSince: (sinceMs) => this.#state === 'connected' && this.#heardAfter > sinceMs,
       release: () => this.#remove(path),
     };
   }
@@ -110,15 +100,6 @@ class ZooKeeperSession implements BenchClient {
   async close(): Promise<void> {
     this.#closed();
     if (this.#state !== 'expired') this.#client.close();
-  }
-
-  /** Like `close`, but resolves when the connection has ended. */
-  async end(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#client.once('disconnected', resolve);
-      this.#client.close();
-    });
-    this.#closed();
   }
 
   #create(path: string, mode: number): Promise<string> {

@@ -4,15 +4,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from 'holdfast';
 import { libraryAt } from '../../adapters/holdfast.ts';
 import { nowMs } from '../../clock.ts';
-import { Arrivals } from '../../load-generator/arrivals.ts';
+import { lineLogger } from '../../line-logger.ts';
 import { answerCommands, endWithParent } from '../../processes/answer-commands.ts';
-import { lineLogger } from '../../sick/line-logger.ts';
 import { many } from '../many.ts';
 import type { ReplicaAnswers, ReplicaCommands, ReplicaSettings } from './messages.ts';
 
 // The replicas of a service, each with a client of its own.
-
-const stepSecondsMax = 600;
 
 endWithParent();
 const { root, endpoints, rate }: ReplicaSettings = JSON.parse(process.argv[2] ?? '{}');
@@ -39,10 +36,10 @@ async function addReplica(pairs: number): Promise<void> {
 
 /** Returns whether each call succeeded. */
 async function arrive(): Promise<readonly boolean[]> {
-  const arrivals = new Arrivals({ fromMs: nowMs(), rates: Array.from({ length: stepSecondsMax }, () => rate) });
+  const fromMs = nowMs();
   const begun: Promise<boolean>[] = [];
   for (; isArriving; await pause(5)) {
-    for (let left = arrivals.take(nowMs()); left > 0; left -= 1) {
+    while (begun.length < (rate * (nowMs() - fromMs)) / 1_000) {
       begun.push(pair(replicas[begun.length % replicas.length], 1_000).catch(() => false));
     }
   }
