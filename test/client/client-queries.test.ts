@@ -311,3 +311,64 @@ it.each([
 
   expect(sent.map(({ answerBytesMax }) => answerBytesMax)).toEqual([undefined, given.size, undefined]);
 });
+
+describe('equal queries with long answers', () => {
+  const sessions: Query = { kind: 'session-page', after: 0, consistency: 'linearizable' };
+
+  const setUpCallers = () => {
+    const parts = setUp();
+    const values: unknown[] = [];
+    const ask = (count: number, query: Query = sessions): void => {
+      for (let at = 0; at < count; at += 1) parts.questions.ask(query, (each) => values.push(each.ok && each.value));
+    };
+    return { ...parts, values, ask, sentIds: () => parts.sent.map(({ id }) => id) };
+  };
+
+  it('take two messages for 200 callers, and each gets a value of its own', () => {
+    const { ask, answer, values, sentIds } = setUpCallers();
+    ask(200);
+
+    answer(1, ['first']);
+    answer(2, ['second']);
+
+    expect(sentIds()).toEqual([1, 2]);
+    expect(values).toEqual([['first'], ...Array.from({ length: 199 }, () => ['second'])]);
+    expect(new Set(values).size).toBe(200);
+  });
+
+  it.each([false, true])('never get the answer to a query that was sent before they were asked (move: %s)', (moves) => {
+    const { ask, answer, values, questions } = setUpCallers();
+    ask(3);
+    answer(1, 'first');
+    ask(1);
+    if (moves) questions.connected();
+
+    answer(2, 'second');
+    answer(4, 'third');
+
+    expect(values).toEqual(['first', 'second', 'second', 'third']);
+  });
+
+  it('share nothing with a query that differs, or after a failure', () => {
+    const { ask, answer, values, questions, sentIds } = setUpCallers();
+    ask(3);
+    ask(1, { ...sessions, consistency: 'local' });
+
+    answer(1, 'first');
+    questions.failed(2, { code: 'CONNECTION', text: 'no quorum' });
+    answer(3, 'third');
+
+    expect(values).toEqual(['first', false, 'third']);
+    expect(sentIds()).toEqual([1, 2, 3, 4]);
+  });
+
+  it('share a large answer among only a few, so that one turn stays short', () => {
+    const { ask, answer, sentIds } = setUpCallers();
+    ask(200);
+
+    answer(1, []);
+    answer(2, 'x'.repeat(100_000));
+
+    expect(sentIds()).toEqual([1, 2, 5]);
+  });
+});
