@@ -1,24 +1,24 @@
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { PagedMap } from '../../src/table/collections/paged-map.ts';
-import { SortedNames } from '../../src/table/collections/sorted-names.ts';
+import { SortedMap } from '../../src/table/collections/sorted-map.ts';
 import { runs } from '../linearizability/runs.ts';
 
 /** By code units the emoji comes before U+FF5E, and by code points after it. */
 const anyName = fc.string({ unit: fc.constantFrom('a', 'b', '😀', '\uff5e', '\uffff'), maxLength: 3 });
 const someNames = fc.array(anyName, { maxLength: 60, size: 'max' });
 
-function mapOf(names: Iterable<string>): PagedMap<null> {
-  const map = new PagedMap<null>();
-  for (const name of names) map.set(name, null);
+function mapOf(names: Iterable<string>): PagedMap<string> {
+  const map = new PagedMap<string>();
+  for (const name of names) map.set(name, name);
   return map;
 }
 
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, at) => `${(at * 7_919) % count}`);
 
-function comeAndGo(map: PagedMap<null>, times: number): void {
+function comeAndGo(map: PagedMap<string>, times: number): void {
   for (let count = 0; count < times; count += 1) {
-    map.set('brief', null);
+    map.set('brief', '');
     map.delete('brief');
   }
 }
@@ -28,14 +28,22 @@ afterEach(() => vi.restoreAllMocks());
 it('sorted names stay in order while their blocks are split and joined', async () => {
   await fc.assert(
     fc.property(fc.array(fc.tuple(someNames, someNames, anyName)), fc.integer({ min: 2, max: 9 }), (rounds, size) => {
-      const [names, expected] = [new SortedNames(size), new Set<string>()];
+      const [names, expected] = [new SortedMap<string>(size), new Set<string>()];
       for (const [added, deleted, first] of rounds) {
-        for (const name of added) for (const each of [names, expected]) each.add(name);
+        for (const name of added) {
+          names.set(name, name);
+          expected.add(name);
+        }
         for (const name of deleted) for (const each of [names, expected]) each.delete(name);
-        expect([...names.from(first)]).toEqual([...expected].filter((name) => name >= first).sort());
+        const sorted = [...expected].sort();
+        expect(names.range(first, '', 1_000)).toEqual(sorted.filter((name) => name >= first));
+        for (const prefix of ['a', 'b', first]) {
+          const inRange = sorted.filter((name) => name >= first && name.startsWith(prefix));
+          expect(names.range(first, prefix, 7)).toEqual(inRange.slice(0, 7));
+        }
       }
       for (const name of expected) names.delete(name);
-      expect([...names.from('')]).toEqual([]);
+      expect(names.range('', '', 1)).toEqual([]);
     }),
     { numRuns: runs(50) },
   );
@@ -55,7 +63,7 @@ it('a page has the first names of its range, whichever come and go between steps
       const [map, expected] = [mapOf(first), new Set(first)];
       const toggle = (names: readonly string[] = []): void => {
         for (const name of names) {
-          if (!map.delete(name)) map.set(name, null);
+          if (!map.delete(name)) map.set(name, name);
           if (!expected.delete(name)) expected.add(name);
         }
       };
@@ -77,7 +85,7 @@ it('a page has the first names of its range, whichever come and go between steps
 
 describe('the work for pages', () => {
   it('is none in a map that nobody has listed', () => {
-    const added = vi.spyOn(SortedNames.prototype, 'add');
+    const added = vi.spyOn(SortedMap.prototype, 'set');
 
     comeAndGo(mapOf(numbered(100)), 10);
 
@@ -89,25 +97,18 @@ describe('the work for pages', () => {
     let steps = 1;
 
     for (; !map.prepare(10) && steps < 100; steps += 1) {
-      for (const name of numbered(20)) map.set(`${steps}/${name}`, null);
+      for (const name of numbered(20)) map.set(`${steps}/${name}`, '');
       comeAndGo(map, 1_500);
     }
 
     expect(steps).toBe(10);
   });
 
-  it.for([100, 5_000])('is then about as many names as a page has, among %i that come and go', (size) => {
+  it.for([100, 5_000])('is then a few comparisons for each page, among %i that come and go', (size) => {
     const map = mapOf(numbered(size));
     map.prepare(size);
-    const { from } = SortedNames.prototype;
-    let read = 0;
-    vi.spyOn(SortedNames.prototype, 'from').mockImplementation(function* (this: SortedNames, first) {
-      for (const name of from.call(this, first)) {
-        read += 1;
-        yield name;
-      }
-    });
-    const scans = vi.spyOn(map, 'keys');
+    const compared = vi.spyOn(String.prototype, 'startsWith');
+    const scans = vi.spyOn(map, Symbol.iterator);
 
     for (let round = 0; round < 20; round += 1) {
       comeAndGo(map, 100);
@@ -115,7 +116,7 @@ describe('the work for pages', () => {
       expect(map.page('5x', undefined, 10)).toEqual([]);
     }
 
-    expect(read).toBe(20 * (12 + 1));
+    expect(compared.mock.calls.length).toBeLessThan(20 * 30);
     expect(scans).not.toHaveBeenCalled();
   });
 
@@ -123,7 +124,7 @@ describe('the work for pages', () => {
     const map = mapOf(numbered(100));
     map.page('', undefined, 1);
     comeAndGo(map, 500);
-    const added = vi.spyOn(SortedNames.prototype, 'add');
+    const added = vi.spyOn(SortedMap.prototype, 'set');
 
     comeAndGo(map, 10);
 

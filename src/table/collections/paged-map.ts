@@ -1,5 +1,5 @@
 import { ChurnMap } from '../../commands/index.ts';
-import { SortedNames } from './sorted-names.ts';
+import { SortedMap } from './sorted-map.ts';
 
 /**
  * The order is dropped after this many changes per name without a page. By then, keeping it has cost several times as much
@@ -7,10 +7,10 @@ import { SortedNames } from './sorted-names.ts';
  */
 const idleChangesPerName = 8;
 
-interface Order {
-  readonly names: SortedNames;
+interface Order<V> {
+  readonly sorted: SortedMap<V>;
   /** The scan of the names that the map had when the order was begun. Later ones come after them, and `set` adds those. */
-  readonly scan: Iterator<string>;
+  readonly scan: Iterator<[string, V]>;
   /** The most names that the scan has yet to read. At 0 the order is complete. */
   unread: number;
   /** Changes since the order was completed or last read. */
@@ -22,11 +22,11 @@ interface Order {
  * maps pay nothing. The order has no influence on the entries or on their iteration.
  */
 export class PagedMap<V> extends ChurnMap<string, V> {
-  #order: Order | undefined;
+  #order: Order<V> | undefined;
 
   override set(name: string, value: V): void {
     super.set(name, value);
-    this.#orderForChange()?.add(name);
+    this.#orderForChange()?.set(name, value);
   }
 
   override delete(name: string): boolean {
@@ -49,26 +49,22 @@ export class PagedMap<V> extends ChurnMap<string, V> {
   }
 
   /**
-   * The first `count` names that begin with `prefix` and come after `after`, in the order of code units. It first does all
+   * The first `count` values whose names begin with `prefix` and come after `after`, in the order of code units. It first does all
    * the work that `prepare` has left.
    */
-  page(prefix: string, after: string | undefined, count: number): readonly string[] {
+  page(prefix: string, after: string | undefined, count: number): readonly V[] {
     const order = this.#extendOrder(Number.POSITIVE_INFINITY);
     order.idleChanges = 0;
-    const page: string[] = [];
-    for (const name of order.names.from(after !== undefined && after > prefix ? after : prefix)) {
-      if (page.length === count || !name.startsWith(prefix)) break;
-      if (name !== after) page.push(name);
-    }
-    return page;
+    // No text lies between a name and that name with a NUL appended.
+    return order.sorted.range(after === undefined ? prefix : `${after}\0`, prefix, count);
   }
 
-  #extendOrder(count: number): Order {
-    this.#order ??= { names: new SortedNames(), scan: this.keys(), unread: this.size, idleChanges: 0 };
+  #extendOrder(count: number): Order<V> {
+    this.#order ??= { sorted: new SortedMap(), scan: this[Symbol.iterator](), unread: this.size, idleChanges: 0 };
     const order = this.#order;
     for (let left = count; left > 0 && order.unread > 0; left -= 1) {
       const next = order.scan.next();
-      if (next.done !== true) order.names.add(next.value);
+      if (next.done !== true) order.sorted.set(...next.value);
       order.unread = next.done === true ? 0 : order.unread - 1;
     }
     if (order.unread === 0) order.scan.return?.();
@@ -76,12 +72,12 @@ export class PagedMap<V> extends ChurnMap<string, V> {
   }
 
   /** An incomplete order is never dropped, so that no rate of changes keeps a page from being finished. */
-  #orderForChange(): SortedNames | undefined {
+  #orderForChange(): SortedMap<V> | undefined {
     const order = this.#order;
     if (order?.unread === 0) {
       order.idleChanges += 1;
       if (order.idleChanges > idleChangesPerName * this.size) this.#order = undefined;
     }
-    return this.#order?.names;
+    return this.#order?.sorted;
   }
 }

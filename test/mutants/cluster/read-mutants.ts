@@ -107,7 +107,7 @@ export const readMutants: readonly Mutant[] = [
     id: 'list-misses-new-locks',
     guard: 'a lock that is taken after the first list is in later ones',
     in: 'PagedMap',
-    find: 'this.#orderForChange()?.add(name);',
+    find: 'this.#orderForChange()?.set(name, value);',
     plant: 'this.#orderForChange();',
     killer: pages,
   },
@@ -122,9 +122,9 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'list-looks-in-the-wrong-block',
     guard: 'the name at a bound is found in the block after it',
-    in: 'SortedNames',
-    find: '=== name ? below + 1 : below',
-    plant: '=== name ? below : below',
+    in: 'SortedMap',
+    find: 'bound <= name',
+    plant: 'bound < name',
     killer: pages,
   },
 ];
