@@ -3,6 +3,7 @@ import type { LockError, LockOutcome } from '../../errors.ts';
 import { type Failure, neverLeft, timeLimitError, timeoutError } from '../../gateway/index.ts';
 import { type Timer, withoutStack } from '../../platform/index.ts';
 import type { KeptPlace, Sendable } from '../sending/send-queue.ts';
+import type { OpenWrite } from './open-writes.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
 import type { RequestSession, SessionDeps } from './request-session.ts';
 
@@ -50,11 +51,11 @@ export class ImmediateRequest implements ReplyHandler {
   inFlight: Sendable['inFlight'];
   readonly #deps: SessionDeps;
   readonly #timer: Timer;
+  /** Set if the release of a hold must wait for it. */
+  readonly #write: OpenWrite | undefined;
   readonly #leaving: ImmediateRequestParams['leaving'];
   #done: ((outcome: ImmediateOutcome) => void) | undefined;
   #isSent = false;
-  /** Set while a release must wait for it. */
-  #endWrite: (() => void) | undefined;
 
   /** `done` is called once, at the latest after its time limit, unless the request is withdrawn before it was sent. */
   constructor(
@@ -68,6 +69,7 @@ export class ImmediateRequest implements ReplyHandler {
     this.place = place;
     this.deadline = deps.clock.now() + waitMs;
     this.#deps = deps;
+    this.#write = deps.writes.add(body);
     this.#leaving = leaving;
     this.#done = done;
     this.#timer = deps.changes.after(waitMs, () => this.#timeOut(`${undone} within ${timeoutMs ?? waitMs} ms`));
@@ -77,7 +79,7 @@ export class ImmediateRequest implements ReplyHandler {
     const body = this.#leaving?.() ?? this.body;
     this.#isSent = true;
     const sequence = session.send(body, this);
-    if (sequence > 0) this.#endWrite = this.#deps.writes.add(body, session.id, sequence);
+    if (sequence > 0 && this.#write !== undefined) this.#write.sent = { session: session.id, sequence };
   }
 
   /** Drops the request if it has not left this process, and returns why it has not. One that was sent goes on. */
@@ -85,7 +87,7 @@ export class ImmediateRequest implements ReplyHandler {
     const { changes, sends, outage } = this.#deps;
     const delay = this.#isSent ? undefined : sends.delayOf(this);
     changes.batch(() => sends.givenUp(this));
-    this.#letReleasesPass();
+    this.#write?.end();
     if (delay === undefined) return undefined;
     this.#timer.cancel();
     return outage?.() ?? delay;
@@ -117,12 +119,7 @@ export class ImmediateRequest implements ReplyHandler {
     const done = this.#done;
     this.#done = undefined;
     this.#timer.cancel();
-    this.#letReleasesPass();
+    this.#write?.end();
     if (done !== undefined) this.#deps.changes.defer(() => done(outcome));
-  }
-
-  #letReleasesPass(): void {
-    this.#endWrite?.();
-    this.#endWrite = undefined;
   }
 }

@@ -8,7 +8,7 @@ import type { SessionDeps } from './request-session.ts';
  * The releases of one session that wait for the writes of their holds.
  *
  * Sending them in order would not do: a write can be lost or put off, and is then repeated behind the release. So a release is
- * submitted only when those writes are answered or given up, which takes at most one session TTL. Meanwhile, the later
+ * submitted only when those writes are answered or given up, at the latest by their timers. Meanwhile, the later
  * requests that depend on the release wait too, and so does `close`.
  */
 export class WaitingReleases {

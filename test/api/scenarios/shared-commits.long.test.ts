@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { HoldfastProvider } from '../../../src/index.ts';
+import { closeTimeoutMs } from '../../../src/testing/test-hosts.ts';
 import type { Packet, Value } from '../../../src/transport/index.ts';
 import { ProviderWorld } from '../../sim/world/provider-world.ts';
 
@@ -15,6 +16,15 @@ async function setUp(place: (typeof places)[number], nodeIds = ['a', 'b', 'c']) 
   const leader = world.leader() ?? '';
   const nodeId = place === 'a follower' ? (nodeIds.find((id) => id !== leader) ?? '') : leader;
   const provider = place === 'a client' ? world.startClient('client').provider : world.hosts.node(nodeId);
+  const runtime = world.cluster.runtime(nodeId);
+  const open = runtime.open.bind(runtime);
+  /** While there is a list, the answers for the node's own process go there. */
+  const answers: { withheld?: (() => void)[] } = {};
+  runtime.open = (request, listener, done) => {
+    const answered: typeof listener.answered = (...args) =>
+      answers.withheld ? void answers.withheld.push(() => listener.answered(...args)) : listener.answered(...args);
+    open(request, { ...listener, answered }, done);
+  };
   await world.settle(provider.createLock('first').use(() => undefined));
   await world.advance(1_000);
   const lastIndex = () => world.cluster.runtime(leader).status().appliedIndex;
@@ -24,7 +34,7 @@ async function setUp(place: (typeof places)[number], nodeIds = ['a', 'b', 'c']) 
     await world.advance(100);
     return lastIndex() - before;
   };
-  return { world, provider, entriesOf };
+  return { world, provider, nodeId, answers, entriesOf };
 }
 
 const calls: Record<string, (provider: HoldfastProvider) => Promise<unknown>> = {
@@ -150,4 +160,57 @@ it('a single flight whose process is cut off before its result is confirmed reje
   const flight = provider.singleFlight('k', () => world.cluster.isolate('client'));
 
   await expect(world.settle(flight)).rejects.toMatchObject({ code: 'LOCK_LOST', outcome: 'unknown' });
+});
+
+it('a caller that joins a single flight while its result is delayed shares it', async () => {
+  const { world, provider } = await setUp('a follower');
+  const { arrivals } = world.cluster;
+  const first = provider.singleFlight('k', () => {
+    world.cluster.arrivals = (from, to, packet) => (isCommands(packet) ? [] : arrivals(from, to, packet));
+    return 'first';
+  });
+  await world.advance(100);
+
+  const second = provider.singleFlight('k', () => 'second');
+  await world.advance(100);
+  world.cluster.arrivals = arrivals;
+
+  expect(await world.settle(first)).toEqual({ ran: true, value: 'first' });
+  expect(await world.settle(second)).toEqual({ ran: false, value: 'first' });
+});
+
+it('a close gives the record of a finished job all its time, although that has not left the process', async () => {
+  const { world, provider, nodeId } = await setUp('a follower');
+  const work = Promise.withResolvers<void>();
+  const job = provider.oncePerTick('k', slot, () => work.promise, { at: 'end' });
+  await world.advance(200);
+  world.cluster.isolate(nodeId);
+  await world.advance(3_500);
+  work.resolve();
+  await world.advance(10);
+
+  const closed = provider.close();
+  await world.advance(0.7 * closeTimeoutMs);
+  world.cluster.heal();
+
+  expect(await world.settle(job)).toEqual({ ran: true, value: undefined });
+  await world.settle(closed);
+});
+
+it('a caller that joins a single flight after its release gets no result, although its process knows of neither', async () => {
+  const { world, provider, answers } = await setUp('a follower');
+  const withheld: (() => void)[] = [];
+  const first = provider.singleFlight('k', () => {
+    answers.withheld = withheld;
+    return 'first';
+  });
+  await world.advance(100);
+
+  const second = provider.singleFlight('k', () => 'second');
+  await world.advance(100);
+  delete answers.withheld;
+  for (const deliver of withheld) deliver();
+
+  expect(await world.settle(first)).toEqual({ ran: true, value: 'first' });
+  expect(await world.settle(second)).toEqual({ ran: true, value: 'second' });
 });

@@ -46,6 +46,22 @@ export const releaseOrderMutants: readonly Mutant[] = [
     killer: order,
   },
   {
+    id: 'close-ignores-unsent-write',
+    guard: 'a close waits for a release whose write has not left the process',
+    in: 'Session',
+    find: 'if (writes.areEndedBy(body)) kept.add(body);',
+    plant: '',
+    killer: commits,
+  },
+  {
+    id: 'flight-result-after-its-release',
+    guard: 'a caller that finds no result shares one that is on its way only if its lock is still held',
+    in: 'Flight',
+    find: 'if (isHeld) for (',
+    plant: 'for (',
+    killer: commits,
+  },
+  {
     id: 'known-term-is-final',
     guard: 'the release of a lease asks for the token if the term that it knows is over',
     in: 'DistributedLease',

@@ -52,7 +52,7 @@ export const sharedWorkMutants: readonly Mutant[] = [
     id: 'flight-result-for-a-late-local-caller',
     guard: 'a caller that joins after the publication needs a read',
     in: 'Flight',
-    find: 'this.#resolve(concurrent, value)',
+    find: 'this.#resolve(sharers, value)',
     plant: 'this.#resolve(this.#waiting, value)',
     killer: flight,
   },
