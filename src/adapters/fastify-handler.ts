@@ -1,5 +1,5 @@
 import { types } from 'node:util';
-import type { RouteOptions } from 'fastify';
+import type { FastifyReply, RouteOptions } from 'fastify';
 import type { LockLostError } from '../errors.ts';
 import { errorsIn } from '../platform/index.ts';
 import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
@@ -53,15 +53,14 @@ export function neutralizeErrors(route: RouteOptions): void {
   route.handler = new Proxy(route.handler, {
     apply(handler, self, args): unknown {
       const result: unknown = Reflect.apply(handler, self, args);
-      return types.isPromise(result) ? result.catch(rethrowNeutral) : result;
+      return types.isPromise(result) ? result.catch((thrown) => rethrowNeutral(thrown, args[1])) : result;
     },
   });
 }
 
 /** The status stays the application's choice. */
-function rethrowNeutral(thrown: unknown): never {
-  const status = chosenStatus(thrown);
-  const error = neutralized(thrown, status);
-  if (error !== thrown && status === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
+function rethrowNeutral(thrown: unknown, reply: FastifyReply | undefined): never {
+  const error = neutralized(thrown, chosenStatus(thrown, reply?.statusCode));
+  if (error !== thrown && chosenStatus(thrown) === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
   throw error;
 }

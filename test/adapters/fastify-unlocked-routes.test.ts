@@ -33,3 +33,17 @@ it('a route without a lock leaves the status to the error handler, and its handl
 
   expect([statusCode, names]).toEqual([409, ['ship']]);
 });
+
+it('a route without a lock answers with the text of the status that its handler has set', async () => {
+  const cluster = await start({ nodes: 1 });
+  await cluster.client().acquireLock('busy');
+  const app = Fastify();
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+  app.post('/', (_request, reply) =>
+    app.holdfast.acquireLock('busy', { timeout: 0 }).finally(() => void reply.code(409)),
+  );
+
+  const answer = await app.inject({ method: 'POST', url: '/' });
+
+  expect(answer.json()).toMatchObject({ statusCode: 409, message: 'Conflict' });
+});
