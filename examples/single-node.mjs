@@ -10,7 +10,7 @@ const node = await Holdfast.open({ dataDir: join(directory, 'data') });
 const lock = node.createLock('invoices/2026-11');
 const total = await lock.use({ timeout: 5_000 }, async (handle) => {
   console.log(`holding ${handle.name} with token ${handle.fencingToken}`);
-  // Whoever holds the lock already keeps others out.
+  // A caller that holds the lock keeps others out.
   console.log('a second attempt:', await lock.tryAcquire());
   return 42;
 });

@@ -8,7 +8,7 @@ const neutral = currentContext();
 
 /**
  * Returns a function that calls `callback` in the async context of this call. Without it, a callback would run in the
- * context of whoever caused the event, and could enter the reentrant locks of that owner.
+ * context of the call that caused the event, and could enter the reentrant locks of that owner.
  */
 export function bindContext<Args extends readonly unknown[], Result>(
   callback: (...args: Args) => Result,

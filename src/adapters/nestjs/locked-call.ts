@@ -49,7 +49,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
         return await outlast(lazy, handle, runtime);
       }
       handedOut = lazy;
-      // Whoever sends the result must hear of a client that has left already.
+      // The code that sends the result must hear of a client that has left already.
       if (requester !== undefined) repeatClose(requester);
       resolve(lazy.value);
       void runtime.lazyResult(used.catch(() => undefined));

@@ -31,7 +31,7 @@ export async function showUi(flags: UiFlags): Promise<void> {
       ? usageFailure('--ui-token-file: expected 16 to 256 printable ASCII characters, without spaces')
       : error;
   });
-  // The output of a service is a log, and whoever has given the secret knows it.
+  // The output of a service is a log, and an operator who has given the secret knows it.
   const isSecretShown = token === undefined || process.stdout.isTTY;
   print(`the dashboard is open at ${isSecretShown ? server.url : new URL('/', server.url).href}`);
   await Promise.race(foregroundStopSignals().map((signal) => once(process, signal)));

@@ -1,7 +1,7 @@
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
 
-/** No upgrade raises the feature level beyond that of sessions, so that step is easily forgotten. Whoever has frozen the level has decided. */
+/** No upgrade raises the feature level beyond that of sessions, so that step is easily forgotten. An operator who has frozen the level has decided. */
 export function unusedLevel(state: ClusterState): readonly Finding[] {
   const { replies, members } = state;
   const asked = replies.filter(({ levelHold }) => levelHold !== undefined);

@@ -62,8 +62,8 @@ describe('the release of a lease', () => {
 
     await world.settle(own.tryAcquire({ ttl }).then(() => other.extend({ ttl })));
     expect(await world.settle(own.release())).toBe(true);
-    await world.settle(own.tryAcquire({ ttl }).then(() => other.release()));
-    await world.settle(other.tryAcquire({ ttl }));
+    expect(await world.settle(own.tryAcquire({ ttl }).then(() => other.release()))).toBe(true);
+    expect(await world.settle(other.tryAcquire({ ttl }))).not.toBeNull();
 
     expect(await world.settle(own.release())).toBe(true);
     expect((await world.settle(provider.inspect('k'))).holders).toEqual([]);
