@@ -473,8 +473,10 @@ export const exclusiveTarget = (name: string, { logger, pool, verify }: LockCont
 });
 
 /** The error for a write that was sent together with the release of its lock: the loss of that lock, if there is one. */
-export const errorOfLastWrite = (error: unknown, { loss, holds: [hold] }: LockHandle): unknown =>
-  loss ?? hold?.lossDespiteRelease() ?? error;
+export function errorOfLastWrite(error: unknown, handle: LockHandle): unknown {
+  const { loss, holds } = handle;
+  return loss ?? holds[0]?.lossDespiteRelease() ?? error;
+}
 
 /** What further calls of `release` return once the first one has settled. */
 export const releaseOver: Promise<void> = Promise.resolve();
