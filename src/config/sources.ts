@@ -5,6 +5,7 @@ import { type SettingValues, settingKinds } from './setting-kinds.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { isSettingKey, type SettingKey, settingKeys, settingOf, type settingTable } from './setting-table.ts';
 import { shortened } from './typed-text.ts';
+import { unknownVariables } from './unknown-variables.ts';
 import { type Environment, variableIn } from './variables.ts';
 
 /** Where settings come from. Flags have precedence over the environment, and that over the configuration file. */
@@ -25,10 +26,15 @@ export type Settings = {
 };
 
 /** All settings, with the defaults of `serve`. Throws one TypeError that names all wrong values. */
-export const settingsWithDefaults = (sources: Sources): Settings => checked(settingKeys, sources) as Settings;
+export function settingsWithDefaults(sources: Sources): Settings {
+  // `serve` checks the other protections against its data directory, because only a blank node needs them.
+  refuseLostProtection(['auth'], sources);
+  return checked(settingKeys, sources) as Settings;
+}
 
 /** Only the settings that the user has given, and that concern a node. Throws like `settingsWithDefaults`. */
 export function givenNodeSettings(sources: Sources): Partial<Settings> {
+  refuseLostProtection(['auth', 'sealed', 'founded'], sources);
   const isWanted = (key: SettingKey): boolean => settingOf(key).to !== 'serve' && givenAs(key, sources) !== undefined;
   return checked(settingKeys.filter(isWanted), sources);
 }
@@ -86,6 +92,14 @@ function layerOf(key: SettingKey, { flags, environment, file }: Sources): Layer 
   const variable = variableIn(environment, key, settingOf(key).kind);
   if (variable !== undefined) return { value: variable, where: variableName(key) };
   return { value: file?.values.get(key), where: `${file?.whereIs(key)}: ${key}` };
+}
+
+/** Throws if one of these settings is missing, and its variable is misspelt or swallowed by an env file. Callers add which. */
+function refuseLostProtection(keys: readonly SettingKey[], sources: Sources): void {
+  const meant = unknownVariables(sources.environment).map((variable) => variable.meant);
+  const lost = keys.find((key) => meant.includes(variableName(key)) && givenAs(key, sources) === undefined);
+  if (lost === undefined) return;
+  throw wrongType(`${variableName(lost)} is not set, but another variable suggests it: correct that one, or unset it`);
 }
 
 function checked(keys: readonly SettingKey[], sources: Sources): Partial<Settings> {

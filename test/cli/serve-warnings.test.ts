@@ -22,7 +22,7 @@ it.each([
 });
 
 it.each([
-  ['HOLDFAST_AUTH_FILE', 'did you mean HOLDFAST_AUTH?'],
+  ['HOLDFAST_CONFIG_FILE', 'did you mean HOLDFAST_CONFIG?'],
   ['HOLDFAST_DATADIR', 'did you mean HOLDFAST_DATA_DIR?'],
   ['HOLDFAST_ENDPOINT', 'did you mean HOLDFAST_ENDPOINTS?'],
   ['HOLDFAST_TLS', 'did you mean HOLDFAST_TLS_DIR?'],

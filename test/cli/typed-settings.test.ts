@@ -63,6 +63,13 @@ it.each([
   expect(stderr).not.toContain('CHART');
 });
 
+it('serve does not start without the rules that an env file has swallowed, and names the cause', async () => {
+  const { code, stderr } = await refusal(['serve', '--listen', '127.0.0.1:0'], { EMPTY: 'HOLDFAST_AUTH=rules.json' });
+
+  expect(code).toBe(64);
+  expect(stderr).toContain('HOLDFAST_AUTH is ignored, because it was read as the value of EMPTY');
+});
+
 it('a client blames a missing --tls-ca on that flag, not on --tls-dir beside it', async () => {
   const { stderr } = await refusal(['locks', '--endpoints', '127.0.0.1:1', '--tls-dir', 'certs', '--tls-ca', 'no.crt']);
 

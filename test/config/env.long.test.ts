@@ -116,11 +116,11 @@ describe('optionsFromEnv', () => {
   });
 
   it('warns of unknown variables without their values, but not of those of Kubernetes and clients', () => {
-    const unknown = { HOLDFAST_AUTH_FILE: 's3cr3t', HOLDFAST_THREAD: 'true' };
+    const unknown = { HOLDFAST_TOKENS: 's3cr3t', HOLDFAST_THREAD: 'true' };
     const others = { HOLDFAST_PORT: 'tcp://10.0.0.5:7400', HOLDFAST_SERVICE_HOST: '10.0.0.5', HOLDFAST_TOKEN: 't' };
 
     expect(warningsFor({ ...three, ...unknown, ...others })).toEqual([
-      'HOLDFAST_AUTH_FILE is not a setting, and is ignored: did you mean HOLDFAST_AUTH?',
+      'HOLDFAST_TOKENS is not a setting, and is ignored: did you mean HOLDFAST_TOKEN?',
       expect.stringContaining('HOLDFAST_THREAD is not a setting'),
     ]);
   });

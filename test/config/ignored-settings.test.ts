@@ -37,13 +37,34 @@ it('optionsFromEnv refuses a setting after "export" and a tab', () => {
 });
 
 it.each([
+  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of NPM_TOKEN'],
+  [{ 'NPM_TOKEN: s3cr3t': 'HOLDFAST_AUTH=rules' }, 'the value of NPM_TOKEN'],
+  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of EMPTY'],
+  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of OPEN'],
+  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of OPEN'],
+  [{ HOLDFAST_AUTH_FILE: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
+  [{ HOLDFAST_AUHT: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
+])('%j keeps a node from starting without its rules, and shows no secret', (environment, text) => {
+  expect(() => embedded(environment)).toThrow(text);
+  expect(() => embedded(environment)).not.toThrow('s3cr3t');
+  expect(() => served(environment)).toThrow(/^HOLDFAST_AUTH is not set/);
+});
+
+it.each(['HOLDFAST_SEALED', 'HOLDFAST_FOUNDED'])('optionsFromEnv refuses to go on without a lost %s', (name) => {
+  expect(() => embedded(parseEnv(`EMPTY= \n${name}=true\n`))).toThrow(`${name} is not set`);
+  expect(() => embedded({ [name.slice(0, -1)]: 'true' })).toThrow(`${name} is not set`);
+});
+
+it('a lost variable does not count if a flag gives its setting', () => {
+  expect(serveSettings({ auth: 'rules' }, { HOLDFAST_AUTH_FILE: 'rules' }).auth).toBe('rules');
+});
+
+it.each([
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN-s3cr3t': '' }, 'with more text before its "="'],
-  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
-  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of another variable'],
-  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of another variable'],
-  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of another variable'],
+  [parseEnv('EMPTY= \nHOLDFAST_TOKEN=s3cr3t\n'), 'the value of EMPTY'],
+  [{ HOLDFAST_AUTH: 'rules', HOLDFAST_AUTH_FILE: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
   [{ HOLDFAST_DATA_DIR: Buffer.from('köln', 'latin1').toString() }, 'save the env file as UTF-8'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],
   [{ HOLDFAST_DATA_DIR: 'data # fast disk' }, 'a part of the path'],
