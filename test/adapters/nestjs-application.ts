@@ -19,7 +19,8 @@ export function moduleOf(metadata: ModuleMetadata): new () => object {
 export function recordingLogger(): { readonly logger: LoggerService; readonly log: readonly string[] } {
   const log: string[] = [];
   const note = (text: unknown): void => {
-    if (!String(text).includes('enableShutdownHooks')) log.push(String(text));
+    // A busy machine can pause any test.
+    if (!/enableShutdownHooks|^this process did not run/.test(String(text))) log.push(String(text));
   };
   onTestFinished(() => Logger.overrideLogger(false));
   return { log, logger: { log: () => undefined, warn: note, error: note } };

@@ -29,7 +29,9 @@ it.each(['express', 'fastify'])('the NestJS example works with %s', async (serve
 
   // The package cron warns when a job starts just at one of its times.
   expect(stderr.replace(/^\[Cron\] Missed execution deadline.*\n/gm, '')).toBe('');
-  expect(stdout.trim().split('\n')).toEqual([
+  // Holdfast warns when a busy machine pauses the process.
+  const lines = stdout.trim().split('\n');
+  expect(lines.filter((line) => !line.includes('this process did not run'))).toEqual([
     'busy 503 retry after 1',
     "paid { id: '42', isLocked: true }",
     expect.stringMatching(/^leads true and wrote \d+ reports$/),
