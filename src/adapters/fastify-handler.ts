@@ -60,7 +60,8 @@ export function neutralizeErrors(route: RouteOptions): void {
 
 /** The status stays the application's choice. */
 function rethrowNeutral(thrown: unknown, reply: FastifyReply | undefined): never {
-  const error = neutralized(thrown, chosenStatus(thrown, reply?.statusCode));
-  if (error !== thrown && chosenStatus(thrown) === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
+  const status = chosenStatus(thrown, reply?.statusCode);
+  const error = neutralized(thrown, status);
+  if (error !== thrown && status === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
   throw error;
 }

@@ -11,7 +11,8 @@ const neutralErrors = new WeakSet<Error>();
  */
 export function neutralError(error: LockError, statusCode = 500, thrown: unknown = error): Error {
   if (thrown === error && neutralErrors.has(error)) return error;
-  const neutral = Object.assign(new Error(STATUS_CODES[statusCode], { cause: thrown }), { statusCode });
+  // Without a message of its own, it would inherit that of the original.
+  const neutral = Object.assign(new Error(STATUS_CODES[statusCode] ?? 'Error', { cause: thrown }), { statusCode });
   neutralErrors.add(Object.setPrototypeOf(neutral, error));
   return neutral;
 }

@@ -32,15 +32,15 @@ export function hiddenVariable(environment: Environment): string | undefined {
 
 /** Warns of each of the `settings` whose line has become the value of another variable. */
 export const swallowedSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>
-  Object.entries(environment).flatMap(([name, value = '']) =>
-    (isScript(name) ? [] : [...value.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=/gm)])
-      .filter(([, lost = '']) => settings.includes(lost) && environment[lost] === undefined)
-      .map(([, lost = '']) => ({
-        meant: lost,
-        // The rest of a garbled name may be a secret.
-        warning: `${lost} is ignored, because it was read as the value of ${name.match(/\w+/)?.[0]}: look for an empty value or an open quote before its line`,
-      })),
-  );
+  Object.entries(environment)
+    .flatMap(([name, value = '']) =>
+      isScript(name) ? [] : [...value.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=/gm)],
+    )
+    .filter(([, lost = '']) => settings.includes(lost) && environment[lost] === undefined)
+    .map(([, lost = '']) => ({
+      meant: lost,
+      warning: `${lost} is ignored, because it was read as the value of another variable: look for an empty value or an open quote before its line`,
+    }));
 
 /** Warns of each of the `settings` that had bytes of another encoding. A node may already have its data under such a path. */
 export const misreadSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>

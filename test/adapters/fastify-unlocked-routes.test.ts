@@ -34,16 +34,25 @@ it('a route without a lock leaves the status to the error handler, and its handl
   expect([statusCode, names]).toEqual([409, ['ship']]);
 });
 
-it('a route without a lock answers with the text of the status that its handler has set', async () => {
-  const cluster = await start({ nodes: 1 });
-  await cluster.client().acquireLock('busy');
-  const app = Fastify();
-  await app.register(holdfastPlugin, { provider: cluster.node('a') });
-  app.post('/', (_request, reply) =>
-    app.holdfast.acquireLock('busy', { timeout: 0 }).finally(() => void reply.code(409)),
-  );
+it.each([
+  [409, 'Conflict'],
+  [499, 'Error'],
+])(
+  'a route without a lock answers with the text of the status %i that its handler has set',
+  async (statusCode, message) => {
+    const cluster = await start({ nodes: 1 });
+    await cluster.client().acquireLock('busy');
+    const app = Fastify();
+    const statuses: unknown[] = [];
+    app.addHook('onError', async (_request, _reply, error) => void statuses.push(error.statusCode));
+    await app.register(holdfastPlugin, { provider: cluster.node('a') });
+    app.post('/', (_request, reply) =>
+      app.holdfast.acquireLock('busy', { timeout: 0 }).finally(() => void reply.code(statusCode)),
+    );
 
-  const answer = await app.inject({ method: 'POST', url: '/' });
+    const answer = await app.inject({ method: 'POST', url: '/' });
 
-  expect(answer.json()).toMatchObject({ statusCode: 409, message: 'Conflict' });
-});
+    expect(answer.json()).toMatchObject({ statusCode, message });
+    expect(statuses).toEqual([statusCode]);
+  },
+);
