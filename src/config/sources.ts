@@ -5,7 +5,7 @@ import { type SettingValues, settingKinds } from './setting-kinds.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { isSettingKey, type SettingKey, settingKeys, settingOf, type settingTable } from './setting-table.ts';
 import { shortened } from './typed-text.ts';
-import { unknownVariables } from './unknown-variables.ts';
+import { isAttempted } from './unknown-variables.ts';
 import { type Environment, variableIn } from './variables.ts';
 
 /** Where settings come from. Flags have precedence over the environment, and that over the configuration file. */
@@ -96,8 +96,9 @@ function layerOf(key: SettingKey, { flags, environment, file }: Sources): Layer 
 
 /** Throws if one of these settings is missing, and its variable is misspelt or swallowed by an env file. Callers add which. */
 function refuseLostProtection(keys: readonly SettingKey[], sources: Sources): void {
-  const meant = unknownVariables(sources.environment).map((variable) => variable.meant);
-  const lost = keys.find((key) => meant.includes(variableName(key)) && givenAs(key, sources) === undefined);
+  const lost = keys.find(
+    (key) => givenAs(key, sources) === undefined && isAttempted(variableName(key), sources.environment),
+  );
   if (lost === undefined) return;
   throw wrongType(`${variableName(lost)} is not set, but another variable suggests it: correct that one, or unset it`);
 }

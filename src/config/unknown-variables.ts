@@ -26,6 +26,16 @@ export function unknownVariables(environment: Environment, flags: readonly strin
   return [...unknown, ...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
 }
 
+/**
+ * Whether the user has evidently tried to set this variable: an env file has swallowed its line, or a name differs from it only by
+ * its case, one letter, or `FILE` or `PATH` at its end. A less similar name may belong to the user's own program.
+ */
+export const isAttempted = (variable: string, environment: Environment): boolean =>
+  swallowedSettings(environment, [variable]).length > 0 ||
+  Object.keys(environment)
+    .filter((name) => /^HOLDFAST_/i.test(name) && !settings.includes(name))
+    .some((name) => editDistance(name.toUpperCase().replace(/_?(?:FILE|PATH)$/, ''), variable) <= 1);
+
 function unknownName(name: string, flags: readonly string[]): UnknownVariable {
   const flag = flags.find((key) => variableName(key) === name);
   const meant = flag === undefined ? closestTo(firstWord(name).toUpperCase()) : flagName(flag);

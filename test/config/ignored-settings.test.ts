@@ -37,13 +37,14 @@ it('optionsFromEnv refuses a setting after "export" and a tab', () => {
 });
 
 it.each([
-  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of NPM_TOKEN'],
-  [{ 'NPM_TOKEN: s3cr3t': 'HOLDFAST_AUTH=rules' }, 'the value of NPM_TOKEN'],
-  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of EMPTY'],
-  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of OPEN'],
-  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of OPEN'],
+  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
+  [{ s3cr3t: 'HOLDFAST_AUTH=rules' }, 'the value of another variable'],
+  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of another variable'],
+  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of another variable'],
+  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of another variable'],
   [{ HOLDFAST_AUTH_FILE: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
-  [{ HOLDFAST_AUHT: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
+  [{ HOLDFAST_AUT: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
+  [{ holdfast_authfile: 's3cr3t' }, 'holdfast_authfile is not a setting'],
 ])('%j keeps a node from starting without its rules, and shows no secret', (environment, text) => {
   expect(() => embedded(environment)).toThrow(text);
   expect(() => embedded(environment)).not.toThrow('s3cr3t');
@@ -63,7 +64,10 @@ it.each([
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN-s3cr3t': '' }, 'with more text before its "="'],
-  [parseEnv('EMPTY= \nHOLDFAST_TOKEN=s3cr3t\n'), 'the value of EMPTY'],
+  [parseEnv('EMPTY= \nHOLDFAST_TOKEN=s3cr3t\n'), 'the value of another variable'],
+  [{ HOLDFAST_PATH: 's3cr3t' }, 'is not a setting'],
+  [{ HOLDFAST_AUTH_TOKEN: 's3cr3t' }, 'is not a setting'],
+  [{ HOLDFAST_SHARED: 'true' }, 'is not a setting'],
   [{ HOLDFAST_AUTH: 'rules', HOLDFAST_AUTH_FILE: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
   [{ HOLDFAST_DATA_DIR: Buffer.from('köln', 'latin1').toString() }, 'save the env file as UTF-8'],
   [{ HOLDFAST_TLS_NODE_NAMES: 'n' }, 'ignored without certificates'],
