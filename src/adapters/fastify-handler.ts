@@ -1,5 +1,4 @@
 import { types } from 'node:util';
-import type { FastifyReply, RouteOptions } from 'fastify';
 import type { LockLostError } from '../errors.ts';
 import { errorsIn } from '../platform/index.ts';
 import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
@@ -45,23 +44,4 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
   }
   if (failure !== undefined) throw failure.error;
   return outcome.status === 'fulfilled' ? outcome.value : undefined;
-}
-
-/** For a route without a lock, whose handler may call Holdfast itself. Fastify would send the message of the error to the caller. */
-export function neutralizeErrors(route: RouteOptions): void {
-  // A proxy, because the hooks of other plugins read the name and properties of a handler.
-  route.handler = new Proxy(route.handler, {
-    apply(handler, self, args): unknown {
-      const result: unknown = Reflect.apply(handler, self, args);
-      return types.isPromise(result) ? result.catch((thrown) => rethrowNeutral(thrown, args[1])) : result;
-    },
-  });
-}
-
-/** The status stays the application's choice. */
-function rethrowNeutral(thrown: unknown, reply: FastifyReply | undefined): never {
-  const status = chosenStatus(thrown, reply?.statusCode);
-  const error = neutralized(thrown, status);
-  if (error !== thrown && status === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
-  throw error;
 }

@@ -8,7 +8,8 @@ import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
 import { type HttpCaller, httpCaller, isDisconnect, whileConnected } from './disconnect.ts';
-import { neutralizeErrors, runHandler } from './fastify-handler.ts';
+import { neutralizeErrors } from './fastify-errors.ts';
+import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
 import { NameTemplate } from './name-template.ts';
@@ -87,6 +88,7 @@ const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Prom
   // The declared type lacks `FleetProvider`, because adding it would break programs that rely on the two others.
   app.decorate<HoldfastProvider, string>('holdfast', { getter: () => provider });
   app.decorateRequest('lock', null);
+  app.addHook('onRoute', neutralizeErrors);
   app.addHook('onRoute', (route) => lockRoute({ provider, waits, running }, route));
   rootOf(app).addHook('onRequest', (request, _reply, done) => done(missedRouteError(request)));
   app.addHook('preClose', async () => waits.close());
@@ -135,7 +137,7 @@ function missedRouteError({ routeOptions: { config, url } }: FastifyRequest): Er
 
 function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   const config = route.config?.lock;
-  if (config === undefined) return neutralizeErrors(route);
+  if (config === undefined) return;
   if (typeof config === 'function')
     throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
   const { name, ...wait } = checkRouteLock<string | ComputedRouteLock['name']>(config);

@@ -105,10 +105,10 @@ const classesOfEveryContext = new Set([
 
 /**
  * `instanceof` of a built-in class is false for a value of another VM context, such as what Node itself throws under Jest.
- * Programs of the command line always have the main context. With a check that holds everywhere beside it, it is fine.
+ * Programs of the command line always have the main context. The errors of a route must be told apart exactly as Fastify does it.
  */
 function foreignClasses(file: Parsed): readonly Violation[] {
-  if (!/^(raft|storage|src(?!\/cli))\//.test(file.path)) return [];
+  if (!/^(raft|storage|src(?!\/cli|\/adapters\/fastify-errors))\//.test(file.path)) return [];
   const violations: Violation[] = [];
   file.nodes.forEach((node) => {
     if (!ts.isBinaryExpression(node) || node.operatorToken.kind !== ts.SyntaxKind.InstanceOfKeyword) return;

@@ -260,6 +260,14 @@ export const adapterMutants: readonly Mutant[] = [
     killer: { tests: ['test/adapters/fastify.test.ts'] },
   },
   {
+    id: 'fastify-goes-on-after-refusal',
+    guard: 'a request that a hook has refused with an error does not reach its handler',
+    in: 'passOn',
+    find: '  if (error instanceof Error) throw error;\n',
+    plant: '',
+    killer: { tests: ['test/adapters/fastify-errors.test.ts'] },
+  },
+  {
     id: 'fetch-frees-cut-body',
     guard: 'the work behind a body that was cut off is told',
     in: 'holdForBody',

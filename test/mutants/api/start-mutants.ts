@@ -30,6 +30,14 @@ export const startMutants: readonly Mutant[] = [
     killer: blankStart,
   },
   {
+    id: 'node-starts-without-lost-rules',
+    guard: 'a node does not start without access rules whose variable is lost',
+    in: 'refuseLostProtection',
+    find: 'if (lost === undefined) return;',
+    plant: "if (lost === undefined || lost === 'auth') return;",
+    killer: { tests: ['test/config/ignored-settings.test.ts'] },
+  },
+  {
     id: 'serve-begins-cluster-in-doubt',
     guard: 'serve begins no cluster while its members or its directory look wrong',
     in: 'refuseDoubtfulStart',

@@ -1,4 +1,4 @@
-import Fastify from 'fastify';
+import Fastify, { type FastifyError, type FastifyInstance, type preHandlerHookHandler } from 'fastify';
 import { expect, it } from 'vitest';
 import { holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { start } from '../testing/start.ts';
@@ -44,7 +44,10 @@ it.each([
     await cluster.client().acquireLock('busy');
     const app = Fastify();
     const statuses: unknown[] = [];
-    app.addHook('onError', async (_request, _reply, error) => void statuses.push(error.statusCode));
+    app.setErrorHandler((error: FastifyError, _request, reply) => {
+      statuses.push(error.statusCode);
+      return reply.send(error);
+    });
     await app.register(holdfastPlugin, { provider: cluster.node('a') });
     app.post('/', (_request, reply) =>
       app.holdfast.acquireLock('busy', { timeout: 0 }).finally(() => void reply.code(statusCode)),
@@ -56,3 +59,47 @@ it.each([
     expect(statuses).toEqual([statusCode]);
   },
 );
+
+it.each([undefined, 'free'])('no part of a route with the lock %s tells its caller of a holder', async (lock) => {
+  const cluster = await start({ nodes: 1 });
+  await cluster.client('secret-label').acquireLock('busy');
+  const app = Fastify();
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+  const fail = () => app.holdfast.acquireLock('busy', { timeout: 0 });
+  const config = lock === undefined ? {} : { lock };
+  app.get('/hook', { config, preHandler: fail }, () => 'done');
+  app.get('/send', { config }, (_request, reply) => void fail().catch((error) => reply.send(error)));
+  app.get('/own', { config, onRequest: fail, errorHandler: ({ message }) => ({ message }) }, () => 'done');
+
+  for (const url of ['/hook', '/send', '/own']) {
+    expect((await app.inject(url)).json().message, url).toBe('Internal Server Error');
+  }
+});
+
+it('other errors take the same way as without the plugin', async () => {
+  const cluster = await start({ nodes: 1 });
+  const answersOf = async (app: FastifyInstance) => {
+    const seen: unknown[] = [];
+    app.addHook('onError', (request, _reply, _error, done) => {
+      seen.push(request.url);
+      done();
+    });
+    const refuse: preHandlerHookHandler = (_request, reply, done) => {
+      reply.code(401).send(new Error('no entry'));
+      done();
+    };
+    app.get('/refused', { preHandler: refuse }, () => seen.push('the handler ran'));
+    app.get('/text', () => Promise.reject('no instance of Error'));
+    app.get('/object', () => Promise.reject({ statusCode: 418, message: 'teapot' }));
+    app.get('/invalid', { schema: { querystring: { type: 'object', required: ['id'] } } }, () => 'done');
+    for (const url of ['/refused', '/text', '/object', '/invalid']) {
+      const { statusCode, body } = await app.inject(url);
+      seen.push([statusCode, body]);
+    }
+    return seen;
+  };
+  const app = Fastify();
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+
+  expect(await answersOf(app)).toEqual(await answersOf(Fastify()));
+});

@@ -1,0 +1,31 @@
+import type { FastifyReply, RouteOptions } from 'fastify';
+import { neutralized } from './neutral-error.ts';
+import { chosenStatus } from './route-lock.ts';
+
+/**
+ * Makes errors of Holdfast neutral before any error handler of this route gets them. Its handler and hooks may call Holdfast
+ * themselves, and Fastify would send the message of such an error to the caller.
+ */
+export function neutralizeErrors(route: RouteOptions): void {
+  const { errorHandler = passOn } = route;
+  route.errorHandler = function (thrown, request, reply): unknown {
+    return Reflect.apply(errorHandler, this, [neutralFor(reply, thrown), request, reply]);
+  };
+}
+
+/** The status stays the application's choice. */
+function neutralFor(reply: FastifyReply, thrown: unknown): unknown {
+  const status = chosenStatus(thrown, reply.statusCode);
+  const error = neutralized(thrown, status);
+  if (error !== thrown && status === undefined) Reflect.deleteProperty(Object(error), 'statusCode');
+  return error;
+}
+
+/**
+ * Gives an error to the next error handler. That must happen at once, or a request would go on after a hook has refused it with
+ * `reply.send(error)`. But Fastify would send any other thrown value as a success, so that one is a rejection.
+ */
+function passOn(error: unknown): Promise<never> {
+  if (error instanceof Error) throw error;
+  return Promise.reject(error);
+}
