@@ -1,4 +1,4 @@
-import type { FastifyReply, RouteOptions } from 'fastify';
+import type { FastifyInstance, FastifyReply, RouteOptions } from 'fastify';
 import { neutralized } from './neutral-error.ts';
 import { chosenStatus } from './route-lock.ts';
 
@@ -6,7 +6,12 @@ import { chosenStatus } from './route-lock.ts';
  * Makes errors of Holdfast neutral before any error handler of this route gets them. Its handler and hooks may call Holdfast
  * themselves, and Fastify would send the message of such an error to the caller.
  */
-export function neutralizeErrors(route: RouteOptions): void {
+export function neutralizeErrors(this: FastifyInstance, route: RouteOptions): void {
+  // After all other hooks for the route, which may give it an error handler.
+  this.after(() => wrapErrorHandler(route));
+}
+
+function wrapErrorHandler(route: RouteOptions): void {
   const { errorHandler = passOn } = route;
   route.errorHandler = function (thrown, request, reply): unknown {
     return Reflect.apply(errorHandler, this, [neutralFor(reply, thrown), request, reply]);

@@ -103,3 +103,16 @@ it('other errors take the same way as without the plugin', async () => {
 
   expect(await answersOf(app)).toEqual(await answersOf(Fastify()));
 });
+
+it('an error handler that a later plugin gives to routes still runs, and sees no holder', async () => {
+  const cluster = await start({ nodes: 1 });
+  await cluster.client('secret-label').acquireLock('busy');
+  const app = Fastify();
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+  app.addHook('onRoute', (route) => {
+    route.errorHandler ??= ({ message }) => `handled: ${message}`;
+  });
+  app.get('/', () => app.holdfast.acquireLock('busy', { timeout: 0 }));
+
+  expect((await app.inject('/')).body).toBe('handled: Internal Server Error');
+});
