@@ -2,6 +2,7 @@
 import cluster from 'node:cluster';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { Server } from 'node:net';
 import { Holdfast } from 'holdfast';
 
 const { DATA_DIR = 'data/node', NODE_LISTEN = '127.0.0.1:7400', PORT = '3000', WORKERS = '2' } = process.env;
@@ -41,9 +42,11 @@ async function work() {
     }
   });
   process.once('message', async () => {
-    // Waits for the requests that are under way. Browsers also keep connections without a request.
+    // Waits up to 5 s for the requests that are under way.
     setTimeout(() => server.closeAllConnections(), 5_000).unref();
-    await new Promise((resolve) => server.close(resolve));
+    // server.close() would close idle connections at once, also a new one whose request is about to arrive.
+    setInterval(() => server.closeIdleConnections(), 1_000).unref();
+    await new Promise((resolve) => Server.prototype.close.call(server, resolve));
     await (await connecting).close();
     // Unlike process.exit(), this loses no connection that the primary passes to this worker at the moment.
     cluster.worker.disconnect();

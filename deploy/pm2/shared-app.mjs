@@ -1,6 +1,7 @@
 // A worker of an application that PM2 runs several times. shared.config.cjs starts it.
 import cluster from 'node:cluster';
 import { createServer } from 'node:http';
+import { Server } from 'node:net';
 import { Holdfast } from 'holdfast';
 
 const { DATA_DIR, PORT } = process.env;
@@ -26,9 +27,11 @@ locks.whenFailed().then((error) => {
 
 // PM2 stops a process with SIGINT.
 process.once('SIGINT', async () => {
-  // Waits for the requests that are under way. Browsers also keep connections without a request.
+  // Waits up to 5 s for the requests that are under way.
   setTimeout(() => server.closeAllConnections(), 5_000).unref();
-  await new Promise((resolve) => server.close(resolve));
+  // server.close() would close idle connections at once, also a new one whose request is about to arrive.
+  setInterval(() => server.closeIdleConnections(), 1_000).unref();
+  await new Promise((resolve) => Server.prototype.close.call(server, resolve));
   await locks.close();
   // Unlike process.exit(), this loses no connection that PM2 passes to this worker at the moment. The process ends by itself.
   cluster.worker?.disconnect();
