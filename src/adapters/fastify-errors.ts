@@ -12,7 +12,7 @@ export function neutralizeErrors(this: FastifyInstance, route: RouteOptions): vo
 }
 
 function wrapErrorHandler(route: RouteOptions): void {
-  const { errorHandler = passOn } = route;
+  const errorHandler = route.errorHandler ?? passOn;
   route.errorHandler = function (thrown, request, reply): unknown {
     return Reflect.apply(errorHandler, this, [neutralFor(reply, thrown), request, reply]);
   };
