@@ -25,3 +25,21 @@ it('L4 begins at once under a healthy leader, and under one with slow links when
 
   expect(sickness()).toBeUndefined();
 });
+
+it('L4 begins only after the request of an operator that the faults have delayed', async () => {
+  const drawn = drawNodeConditions(1, { without: nodeFaults, clients: 0, exclusiveOnly: true });
+  const simulation = new NodeSimulation({ ...drawn, nodes: 3 });
+  const { cluster, leadership, links } = simulation;
+  const nemesis = new NodeNemesis(simulation);
+  simulation.endWork();
+  Object.assign(links.conditions, { delay: 1, jitter: 0, fifo: false });
+  const leader = cluster.untilReady();
+  links.conditions.delay = 3_000;
+  simulation.faults.transfer(cluster.followers()[0] ?? '', undefined);
+  await simulation.pass(1);
+  nemesis.stop();
+
+  await leadership.awaitRest();
+
+  expect(cluster.leader()).not.toBe(leader);
+});

@@ -56,7 +56,7 @@ export class Leadership {
     const { electionTimeoutMs } = conditions.timings;
     const transferMs = transferTimeouts * electionTimeoutMs;
     if (conditions.faults.includes('leader-transfers')) await simulation.pass(transferMs);
-    // A member that was cut off may have asked for a transfer in a message that the faults have delayed.
+    // An operator, or a member that was cut off, may have asked for a transfer in a message that the faults have delayed.
     const leftMs = simulation.links.formerRequestAt + transferMs - cluster.time.now;
     if (leftMs > 0) await simulation.pass(leftMs);
     // A leader that the faults have made slow looks for a successor until it has measured four short delays in a row.

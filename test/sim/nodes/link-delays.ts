@@ -22,11 +22,10 @@ interface LinkDelaysDeps {
 const tailChance = 0.01;
 const tailStretch = 20;
 
-function isRequestOfCutOff(packet: Packet | undefined): boolean {
+function asksForTransfer(packet: Packet | undefined): boolean {
   if (packet?.kind !== 'forward' || !Array.isArray(packet.body) || packet.body[0] !== 'admin') return false;
   const request: unknown = packet.body[2];
-  // The fields are the kind, the term, the successor, and the member that is cut off.
-  return Array.isArray(request) && request[0] === 'transfer' && typeof request[3] === 'string';
+  return Array.isArray(request) && request[0] === 'transfer';
 }
 
 /** Decides when messages arrive, and how often. */
@@ -35,7 +34,7 @@ export class LinkDelays {
   readonly #deps: LinkDelaysDeps;
   readonly #network: RandomStream;
   readonly #arrivals = new Map<string, number>();
-  /** When the last request of a member that is cut off arrives: of all so far, and of those before `reset`. */
+  /** When the last request for a transfer arrives: of all so far, and of those before `reset`. */
   readonly #requestAt = { last: Number.NEGATIVE_INFINITY, beforeReset: Number.NEGATIVE_INFINITY };
 
   constructor(conditions: NetworkConditions, deps: LinkDelaysDeps) {
@@ -51,7 +50,7 @@ export class LinkDelays {
     this.#requestAt.beforeReset = this.#requestAt.last;
   }
 
-  /** When the last request for a transfer arrives that a member sent before `reset`, because it was cut off. */
+  /** When the last request for a transfer arrives that a member sent before `reset`. */
   get formerRequestAt(): number {
     return this.#requestAt.beforeReset;
   }
@@ -64,7 +63,7 @@ export class LinkDelays {
   /** The delays of the copies of a packet between nodes. */
   arrivalsOf(from: string, to: string, packet: Packet | undefined): readonly number[] {
     const delays = this.#drawArrivals(from, to, packet);
-    if (delays.length > 0 && isRequestOfCutOff(packet))
+    if (delays.length > 0 && asksForTransfer(packet))
       this.#requestAt.last = Math.max(this.#requestAt.last, this.#deps.time.now + (delays.at(-1) ?? 0));
     return delays;
   }
