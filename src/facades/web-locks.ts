@@ -43,7 +43,7 @@ export interface WebLock {
   readonly mode: WebLockMode;
   /** Higher than the token of every earlier grant. Pass it to the protected resource. */
   readonly fencingToken: number;
-  /** Aborts with a `LockLostError` when the lock is lost. */
+  /** Aborts with a `LockLostError` when the lock is lost, and with an `AbortError` when the callback throws. */
   readonly signal: AbortSignal;
 }
 
@@ -263,10 +263,14 @@ export class WebLocks {
 const holding = <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> =>
   new Promise((resolve, reject) => {
     const about = { lock: handle.name };
-    handle.on('lost', (error) => reject(stolen(afterEffect(error))));
+    let isLost = false;
+    handle.on('lost', (error) => {
+      isLost = true;
+      reject(stolen(afterEffect(error)));
+    });
     released(handle, work).then(resolve, (err: unknown) => {
       // The promise has already been rejected because of the loss, so the error of the callback has no other receiver.
-      if (handle.signal.aborted && !isAbortOf(handle.signal, err)) {
+      if (isLost && !isAbortOf(handle.signal, err)) {
         report(silentLogger, { logLevel: 'error', text: 'a callback threw after its lock was lost', err, about });
       }
       reject(err);
@@ -277,11 +281,13 @@ const released = async <T>(handle: LockHandle, work: () => Promise<T>): Promise<
   let result: T;
   const endWork = beginWork(handle);
   try {
-    result = checkWorkResult(await work().finally(endWork), 'the callback of request');
+    result = checkWorkResult(await work(), 'the callback of request');
   } catch (error) {
+    endWork({ error });
     await handle.releaseQuietly();
     throw afterEffect(error);
   }
+  endWork();
   try {
     await handle.release();
   } catch (error) {

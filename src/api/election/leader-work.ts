@@ -2,7 +2,7 @@ import { BoundAbortController, isAbortOf } from '../../platform/index.ts';
 import { checkWorkResult } from '../locks/index.ts';
 import type { Leadership } from './leadership.ts';
 
-/** The function that does the work of a leader. `stop` aborts when the work must end. */
+/** The function that does the work of a leader. `stop` aborts when the work must end, and when it has ended. */
 export type Lead = (leadership: Leadership, stop: AbortSignal) => Promise<unknown> | unknown;
 
 /** One term of leadership: runs the work, and tells it when to end. */
@@ -21,14 +21,14 @@ export class LeaderWork {
   }
 
   /**
-   * Runs the work. Calls `ended` once, asynchronously, when the work has ended. The error of the work is passed on,
-   * except one that `stop` itself caused.
+   * Runs the work. Calls `ended` once, asynchronously, when the work has ended and `stop` has aborted. The error of the work
+   * is passed on, except one that `stop` itself caused.
    */
   run(ended: (failure?: { readonly error: unknown }) => void): void {
     const { signal } = this.#leadership;
-    const lost = (): void => this.stop(signal.reason);
-    if (signal.aborted) lost();
-    else signal.addEventListener('abort', lost, { once: true });
+    const stop = (): void => this.stop(signal.reason);
+    if (signal.aborted) stop();
+    else signal.addEventListener('abort', stop, { once: true });
     // The work is not started if the term was lost or stopped in the meantime.
     const work = async (): Promise<unknown> => {
       const isOver = this.#leadership.loss !== undefined || this.#stop.signal.aborted;
@@ -37,8 +37,16 @@ export class LeaderWork {
     Promise.resolve()
       .then(work)
       .then(
-        () => ended(),
-        (error: unknown) => (isAbortOf(this.#stop.signal, error) ? ended() : ended({ error })),
+        () => {
+          // Whatever `lead` has left running must not go on without the lock.
+          this.stop(undefined);
+          ended();
+        },
+        (error: unknown) => {
+          const isStopped = isAbortOf(this.#stop.signal, error);
+          this.#leadership.abortWork({ error });
+          ended(isStopped ? undefined : { error });
+        },
       );
   }
 

@@ -32,7 +32,7 @@ import { notifyWhenQueued } from './queue-position.ts';
 import { traceAcquire, traceUse } from './tracing.ts';
 import { isHarmless, stickyReleaseError } from './unconfirmed-release.ts';
 import { accountOf } from './wait-text.ts';
-import { beginWork, checkWork, checkWorkResult } from './work.ts';
+import { beginWork, checkWork, checkWorkResult, type WorkHandle } from './work.ts';
 
 export interface LockContext {
   readonly pool: SessionPool;
@@ -285,10 +285,8 @@ export function scopeOf<O extends AcquireOptions, H, T>(
 export type Scope<H, T> = (handle: H) => Promise<T> | T;
 
 /** A handle of one or several locks. */
-interface Releasable {
+interface Releasable extends WorkHandle {
   readonly name: string;
-  /** @internal */
-  readonly holds: readonly Hold[];
   /** @internal */
   readonly loss: LockLostError | undefined;
   release(): Promise<void>;
@@ -306,7 +304,7 @@ export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope
     hasBegun = true;
     result = checkWorkResult(await traceUse(handle, fn), workOfUse);
   } catch (error) {
-    endWork();
+    endWork({ error });
     await handle.releaseQuietly();
     // The reason of the handle's signal may be the cause of the error.
     if (hasBegun) for (const { loss } of handle.holds) afterEffect(loss);

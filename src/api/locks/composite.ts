@@ -9,6 +9,7 @@ import { followedIn, type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
 import { SemaphoreHandle } from './semaphore.ts';
 import { mayGoUnawaited } from './unconfirmed-release.ts';
+import type { WorkFailure } from './work.ts';
 
 /** The handle of one lock of several: the same as from the `acquire` of that lock. */
 export type PartHandle = LockHandle | ReaderWriterHandle | SemaphoreHandle;
@@ -52,6 +53,11 @@ export class CompositeHandle implements AsyncDisposable {
     this.#isLossThrown = true;
   }
 
+  /** @internal */
+  abortWork(failure: WorkFailure): void {
+    for (const part of this.parts) part.abortWork(failure);
+  }
+
   /** The names of all locks, separated by commas, for messages. */
   get name(): string {
     return this.parts.map(({ name }) => name).join(', ');
@@ -62,9 +68,7 @@ export class CompositeHandle implements AsyncDisposable {
     return this.parts.find((part) => part.name === name);
   }
 
-  /**
-   * Aborts when the first of the locks is lost. The reason is its `LockLostError`. Never aborts because of a release.
-   */
+  /** Like {@link LockHandle.signal}: aborts when the first of the locks is lost, or when the function of `useAll` throws. */
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
       const abort = new BoundAbortController();

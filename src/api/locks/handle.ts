@@ -9,6 +9,7 @@ import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
 import { type ExtendContext, extendHolds } from './extend-holds.ts';
 import { isHarmless, mayGoUnawaited, unconfirmedRelease } from './unconfirmed-release.ts';
+import { abortReasonOf, type WorkFailure } from './work.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
 export interface HandleEvents {
@@ -30,7 +31,7 @@ export interface HandleEvents {
    */
   readonly contended: readonly [];
   /**
-   * The lock is lost for good. `signal` has aborted just before. Each listener is called once, even if it is added
+   * The lock is lost for good. `signal` has aborted before. Each listener is called once, even if it is added
    * after the loss.
    */
   readonly lost: readonly [error: LockLostError];
@@ -58,7 +59,7 @@ class HandleEmitter implements HoldListener {
   readonly listeners: ListenerList;
   readonly #abort = new BoundAbortController();
 
-  constructor(hold: Hold, logger: Logger) {
+  constructor(hold: Hold, logger: Logger, failure: WorkFailure | undefined) {
     this.listeners = new ListenerList({
       owner: 'a lock handle',
       events,
@@ -70,6 +71,7 @@ class HandleEmitter implements HoldListener {
         else hold.unwatch();
       },
     });
+    if (failure !== undefined) this.abort(abortReasonOf(hold.name, failure));
     if (hold.loss !== undefined) this.lost(hold.loss);
     hold.listen(this);
   }
@@ -94,6 +96,10 @@ class HandleEmitter implements HoldListener {
     this.listeners.emit('contended', []);
   }
 
+  abort(reason: DOMException): void {
+    this.#abort.abort(reason);
+  }
+
   lost(error: LockLostError): void {
     this.#abort.abort(error);
     this.listeners.emitForGood('lost', [error]);
@@ -107,9 +113,10 @@ class HandleEmitter implements HoldListener {
  *
  * @example
  * ```ts
- * await using handle = await holdfast.acquireLock('invoices');
- * handle.on('lost', (error) => console.warn(error.reason));
- * await save(invoice, handle.fencingToken);
+ * await holdfast.createLock('invoices').use(async (handle) => {
+ *   handle.on('lost', (error) => console.warn(error.reason));
+ *   await save(invoice, handle.fencingToken);
+ * });
  * ```
  */
 export class LockHandle extends EventSource<HandleEvents> implements AsyncDisposable {
@@ -120,6 +127,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   /** A loss that only the answer to the release has shown. */
   #lossAtRelease: LockLostError | undefined;
   #isLossThrown = false;
+  /** What its work has thrown before any loss. Kept for a `signal` that is first read after that. */
+  #failure: WorkFailure | undefined;
 
   /** Internal: use `acquire` or `tryAcquire` to get a handle. */
   constructor(hold: Hold, context: HandleContext) {
@@ -222,9 +231,10 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Aborts with a `LockLostError` when the lock is lost. That is before the lock can be granted to another process,
-   * unless it was released by force, stolen or taken over. It never aborts because of a release. Exceptions of abort
-   * listeners are uncaught exceptions, as for every `AbortSignal`.
+   * Aborts when the work under the lock must stop: with a `LockLostError` when the lock is lost, and with an `AbortError`
+   * when the function of `use` or other work throws. That error is then its `cause`. Both happen before the lock can be granted
+   * to another process, unless it was released by force, stolen or taken over. It never aborts because of a release. To hear only of
+   * losses, listen for `lost`. Exceptions of abort listeners are uncaught exceptions, as for every `AbortSignal`.
    */
   get signal(): AbortSignal {
     return this.#ensureEmitter().signal;
@@ -342,6 +352,16 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return this.#hold.abandon(text, reason);
   }
 
+  /**
+   * Aborts `signal` because the work has thrown. That is no loss, and a loss that came first stays the reason.
+   * @internal
+   */
+  abortWork(failure: WorkFailure): void {
+    if (this.loss !== undefined) return;
+    this.#failure ??= failure;
+    this.#emitter?.abort(abortReasonOf(this.name, this.#failure));
+  }
+
   #releaseHold(): Promise<ReleaseOutcome> {
     const released = new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve));
     if (this.#hold.isConverting) this.#context.delayClose?.(released);
@@ -417,7 +437,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   #ensureEmitter(): HandleEmitter {
-    this.#emitter ??= new HandleEmitter(this.#hold, this.#context.logger);
+    this.#emitter ??= new HandleEmitter(this.#hold, this.#context.logger, this.#failure);
     return this.#emitter;
   }
 

@@ -79,4 +79,4 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './semaphore.ts';
-export { beginWork, checkWork, checkWorkResult } from './work.ts';
+export { abortReasonOf, beginWork, checkWork, checkWorkResult, type WorkFailure } from './work.ts';

@@ -301,7 +301,7 @@ async function writeRecord(register: DistributedRegister, text: string | undefin
   try {
     await (text === undefined ? register.delete({ guard: handle }) : register.set(text, { guard: handle }));
   } catch (error) {
-    if (error instanceof FencedError || handle.signal.aborted) await handle.release();
+    if (error instanceof FencedError || handle.loss !== undefined) await handle.release();
     throw error;
   }
 }

@@ -4,15 +4,41 @@ import { types } from 'node:util';
 import { wrongType } from '../../errors.ts';
 import type { Hold } from '../../session/index.ts';
 
-/** Marks the holds of a handle until the returned function is called; see `Hold.beginWork`. Only its first call counts. */
-export function beginWork({ holds }: { readonly holds: readonly Hold[] }): () => void {
+/** What work has thrown, which can be any value. */
+export interface WorkFailure {
+  readonly error: unknown;
+}
+
+/** A handle of one or several locks. */
+export interface WorkHandle {
+  /** @internal */
+  readonly holds: readonly Hold[];
+  /** @internal */
+  abortWork(failure: WorkFailure): void;
+}
+
+/**
+ * Marks the holds of a handle until the returned function is called; see `Hold.beginWork`. Only its first call counts. Call
+ * it before the release, and pass it what the work has thrown: that aborts the signal of the handle.
+ */
+export function beginWork(handle: WorkHandle): (failure?: WorkFailure) => void {
+  const { holds } = handle;
   let isWorking = true;
   for (const hold of holds) hold.beginWork();
-  return () => {
-    if (isWorking) for (const hold of holds) hold.endWork();
+  return (failure) => {
+    if (!isWorking) return;
     isWorking = false;
+    if (failure !== undefined) handle.abortWork(failure);
+    for (const hold of holds) hold.endWork();
   };
 }
+
+/**
+ * The reason for the signals of work that has thrown. They abort because a part of the work can still run: `Promise.all`
+ * rejects at the first failure, and its other branches would go on beside the next holder.
+ */
+export const abortReasonOf = (name: string, { error }: WorkFailure): DOMException =>
+  new DOMException(`the work under lock ${JSON.stringify(name)} has failed`, { name: 'AbortError', cause: error });
 
 const advice = 'its body would run after the release of the lock. Iterate it inside an async function';
 

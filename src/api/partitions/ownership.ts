@@ -1,7 +1,7 @@
 import type { LockLostError } from '../../errors.ts';
 import { BoundAbortController, type Clock, isAbortOf, report, sleep, type Timer } from '../../platform/index.ts';
 import { escapeControls, type Hold } from '../../session/index.ts';
-import { checkWorkResult, type LockContext } from '../locks/index.ts';
+import { abortReasonOf, checkWorkResult, type LockContext } from '../locks/index.ts';
 
 /** One ownership of a partition. It can be the `guard` of other calls. */
 export interface Partition {
@@ -14,8 +14,8 @@ export interface Partition {
   /** Whether the partition is certainly still owned, as for a {@link LockHandle}. It stays true during a planned stop. */
   readonly isHeld: boolean;
   /**
-   * Aborts with a `LockLostError` when the ownership is lost, even after `stop` has aborted. A planned move is not a
-   * loss.
+   * Aborts with a `LockLostError` when the ownership is lost, even after `stop` has aborted, and with an `AbortError` when
+   * `own` throws. A planned move is not a loss.
    */
   readonly signal: AbortSignal;
 }
@@ -42,7 +42,8 @@ export class Ownership {
   readonly #context: OwnershipContext;
   readonly #ended: Ended;
   readonly #stop = new BoundAbortController();
-  readonly #loss = new BoundAbortController();
+  /** For `Partition.signal`. */
+  readonly #abort = new BoundAbortController();
   #state: 'waiting' | 'working' | 'over' = 'waiting';
   /** Runs from `stop` on, and again from a loss on. */
   #patience: Timer | undefined;
@@ -66,7 +67,7 @@ export class Ownership {
     const hold = this.#hold;
     const { working, clock } = this.#context;
     const { name, token: fencingToken } = hold;
-    const { signal } = this.#loss;
+    const { signal } = this.#abort;
     const isHeld = (): boolean => !signal.aborted && hold.isHeld;
     const partition: Partition = {
       index,
@@ -135,7 +136,11 @@ export class Ownership {
   }
 
   #failed(err: unknown): void {
-    if (isAbortOf(this.#stop.signal, err)) return this.#end();
+    const isStopped = isAbortOf(this.#stop.signal, err);
+    const reason = this.#hold.loss ?? abortReasonOf(this.#hold.name, { error: err });
+    this.#abort.abort(reason);
+    this.#stop.abort(reason);
+    if (isStopped) return this.#end();
     const about = { lock: this.#hold.name };
     report(this.#context.logger, { logLevel: 'error', text: 'the work on a partition has failed', err, about });
     this.#end(true);
@@ -143,7 +148,7 @@ export class Ownership {
 
   #lose(error: LockLostError): void {
     if (this.#state === 'working') this.#afterTtl(() => this.#giveUpOnWork());
-    this.#loss.abort(error);
+    this.#abort.abort(error);
     if (this.#state === 'waiting') this.#end();
     if (this.#state === 'working') this.#stop.abort(error);
   }
