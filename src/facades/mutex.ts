@@ -10,10 +10,11 @@ import {
   copyOptions,
   type DistributedLock,
   type LockHandle,
+  mayGoUnawaited,
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
-import { NotHeldError, wrongType } from '../errors.ts';
-import { report, silentLogger, warnOfSurplus, whenAborted } from '../platform/index.ts';
+import { LockLostError, NotHeldError, wrongType } from '../errors.ts';
+import { BoundedMap, report, silentLogger, warnOfSurplus, whenAborted } from '../platform/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -24,6 +25,12 @@ export interface Releaser {
   /** The handle of the lock, with its fencing token and its signal. */
   readonly handle: LockHandle;
 }
+
+/** `tryAcquire` counts as `acquire`. */
+type Taker = 'acquire' | 'runExclusive';
+
+/** A program need not release a lost hold through its releaser, so only this many of the newest holds are remembered. */
+const holdsMax = 10_000;
 
 /**
  * A mutex with the interface of the package async-mutex, based on a named lock of the cluster. Objects with the same
@@ -44,7 +51,8 @@ export class Mutex {
   readonly #waiting = new Set<AbortController>();
   /** The calls that are to make this object the holder and have no grant yet, with their signals. */
   readonly #acquiring = new Map<object, AbortSignal | undefined>();
-  #held: LockHandle | undefined;
+  /** The holds that may not be released yet, the oldest first, each with the call that took it. */
+  readonly #holds = new BoundedMap<LockHandle, Taker>(holdsMax);
 
   /**
    * Makes no network request. The mutex does not close the provider.
@@ -79,7 +87,7 @@ export class Mutex {
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
     denyCallback('acquire', arguments, 1);
-    return this.#take(options, async (all, granted) => releaserOf(granted(await this.#lock.acquire(all))));
+    return this.#take('acquire', options, async (all, granted) => releaserOf(granted(await this.#lock.acquire(all))));
   }
 
   /**
@@ -88,7 +96,7 @@ export class Mutex {
    */
   async tryAcquire(options: AcquireOptions = {}): Promise<Releaser | null> {
     denyCallback('tryAcquire', arguments, 1);
-    return this.#take(options, async (all, granted) => {
+    return this.#take('acquire', options, async (all, granted) => {
       const handle = await this.#lock.tryAcquire(all);
       return handle && releaserOf(granted(handle));
     });
@@ -107,7 +115,9 @@ export class Mutex {
   async runExclusive<T>(callback: (handle: LockHandle) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     if (typeof callback !== 'function') throw wrongType('runExclusive(callback): callback must be a function');
     checkWork(callback, 'the callback of runExclusive');
-    return this.#take(options, (all, granted) => this.#lock.use(all, (handle) => callback(granted(handle))));
+    return this.#take('runExclusive', options, (all, granted) =>
+      this.#lock.use(all, (handle) => callback(granted(handle))),
+    );
   }
 
   /**
@@ -128,33 +138,38 @@ export class Mutex {
   }
 
   /**
-   * Like {@link LockHandle.release}, for the latest hold of this object. If that hold is known to be lost, this emits a
-   * process warning instead of rejecting: programs for async-mutex do not await the call.
+   * Like {@link LockHandle.release}, for the oldest unreleased hold from `acquire` or `tryAcquire`, or else from
+   * `runExclusive`. So release each hold once, also a lost one: a later hold belongs to the next caller.
    *
+   * @throws Rejects with {@link LockLostError} if that hold was lost. Programs for async-mutex do not await the call, so this
+   * is never an unhandled rejection, and it is also emitted as a process warning.
    * @throws Rejects with {@link NotHeldError} if this object holds nothing, but one of its acquires is on its way. That
    * acquire goes on, so await it first, or call `cancel`.
    */
   release(options?: SignalOptions): Promise<void> {
-    // Not async: only the handle's own promise may go unawaited.
-    const held = this.#held;
-    this.#held = undefined;
-    const isEarly = (held?.isReleased ?? true) && this.#acquiring.values().some((signal) => signal?.aborted !== true);
-    if (isEarly) {
-      const text = `mutex ${JSON.stringify(this.name)} cannot be released before it is granted: await its acquire, or cancel it`;
-      return Promise.reject(new NotHeldError(text));
-    }
-    if (held === undefined) return Promise.resolve();
-    // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
-    if (held.isHeld || !held.signal.aborted) return held.release(options);
-    for (const hold of held.holds) hold.release(() => undefined);
-    const text = 'a mutex was lost before its release';
-    report(silentLogger, { logLevel: 'error', text, err: held.signal.reason, about: { lock: this.name } });
-    return Promise.resolve();
+    // Not async: only the promise that is returned may go unawaited.
+    const held = this.#oldest('acquire') ?? this.#oldest('runExclusive');
+    if (held !== undefined) return mayGoUnawaited(held.release(options), (error) => this.#warnOfLoss(error));
+    if (this.#acquiring.values().every((signal) => signal?.aborted === true)) return Promise.resolve();
+    const text = `mutex ${JSON.stringify(this.name)} cannot be released before it is granted: await its acquire, or cancel it`;
+    return Promise.reject(new NotHeldError(text));
   }
 
   /** Rejects all pending calls of this object with a `CancelledError` whose `cause` is `reason`. */
   cancel(reason?: unknown): void {
     for (const controller of [...this.#waiting]) controller.abort(reason);
+  }
+
+  #oldest(taker: Taker): LockHandle | undefined {
+    return this.#holds.entries().find(([handle, by]) => by === taker && !handle.isReleased)?.[0];
+  }
+
+  /** Returns whether the error of a release is a loss. */
+  #warnOfLoss(err: unknown): boolean {
+    if (!(err instanceof LockLostError)) return false;
+    const text = 'a mutex was lost before its release';
+    report(silentLogger, { logLevel: 'error', text, err, about: { lock: this.name } });
+    return true;
   }
 
   async #cancellable<T>(options: AcquireOptions, ask: (options: AcquireOptions) => Promise<T>): Promise<T> {
@@ -177,12 +192,14 @@ export class Mutex {
 
   /** Like `#cancellable`, for a call that makes this object the holder. It passes its handle through `granted`. */
   async #take<T>(
+    taker: Taker,
     options: AcquireOptions,
     ask: (options: AcquireOptions, granted: (handle: LockHandle) => LockHandle) => Promise<T>,
   ): Promise<T> {
     const granted = (handle: LockHandle): LockHandle => {
       this.#acquiring.delete(granted);
-      this.#held = handle;
+      for (const earlier of this.#holds.keys()) if (earlier.isReleased) this.#holds.delete(earlier);
+      this.#holds.set(handle, taker);
       return handle;
     };
     try {

@@ -53,7 +53,7 @@ describe('a mutex', () => {
     expect(await here.isLocked()).toBe(true);
   });
 
-  it('releases its latest hold without a releaser', async () => {
+  it('releases its hold without a releaser', async () => {
     const [here, there] = pair();
     await here.acquire();
 

@@ -84,7 +84,7 @@ it('the release of a lost mutex counts as its release', async () => {
   const mutex = new Mutex(node, 'ledger');
   await mutex.acquire(options);
   await force();
-  await mutex.release();
+  expect(await codeOf(mutex.release())).toBe('LOCK_LOST');
 
   expect(await codeOf(mutex.acquire(options))).toBe('none');
 });

@@ -60,8 +60,8 @@ export const callMutants: readonly Mutant[] = [
     id: 'mutex-in-doubt-stays-held',
     guard: 'a mutex is released also after a jump of the clock',
     in: 'Mutex',
-    find: 'held.isHeld || !held.signal.aborted',
-    plant: 'held.isHeld',
+    find: 'if (held !== undefined) return',
+    plant: 'if (held?.isHeld) return',
     killer: losses,
   },
   {
