@@ -6,7 +6,7 @@ import { BoundedMap } from '../platform/index.ts';
 export const keyOf = (name: string, owner: string | undefined): string =>
   owner === undefined ? name : `${name}\n${owner}`;
 
-/** A program need not release a lost handle, so only this many of the newest losses are remembered. */
+/** A program need not release a lost handle, so losses are remembered only for this many pairs of lock and owner. */
 const lossesMax = 10_000;
 
 /** An exclusive hold that its owner has lost. */
@@ -19,6 +19,12 @@ interface Loss {
   readonly refusal: () => LockLostError;
 }
 
+/** The losses of one owner at one lock that still count, and the error of the newest. */
+interface Losses {
+  count: number;
+  refusal: Loss['refusal'];
+}
+
 /**
  * What the owners of a process hold, in all its sessions. That includes holds which have no owner in the cluster, such as
  * that of a single flight: it serves several owners, so the cluster would find deadlocks that do not exist.
@@ -26,9 +32,9 @@ interface Loss {
 export class OwnerHolds {
   readonly #held = new ChurnMap<string, number>();
   /** The lost exclusive holds whose work still runs, by `keyOf`. */
-  readonly #lostUnderWork = new Map<string, Set<Loss>>();
+  readonly #lostUnderWork = new Map<string, Losses>();
   /** The lost handles of exclusive locks that their owners have not released, by `keyOf`. */
-  readonly #lostHandles = new BoundedMap<string, Set<Loss>>(lossesMax);
+  readonly #lostHandles = new BoundedMap<string, Losses>(lossesMax);
 
   /** Whether the owner holds a lock, and so may take further ones during a grace period. */
   isHolder(owner: string | undefined): boolean {
@@ -47,11 +53,15 @@ export class OwnerHolds {
   noteLoss(loss: Loss): () => void {
     const key = keyOf(loss.name, loss.owner);
     const byKey = loss.isWorking ? this.#lostUnderWork : this.#lostHandles;
-    const losses = byKey.get(key) ?? new Set();
-    byKey.set(key, losses.add(loss));
+    const losses = byKey.get(key) ?? { count: 0, refusal: loss.refusal };
+    losses.count += 1;
+    losses.refusal = loss.refusal;
+    byKey.set(key, losses);
+    let isCounted = true;
     return () => {
-      losses.delete(loss);
-      if (losses.size === 0 && byKey.get(key) === losses) byKey.delete(key);
+      if (isCounted) losses.count -= 1;
+      isCounted = false;
+      if (losses.count === 0 && byKey.get(key) === losses) byKey.delete(key);
     };
   }
 
@@ -64,8 +74,7 @@ export class OwnerHolds {
    */
   refusalOfReentry(name: string, owner: string): LockLostError | undefined {
     const key = keyOf(name, owner);
-    const [loss] = this.#lostUnderWork.get(key) ?? this.#lostHandles.get(key) ?? [];
-    return loss?.refusal();
+    return (this.#lostUnderWork.get(key) ?? this.#lostHandles.get(key))?.refusal();
   }
 
   /** A reentry has failed with the loss, so the owner knows of it, and may begin anew without releasing its handles. */
