@@ -35,7 +35,7 @@ it('a lock whose holder was cut off is granted after its lock-delay, which a new
   expect(grantedAt - heldAt).toBeLessThan(31_000);
 });
 
-it('a lock whose node was killed and restarted has a lock delay, but not one whose node was closed', async () => {
+it('a lock whose node was killed and restarted has a lock delay, and so has one whose node was closed', async () => {
   const cluster = await start();
   const leader = cluster.leader ?? 'a';
   const [one = '', two = ''] = cluster.nodeIds.filter((id) => id !== leader);
@@ -47,5 +47,5 @@ it('a lock whose node was killed and restarted has a lock delay, but not one who
   await cluster.settle(cluster.restart(one));
   const [x, y] = await cluster.settle(Promise.all(['x', 'y'].map((name) => cluster.node(leader).inspect(name))));
 
-  expect([x?.lockDelay, y?.lockDelay]).toEqual([30_000, null]);
+  expect([x?.lockDelay, y?.lockDelay]).toEqual([30_000, 30_000]);
 });

@@ -9,9 +9,9 @@ const intended: ReadonlySet<string> = new Set(['closed', 'handed-over']);
 
 const causes: ReadonlyMap<string, string> = new Map([
   ['expired', 'with an expired session'],
-  ['abandoned', 'for lack of acknowledged heartbeats'],
+  ['abandoned', 'with a session that its holder gave up'],
   ['superseded', 'at the restart of a node'],
-  ['overdue', 'by maxHold or given up by an adapter'],
+  ['overdue', 'by maxHold or given up by their holder'],
   ['session-closed', 'with a session that an operator closed'],
   ['force-released', 'by a forced release'],
   ['stolen', 'by steal'],

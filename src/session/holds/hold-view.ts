@@ -183,7 +183,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     if (this.isWorking || this.loss === undefined) return;
     this.#forgetLoss?.();
     this.#deps.changes.batch(() => {
-      // A deadline that has passed unnoticed makes this a real loss, with its lock delay.
+      // After a deadline that has passed unnoticed, the log must say that the lock was not kept.
       if (this.isKept) this.grant.session.check();
       if (this.isKept) this.grant.checkDeadline();
       if (this.isKept) this.#giveBack();
@@ -220,7 +220,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   release(done: (outcome: ReleaseOutcome) => void): void {
-    const { changes, metrics, releases } = this.#deps;
+    const { changes, metrics, releases, writes } = this.#deps;
     this.#isLetGo = true;
     changes.batch(() => {
       this.#check(uptimeEveryMsAtGrant);
@@ -229,7 +229,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
       if (this.isGone) return changes.defer(() => done(loss === undefined ? released : { kind: 'lost', error: loss }));
       const { isSure, checkedAt } = grant.session;
       metrics.released(grant.mode, checkedAt - this.since);
-      if (isSure && sharing?.passOn() === true) {
+      // The next turn has the same token, so only the cluster can keep a write of this turn from coming after its reads.
+      if (isSure && sharing !== undefined && !writes.areUnder(grant) && sharing.passOn()) {
         this.#state = { kind: 'passed-on' };
         grant.remove(this);
         return changes.defer(() => done(released));
@@ -352,7 +353,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   /** Ends a hold whose holder was told of a loss because the provider closes. A sticky hold is meant to outlive that. */
   #giveBack(): void {
     if (this.options?.sticky === true) this.grant.remove(this);
-    else this.grant.release(this);
+    else this.grant.releaseLost(this);
     this.#deps.kept.delete(this);
   }
 

@@ -87,17 +87,20 @@ export class ImmediateRequest implements ReplyHandler {
     const { changes, sends, outage } = this.#deps;
     const delay = this.#isSent ? undefined : sends.delayOf(this);
     changes.batch(() => sends.givenUp(this));
-    this.#write?.end();
+    if (this.#isSent) this.#write?.end();
+    else this.#write?.close();
     if (delay === undefined) return undefined;
     this.#timer.cancel();
     return outage?.() ?? delay;
   }
 
   refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void {
+    this.#write?.close();
     this.#settle({ ok: false, error: errorOf('not-applied') });
   }
 
   answered(answer: Answer): void {
+    this.#write?.close();
     this.#settle({ ok: true, answer });
   }
 
@@ -119,7 +122,6 @@ export class ImmediateRequest implements ReplyHandler {
     const done = this.#done;
     this.#done = undefined;
     this.#timer.cancel();
-    this.#write?.end();
     if (done !== undefined) this.#deps.changes.defer(() => done(outcome));
   }
 }

@@ -1,13 +1,17 @@
 import { ChurnMap, type HoldName, type RequestBody, type Sequence, type SessionId } from '../../commands/index.ts';
 
-/** A write whose caller still waits for it. */
+/** A write that may still take effect. */
 export interface OpenWrite {
+  /** Whether its caller still waits for it. */
+  isAwaited: boolean;
   /** Undefined until it has left this process. */
   sent: { readonly session: SessionId; readonly sequence: Sequence } | undefined;
   /** Called by `end`. */
   readonly onEnd: (() => void)[];
-  /** It is answered, or its caller gives up. Only the first call counts. */
+  /** Its caller waits no longer, so neither does a release. Only the first call counts. */
   end(): void;
+  /** Like `end`, when it cannot take effect any more: it is answered or was never sent, or its session is over. */
+  close(): void;
 }
 
 const none: readonly OpenWrite[] = [];
@@ -25,24 +29,37 @@ export class OpenWrites {
     const key = keyOf(hold);
     const writes = this.#byHold.get(key) ?? new Set();
     const end = (): void => {
-      if (!writes.delete(write)) return;
-      if (writes.size === 0) this.#byHold.delete(key);
+      if (!write.isAwaited) return;
+      write.isAwaited = false;
       for (const listener of write.onEnd) listener();
     };
-    const write: OpenWrite = { sent: undefined, onEnd: [], end };
+    const close = (): void => {
+      if (writes.delete(write) && writes.size === 0) this.#byHold.delete(key);
+      end();
+    };
+    const write: OpenWrite = { isAwaited: true, sent: undefined, onEnd: [], end, close };
     this.#byHold.set(key, writes.add(write));
     return write;
   }
 
-  /** Whether the request is a release of a hold that has unfinished writes. */
-  areEndedBy(body: RequestBody): boolean {
-    return this.#under(body) !== undefined;
+  /** Whether a write under this hold may still take effect, even if its caller has given up. */
+  areUnder(hold: HoldName): boolean {
+    return this.#byHold.size > 0 && this.#byHold.has(keyOf(hold));
   }
 
-  /** The writes that have left, and would fail if the cluster executed this request first. Only a release has any. */
+  /** Whether the request is a release of a hold whose writes are still awaited. */
+  areEndedBy(body: RequestBody): boolean {
+    return (
+      this.#under(body)
+        ?.values()
+        .some(({ isAwaited }) => isAwaited) === true
+    );
+  }
+
+  /** The awaited writes that have left, and would fail if the cluster executed this request first. Only a release has any. */
   sentBefore(body: RequestBody): readonly OpenWrite[] {
     const writes = this.#under(body);
-    return writes === undefined ? none : [...writes].filter(({ sent }) => sent !== undefined);
+    return writes === undefined ? none : [...writes].filter(({ isAwaited, sent }) => isAwaited && sent !== undefined);
   }
 
   #under(body: RequestBody): ReadonlySet<OpenWrite> | undefined {

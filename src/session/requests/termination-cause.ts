@@ -22,6 +22,13 @@ export const overdueAfter = (holdMsMax: number): TerminationCause => ({
   text: `its maximum hold has passed. Raise maxHold (${holdMsMax} ms), or find out why the work took so long`,
 });
 
+/** Why a hold ended whose node or client was closed. A grace period cannot help a program that awaits `close` under its lock. */
+export const closedText = (hadGracePeriod: boolean): string =>
+  'this node or client was closed. Close it after the release, or after the block of "await using". ' +
+  (hadGracePeriod
+    ? 'Work that runs elsewhere needs a longer grace period'
+    : 'For work that runs elsewhere, close with a grace period');
+
 /** Why a hold ended whose work has outlasted `close`. */
 export const unfinishedWork: TerminationCause = {
   reason: 'overdue',

@@ -84,8 +84,8 @@ export const grantMutants: readonly Mutant[] = [
     id: 'grant-close-skips-delay',
     guard: 'closing a session does not skip the delay of a hold that was lost before',
     in: 'Grant',
-    find: 'this.#isUnreported || (isLost',
-    plant: '(isLost',
+    find: ' || this.#isUnreported ||',
+    plant: ' ||',
     killer: lost,
   },
   {

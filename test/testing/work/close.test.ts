@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/platform/index.ts';
 import type { TestCluster } from '../../../src/testing/public.ts';
 import { closeTimeoutMs } from '../../../src/testing/test-hosts.ts';
 import { codeOf, start } from '../start.ts';
-import { type Held, kinds } from './kinds.ts';
+import { type Held, kinds, kindsWithOptions } from './kinds.ts';
 
 /** Starts work that ends only when the test says so. */
 async function beginWork(cluster: TestCluster, run: (work: (held: Held) => Promise<void>) => Promise<unknown>) {
@@ -27,9 +27,9 @@ describe('close()', () => {
   it.each(Object.entries(kinds))('aborts %s at once, and passes its lock on when it has settled', async (_, run) => {
     const cluster = await start({ nodes: 1 });
     const holder = cluster.client();
-    const work = await beginWork(cluster, (each) => run(holder, each, { lockDelay: 5_000 }));
+    const work = await beginWork(cluster, (each) => run(holder, each));
     let rivalBeganAt: number | undefined;
-    void codeOf(run(cluster.client(), () => (rivalBeganAt ??= cluster.now), { lockDelay: 0 }));
+    void codeOf(run(cluster.client(), () => (rivalBeganAt ??= cluster.now)));
 
     const closed = holder.close();
     expect(work.signal.reason).toMatchObject({ code: 'LOCK_LOST', reason: 'closed' });
@@ -40,6 +40,68 @@ describe('close()', () => {
     await cluster.until(() => rivalBeganAt !== undefined);
 
     expect(rivalBeganAt).toBe(endedAt);
+  });
+
+  it.each(Object.entries(kindsWithOptions))('starts the lockDelay of %s when that has settled', async (_, run) => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    const work = await beginWork(cluster, (each) => run(holder, each, { lockDelay: 5_000 }));
+    // It keeps the session open.
+    await beginWork(cluster, (each) => holder.createLock('other').use(each));
+    void holder.close();
+    await cluster.advance(100);
+    const endedAt = cluster.now;
+
+    work.end();
+    const rivalBeganAt = await cluster.settle(run(cluster.client(), () => cluster.now, undefined));
+
+    expect(rivalBeganAt).toBeGreaterThanOrEqual(endedAt + 5_000);
+    expect(rivalBeganAt).toBeLessThan(endedAt + 5_500);
+  });
+
+  it.each([
+    ['alone', false, {}],
+    ['beside work', true, {}],
+    ['after a grace period', false, { gracePeriod: 100 }],
+  ])('starts the lockDelay of a plain handle %s, but not that of a released one', async (_, hasWork, options) => {
+    const cluster = await start({ nodes: 1 });
+    const [holder, other] = [cluster.client(), cluster.node('a')];
+    const delayed = { lockDelay: 60_000, owner: 'task', reentrant: true };
+    await Promise.all(['plain', 'plain'].map((name) => holder.acquireLock(name, delayed)));
+    const released = await holder.acquireLock('released', delayed);
+    if (hasWork) await beginWork(cluster, useX(holder));
+
+    void released.release();
+    await cluster.settle(holder.close(options));
+
+    expect((await other.list()).locks).toMatchObject([{ name: 'plain', holders: [] }]);
+    expect(await other.tryAcquireLock('plain')).toBeNull();
+  });
+
+  it('ends a session in order if only a sticky hold of it has a lockDelay', async () => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    await holder.acquireLock('sticky', { sticky: true, lockDelay: 5_000 });
+    await holder.acquireLock('plain');
+
+    await cluster.settle(holder.close());
+
+    const { losses } = await cluster.node('a').recentLosses({ limit: 10 });
+    expect(losses).toMatchObject([{ name: 'plain', cause: 'closed' }]);
+  });
+
+  it.each([
+    [{}, 'close with a grace period'],
+    [{ gracePeriod: 2_000 }, 'a longer grace period'],
+  ])('with %j inside a block of await using says to close after the block', async (options, advice) => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    const migrate = async (): Promise<void> => {
+      await using _handle = await holder.acquireLock('x');
+      await holder.close(options);
+    };
+
+    await expect(cluster.settle(migrate())).rejects.toThrow(new RegExp(`after the block of "await using".*${advice}$`));
   });
 
   it('loses a lock whose work outlasts closeTimeout, with its lockDelay and a line in the log', async () => {
@@ -60,7 +122,7 @@ describe('close()', () => {
   it('releases each lock on its own, and plain handles at once', async () => {
     const cluster = await start({ nodes: 1 });
     const [holder, other] = [cluster.client(), cluster.node('a')];
-    const plain = await holder.acquireLock('plain', { lockDelay: 5_000 });
+    const plain = await holder.acquireLock('plain');
     await holder.acquireLock('sticky', { sticky: true });
     const quick = await beginWork(cluster, (work) => holder.createLock('quick').use(work));
     await beginWork(cluster, useX(holder));

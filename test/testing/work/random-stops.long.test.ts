@@ -114,8 +114,11 @@ it.each(Object.keys(allKinds))(
       const overdue = close + story.gracePeriod + closeTimeoutMs;
       // A session outlives the start of a fault by its TTL, less the time between two heartbeats.
       const mayBeLost = fault + story.sessionTtl / 2;
-      if (rival >= settled) return;
       const delay = kind in kindsWithOptions ? story.lockDelay : 0;
+      // Without a fault, the holder has its lock until the work has settled, and a loss before that starts the delay then.
+      if (story.fault === null && aborted < settled && settled < overdue)
+        expect(rival).toBeGreaterThanOrEqual(settled + delay);
+      if (rival >= settled) return;
       // A node that restarts ends its sessions at once.
       const isKilled = story.fault?.kind === 'kill leader' && story.place === 'leader';
       expect(rival).toBeGreaterThanOrEqual(Math.min(overdue, isKilled ? fault : mayBeLost) + delay);
