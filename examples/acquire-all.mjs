@@ -9,17 +9,13 @@ const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 const node = await Holdfast.open({ dataDir: join(directory, 'data') });
 const balance = { alice: 100, bob: 100 };
 
-const transfer = async (from, to, amount) => {
-  const both = await node.acquireAll([{ lock: `account/${from}` }, { lock: `account/${to}` }], { timeout: 10_000 });
-  try {
+const transfer = (from, to, amount) =>
+  node.useAll([{ lock: `account/${from}` }, { lock: `account/${to}` }], { timeout: 10_000 }, async (both) => {
     both.assertHeld();
     balance[from] -= amount;
     await new Promise((resolve) => setImmediate(resolve));
     balance[to] += amount;
-  } finally {
-    await both.release();
-  }
-};
+  });
 
 await Promise.all(
   Array.from({ length: 20 }, (_, at) => (at % 2 === 0 ? transfer('alice', 'bob', 5) : transfer('bob', 'alice', 5))),

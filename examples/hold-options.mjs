@@ -45,7 +45,7 @@ await next.release();
 const careful = await report.acquire({ metadata: 'job 6', lockDelay: 60_000 });
 await node.forceRelease(report.name, { actor: 'ann', reason: 'it hangs' });
 const { lockDelay } = await node.inspect(report.name);
-console.log('job 6 has lost the lock:', careful.signal.aborted, '- nobody gets it for', lockDelay, 'ms');
+console.log('job 6 has lost the lock:', !careful.isHeld, '- nobody gets it for', lockDelay, 'ms');
 await node.forceRelease(report.name, { actor: 'ann', reason: 'nothing is on the way' });
 const last = await report.acquire({ metadata: 'job 7' });
 console.log('unless somebody says so:', last.metadata);

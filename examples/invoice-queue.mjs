@@ -9,11 +9,14 @@ const open = () => [...invoices].filter(([, { sentBy }]) => sentBy.length === 0)
 async function work(name, locks) {
   while (open().length > 0) {
     for (const id of open()) {
-      const handle = await locks.tryAcquireLock(`invoices/${id}`);
-      if (handle === null) continue; // Another worker has it.
-      // Look again: it may have been sent between the look at the list and the lock.
-      if (open().includes(id)) invoices.get(id).sentBy.push(name);
-      await handle.release();
+      try {
+        await locks.createLock(`invoices/${id}`).use({ maxQueueLength: 0 }, () => {
+          // Look again: it may have been sent between the look at the list and the lock.
+          if (open().includes(id)) invoices.get(id).sentBy.push(name);
+        });
+      } catch (error) {
+        if (error.code !== 'QUEUE_FULL') throw error; // Otherwise another worker has it.
+      }
     }
   }
 }

@@ -10,7 +10,7 @@ const endpoints = node.status().members.map((member) => member.address);
 const client = await Holdfast.connect({ endpoints, label: 'example' });
 
 const held = await node.acquireLock('report');
-held.signal.addEventListener('abort', () => console.log('lost:', held.signal.reason.message));
+held.on('lost', (error) => console.log('lost:', error.message));
 
 try {
   await client.acquireLock('report', { timeout: 200 });

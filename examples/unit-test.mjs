@@ -4,15 +4,15 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { createTestCluster } from 'holdfast/testing';
 
 /** The code under test: works off a queue, one worker at a time, and fails when its lock is lost. */
-const workOff = async (locks, queue, work) => {
-  await using handle = await locks.acquireLock('queue', { timeout: 30_000 });
-  let done = 0;
-  while (queue.length > 0 && handle.isHeld) {
-    await work(queue.shift(), handle.fencingToken);
-    done += 1;
-  }
-  return done;
-};
+const workOff = (locks, queue, work) =>
+  locks.createLock('queue').use({ timeout: 30_000 }, async (handle) => {
+    let done = 0;
+    while (queue.length > 0 && handle.isHeld) {
+      await work(queue.shift(), handle.fencingToken);
+      done += 1;
+    }
+    return done;
+  });
 
 let cluster;
 beforeEach(async () => {

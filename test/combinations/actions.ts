@@ -129,7 +129,7 @@ function convert(
   // A downgrade changes the mode at once, unless it is refused.
   if (hold.mode !== mode) withdrawUpgrades(hold);
   if (kind !== 'downgrade') hold.upgrades.push(call);
-  if (hold.signal.aborted) call.dueIn(slackMs, 'late-loss');
+  if (hold.isLost) call.dueIn(slackMs, 'late-loss');
 }
 
 function steal(world: ScenarioWorld, process: Process, name: string, localOwner: string | undefined): void {

@@ -82,7 +82,7 @@ function mayOwnerHold({ holds, calls, probe }: ScenarioWorld, call: Call): boole
     return holders.some((holder) => holder.owner === (terms.owner ?? null) && holder.label === process.host);
   };
   if (calls.some((other) => isOwn(other) && other.isPending && !other.hasWorked && isGranted(other))) return true;
-  return holds.some((hold) => isOwn(hold.call) && !hold.isReleased && !hold.signal.aborted);
+  return holds.some((hold) => isOwn(hold.call) && !hold.isReleased && !hold.isLost);
 }
 
 /** The calls under whose locks the owner of this call has worked since before it, and still does. */
@@ -222,7 +222,7 @@ function hasStartedLate(world: ScenarioWorld, call: Call, { code, message }: Fai
 function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: Failure): boolean {
   const handles = world.holds.filter((hold) => hold.process === call.process && hold.token === call.enters?.token);
   if (handles.length === 0) return code === 'LOCK_LOST' && hasMetLostHold(world, call);
-  if (handles.some(({ signal }) => signal.reason?.code === 'LOCK_LOST')) return code === 'LOCK_LOST';
+  if (handles.some(({ isLost }) => isLost)) return code === 'LOCK_LOST';
   const isReleased = handles.every(({ isEnding }) => isEnding);
   const blamesJump = isReleased && message.includes('the clocks jumped');
   // The answer to the reentry can come before the news of the loss, or after the last release.
@@ -244,7 +244,7 @@ function hasMissedItsHold(world: ScenarioWorld, call: Call, { code, message }: F
 function hasMetLostHold(world: ScenarioWorld, { mayEnter }: Call): boolean {
   const hold = world.holds.find((each) => each === mayEnter);
   if (hold === undefined) return false;
-  const isReleaseConfirmed = hold.over !== undefined && !hold.signal.aborted && !hold.isReportedLost;
+  const isReleaseConfirmed = hold.over !== undefined && !hold.isLost && !hold.isReportedLost;
   return hold.lostAtMs === hold.endedAtMs || (!isReleaseConfirmed && mayBeOverdue(world, hold));
 }
 
@@ -267,7 +267,7 @@ function mayWaitForItself({ calls, holds }: ScenarioWorld, call: Call): boolean 
   return (
     calls.some((other) => other !== call && other.terms.owner === owner && isOpen(other)) ||
     holds.some((hold) => {
-      if (hold.call.terms.owner !== owner || (hold.call === call && hold.signal.aborted)) return false;
+      if (hold.call.terms.owner !== owner || (hold.call === call && hold.isLost)) return false;
       return (hold.over ?? Number.POSITIVE_INFINITY) > call.began;
     })
   );

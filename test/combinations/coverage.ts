@@ -65,6 +65,8 @@ export const coverage: Coverage = {
     ...each('query:', 'events', 'inspect', 'result'),
     ...each('reader ends by', 'signal', 'return', 'break'),
     'work of a flight throws',
+    ...each('work throws:', 'use', 'lead', 'tick', 'web lock'),
+    'grant after work that has left branches',
     ...each('flight runs', 'after failed work', 'beside hung work'),
     'error of another caller',
     'loss of another caller',

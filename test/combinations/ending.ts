@@ -40,7 +40,7 @@ export async function end(world: ScenarioWorld): Promise<void> {
   await world.advance(0);
   for (const hold of holds) {
     poll(world, hold);
-    const missed = hold.lostEvents.findIndex((count) => count !== Number(hold.signal.aborted));
+    const missed = hold.lostEvents.findIndex((count) => count !== Number(hold.isLost));
     if (missed < 0) continue;
     journal.violate(
       'lost-event',

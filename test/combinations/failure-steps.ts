@@ -9,7 +9,10 @@ export function withFailures(scenario: Scenario): Scenario {
   const stream = new RandomStream(scenario.seed, 'failures');
   const hasWorkers = scenario.steps.some((step) => step.kind === 'request' && step.way === 'partitions');
   const hasReaders = stream.chance(0.25);
+  const throwing = new RandomStream(scenario.seed, 'throwing work');
   const steps = scenario.steps.flatMap((step): readonly Step[] => {
+    if (step.kind === 'request' && waysWithWork.includes(step.way))
+      return [{ ...step, ...sometimes(throwing, 0.2, { fails: 'always' }) }];
     if (step.kind === 'request') return [withFailingWork(step, stream)];
     if (step.kind !== 'wait') return [step];
     if (hasWorkers && stream.chance(0.04)) return [step, ...crashLoop(stream)];
@@ -19,6 +22,9 @@ export function withFailures(scenario: Scenario): Scenario {
   const opening = stream.chance(0.33) ? stream.pick(openings)(stream) : [];
   return { ...scenario, steps: [...opening, ...steps] };
 }
+
+/** Apart from single flights and partitions, which fail in further ways. */
+const waysWithWork: readonly Way[] = ['use', 'lead', 'tick', 'web lock'];
 
 function withFailingWork(step: Request, stream: RandomStream): Request {
   if (step.way === 'partitions') return { ...step, ...sometimes(stream, 0.25, failingOwn(stream)) };

@@ -36,6 +36,7 @@ export function checkGrant(world: ScenarioWorld, hold: Hold, call: Call): void {
     if (!other.isSupersededBy(grant)) continue;
     poll(world, other);
     checkLockDelay(world, other, grant);
+    checkBranches(world, other, grant);
   }
   if (supersededAt(world, hold) !== undefined) poll(world, hold);
   if (hold.mode === 'permits') checkPermits(world);
@@ -56,7 +57,7 @@ export function poll(world: ScenarioWorld, hold: Hold): boolean {
   if (process.thread?.revoked.has(hold.token) === true)
     journal.violate('revocation-unseen', `${hold.name} says that it is held, but its thread knows better`);
   const superseded = supersededAt(world, hold);
-  if (hold.isReleased || hold.signal.aborted) journal.violate('held-after-end', `${hold.name} says that it is held`);
+  if (hold.isReleased || hold.isLost) journal.violate('held-after-end', `${hold.name} says that it is held`);
   if (superseded !== undefined && !mayBeForced(world, hold)) {
     journal.violate('two-holders', `${hold.name} says that it is held, but a later holder has had ${hold.lock}`);
   } else if (superseded !== undefined) journal.count('forced holder does not know yet');
@@ -97,7 +98,7 @@ export function mayBeForced({ calls }: ScenarioWorld, hold: Hold): boolean {
 
 const forcing: readonly Call['kind'][] = ['force release', 'steal', 'attach'];
 
-/** The signal of the hold has aborted. */
+/** The signal of the hold has aborted with a loss. */
 export function checkLoss(world: ScenarioWorld, hold: Hold): void {
   const { journal, calls } = world;
   const reason = hold.lossReason;
@@ -137,7 +138,7 @@ export function expectResult(world: ScenarioWorld, holds: readonly Hold[]): (fai
   const isBounded = world.calls.some(({ terms }) => terms.maxHold !== undefined);
   return (failure) => {
     const isUntouched = (hold: Hold): boolean =>
-      !hold.signal.aborted && !mayBeForced(world, hold) && hold.process.end !== 'killed';
+      !hold.isLost && !mayBeForced(world, hold) && hold.process.end !== 'killed';
     if (isInTime && holds.every(isUntouched)) {
       if (holds[0]?.process.closingSince !== undefined) journal.count('release that meets a close');
       if (
@@ -156,7 +157,7 @@ export function expectResult(world: ScenarioWorld, holds: readonly Hold[]): (fai
     const cannotKnow = (hold: Hold): boolean =>
       mayBeForced(world, hold) &&
       (hold.call.terms.localHandOff === true || world.now >= releasedAt + world.ttlMs - 1 || mayLackAnswer(hold));
-    const lost = holds.find((hold) => hold.signal.aborted || (superseded.includes(hold) && !cannotKnow(hold)));
+    const lost = holds.find((hold) => hold.isLost || (superseded.includes(hold) && !cannotKnow(hold)));
     if (lost === undefined || lost.process.end === 'killed') return;
     journal.violate(
       failure === undefined ? 'hidden-loss' : 'disguised-loss',
@@ -195,11 +196,20 @@ function checkSameToken(world: ScenarioWorld, hold: Hold, earlier: Hold): void {
   }
 }
 
-/** A forced release can end a delay, and `close` leaves none. */
+/** Work that has just ended under a hold that the cluster had ended before needs some microtasks to learn that. */
+function checkBranches(world: ScenarioWorld, former: Hold, next: Grant): void {
+  if (former.branches.length === 0) return;
+  if (former.endedAtMs === world.now && (mayBeForced(world, former) || former.process.wasEverStopped)) return;
+  world.journal.count('grant after work that has left branches');
+  if (former.branches.every(({ aborted }) => aborted)) return;
+  world.journal.violate('branch-goes-on', `a branch of the work of ${former.name} runs beside ${next.hold.name}`);
+}
+
+/** A forced release can end a delay. */
 function checkLockDelay(world: ScenarioWorld, former: Hold, next: Grant): void {
   const delayMs = Math.min(...possibleOrigins(world, former).map(({ terms }) => terms.lockDelay ?? 0));
-  if (delayMs === 0 || former.process.closingSince !== undefined || mayBeForced(world, former)) return;
-  if (!former.signal.aborted && former.isEnding) return;
+  if (delayMs === 0 || mayBeForced(world, former)) return;
+  if (!former.isLost && former.isEnding) return;
   world.journal.count('grant after a lock delay');
   const earlyMs = former.heldAtMs + delayMs - next.atMs;
   if (earlyMs < 1) return;

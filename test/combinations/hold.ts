@@ -30,6 +30,8 @@ export class Hold {
   end: () => void = () => undefined;
   /** Whether `end` was called. */
   isEnding = false;
+  /** The signals of the branches that its work has left running. Each branch goes on until its signal aborts. */
+  branches: readonly AbortSignal[] = [];
   /** When its work ended. */
   endedAtMs: number | undefined;
   /** Whether the library has certainly been asked to release it. */
@@ -89,13 +91,18 @@ export class Hold {
     return 'mode' in given && given.mode === 'shared' ? 'read' : 'write';
   }
 
+  /** The signal of failed work aborts too, but that is no loss. */
+  get isLost(): boolean {
+    return this.signal.reason?.code === 'LOCK_LOST';
+  }
+
   /** Whether its caller still relies on it. */
   get isInUse(): boolean {
     return !this.isEnding && !this.signal.aborted;
   }
 
   get lossReason(): string | undefined {
-    return this.signal.aborted ? String(this.signal.reason?.reason) : undefined;
+    return this.isLost ? String(this.signal.reason?.reason) : undefined;
   }
 
   /** Whether the cluster can have made this grant only after it had ended this hold. */

@@ -1,6 +1,6 @@
 import type { WebLock } from '../../src/facades/web-locks.ts';
 import { CompositeHandle, type LockHandle } from '../../src/index.ts';
-import { type Call, type Failure, slackMs } from './call.ts';
+import { type Call, type Failure, slackMs, WorkError } from './call.ts';
 import { isStickyUse, makeCall, workOfOwner } from './call-rules.ts';
 import { Hold } from './hold.ts';
 import { checkGrant, checkLoss, expectResult, poll } from './hold-rules.ts';
@@ -12,7 +12,7 @@ export type Given = LockHandle | CompositeHandle | WebLock;
 /** What a caller does in its listener for `lost`. */
 export type LossReaction = (hold: Hold) => void;
 
-/** The caller has a handle, which it releases itself. `release`: another way to do that, which need not report a loss. */
+/** The caller has a handle, which it releases itself. `release`: another way to do that. */
 export function keep(
   world: ScenarioWorld,
   call: Call,
@@ -21,7 +21,7 @@ export function keep(
 ): void {
   const holds = receive(world, call, handle, onLost);
   endWith(world, holds, () => {
-    const check = release === undefined ? expectResult(world, holds) : () => undefined;
+    const check = expectResult(world, holds);
     const settled = (failure: Failure | undefined): void => {
       for (const hold of holds) hold.isSettled = true;
       check(failure);
@@ -50,7 +50,7 @@ export class Work {
     this.#onLost = onLost;
   }
 
-  /** `stop`: the work also ends when this aborts. */
+  /** `stop`: the work also ends when this aborts. With `fails`, it throws then, and leaves other branches running. */
   run(call: Call, given: Given, stop?: AbortSignal): Promise<void> {
     const world = this.#world;
     world.calledBack(call.name, `function of ${call.kind}`);
@@ -61,18 +61,26 @@ export class Work {
       world.journal.violate('work-without-lock', `the work of ${call.name} begins while its lock is in doubt`);
     const holds = receive(world, call, given, this.#onLost);
     if (call.kind === 'web lock') {
-      given.signal.addEventListener('abort', () => call.dueIn(slackMs, 'late-loss', { evenAtWork: true }));
+      given.signal.addEventListener('abort', () => {
+        if (holds[0]?.isLost) call.dueIn(slackMs, 'late-loss', { evenAtWork: true });
+      });
     }
-    return new Promise((resolve) => {
+    return new Promise((resolve, reject) => {
       endWith(world, holds, () => {
         world.journal.note(`the work of ${call.name} ends`);
         call.isWorking = false;
-        if (call.kind !== 'lead') this.#check = expectResult(world, holds);
+        const fails = call.terms.fails !== undefined;
+        if (call.kind !== 'lead') this.#check = fails ? expectOwnError(world, call) : expectResult(world, holds);
         // A tick writes its register before it releases, and an election goes on.
         if (call.kind !== 'lead')
           call.dueIn((call.kind === 'tick' || call.kind === 'flight' ? 2 : 1) * world.ttlMs + slackMs, 'never-settles');
         for (const hold of holds) withdrawUpgrades(hold);
-        resolve();
+        for (const hold of holds)
+          hold.branches = [...(fails ? [given.signal, hold.signal] : []), ...(stop ? [stop] : [])];
+        // The rules of flights throw for them.
+        if (!fails || call.kind === 'flight') return resolve();
+        world.journal.count(`work throws: ${call.kind}`);
+        reject(new WorkError(call));
       });
       stop?.addEventListener('abort', () => holds[0]?.end());
     });
@@ -90,6 +98,17 @@ export class Work {
   }
 }
 
+/** The caller gets the error of its work. Only a web lock that is lost rejects before that. */
+const expectOwnError =
+  ({ journal }: ScenarioWorld, call: Call) =>
+  (failure: Failure | undefined): void => {
+    if (failure?.code === 'WORK_FAILED' || (call.kind === 'web lock' && failure?.code === 'AbortError')) return;
+    journal.violate(
+      'wrong-error',
+      `the work of ${call.name} has thrown, but it ends with ${failure?.code ?? 'success'}`,
+    );
+  };
+
 /** Adds a listener for `lost`, which must be called once if the hold is or was lost. */
 export function listenForLoss(world: ScenarioWorld, hold: Hold, onLost?: LossReaction): void {
   const { journal } = world;
@@ -99,7 +118,7 @@ export function listenForLoss(world: ScenarioWorld, hold: Hold, onLost?: LossRea
     hold.lostEvents[at] = (hold.lostEvents[at] ?? 0) + 1;
     if (hold.lostEvents[at] > 1) return journal.violate('lost-twice', `${hold.name} emits lost again`);
     const entries = world.holds.filter(({ token }) => token === hold.token);
-    if (!hold.signal.aborted || entries.some(({ handle }) => handle?.isHeld)) {
+    if (!hold.isLost || entries.some(({ handle }) => handle?.isHeld)) {
       journal.violate(
         'callback-order',
         `${hold.name} emits lost before its signal has aborted and all entries have ended`,
@@ -168,7 +187,7 @@ function listen(world: ScenarioWorld, hold: Hold, onLost: LossReaction | undefin
   if (signal.aborted) {
     world.journal.count('grant that is lost on arrival');
     lost(world, hold);
-  } else signal.addEventListener('abort', () => lost(world, hold));
+  } else signal.addEventListener('abort', () => (hold.isLost ? lost(world, hold) : checkAbort(world, hold)));
   if (handle === undefined) return;
   listenForLoss(world, hold, onLost);
   const events = [
@@ -180,6 +199,12 @@ function listen(world: ScenarioWorld, hold: Hold, onLost: LossReaction | undefin
   world.inContext(hold.name, () => {
     for (const event of events) handle.on(event, () => world.calledBack(hold.name, event));
   });
+}
+
+function checkAbort({ journal }: ScenarioWorld, { name, call, signal, isEnding }: Hold): void {
+  const { name: kind, cause } = signal.reason;
+  if (kind === 'AbortError' && isEnding && cause instanceof WorkError && cause.call === call) return;
+  journal.violate('needless-abort', `the signal of ${name} aborts, but it is not lost and its work has not thrown`);
 }
 
 function lost(world: ScenarioWorld, hold: Hold): void {

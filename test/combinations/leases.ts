@@ -50,7 +50,7 @@ export function extend(world: ScenarioWorld, hold: Hold, ms: number): void {
     rejected: ({ code, outcome }) => {
       extension.settledAtMs = world.now;
       if (outcome === 'not-applied' || code === 'INVALID_ARGUMENT') hold.extensions.delete(extension);
-      if ((code === 'LOCK_LOST' && !hold.signal.aborted) || (code === 'NOT_HELD' && !wasEnding))
+      if ((code === 'LOCK_LOST' && !hold.isLost) || (code === 'NOT_HELD' && !wasEnding))
         world.journal.violate('wrong-error', `the extension of ${hold.name} has no reason to fail with ${code}`);
       world.journal.count(`extension fails: ${code}`);
       const { maxHold, reentrant, localHandOff } = hold.call.terms;

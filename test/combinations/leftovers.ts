@@ -83,7 +83,7 @@ function leftoversOf(world: ScenarioWorld, process: Process): readonly string[] 
 
 /** `entries`: the handles of one hold. A further entry or turn may be on its way to its caller. */
 function isNeeded(entries: readonly Hold[], calls: readonly Call[]): boolean {
-  if (entries.some(({ signal }) => signal.aborted)) return false;
+  if (entries.some(({ isLost }) => isLost)) return false;
   return (
     entries.some(({ isSettled }) => !isSettled) || calls.some(({ terms }) => terms.reentrant || terms.localHandOff)
   );
@@ -95,7 +95,7 @@ const mayBeUpgraded = ({ upgrades, isSettled }: Hold): boolean => upgrades.lengt
 /** A sticky hold stays when it is lost, and so does a hold that was attached after its caller had given up. */
 function outlivesCalls({ tickets, holds }: ScenarioWorld, { session, sticky, token, metadata }: HolderView): boolean {
   if (session === 0) return true;
-  if (sticky && holds.some((hold) => hold.token === token && hold.signal.aborted)) return true;
+  if (sticky && holds.some((hold) => hold.token === token && hold.isLost)) return true;
   const attaches = tickets.find(({ request }) => request.name === metadata)?.attaches ?? [];
   return attaches.some(({ failure }) => failure !== undefined && failure.outcome !== 'not-applied');
 }

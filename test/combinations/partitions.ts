@@ -143,10 +143,16 @@ export class PartitionWorkers {
         journal.violate('own-overlaps', `${text}, beside ${other.call.name}`);
       if (mayBeForced || earlier.call.process.isStopped || earlier.call.process.end !== undefined) continue;
       if (earlier.partition.isHeld) journal.violate('two-holders', `${text}, and so does ${other.call.name}`);
+      if (earlier.isOver && !branchesOf(earlier).every(({ aborted }) => aborted))
+        journal.violate('branch-goes-on', `${text}, beside a branch of ${earlier.call.name}`);
     }
     this.#ownerships.push(ownership);
   }
 }
+
+/** The signals of the branches that `own` can leave running. */
+const branchesOf = ({ call, partition, stop }: Ownership): readonly AbortSignal[] =>
+  failsOn(call, partition.index) ? [stop, partition.signal] : [stop];
 
 const failsOn = ({ terms: { fails } }: Call, index: number): boolean =>
   fails === 'always' || (fails === 'on one partition' && index === 0);

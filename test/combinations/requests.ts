@@ -59,23 +59,21 @@ export function request(world: ScenarioWorld, process: Process, step: Request): 
 /** A listener for `lost` can call before the other handles of that hold have been told. */
 function enteredBy({ holds }: ScenarioWorld, { process, names, terms }: Call): Hold | undefined {
   const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
-  const lost = own.filter(({ signal }) => signal.reason?.code === 'LOCK_LOST').map(({ token }) => token);
+  const lost = own.filter(({ isLost }) => isLost).map(({ token }) => token);
   return own.findLast((hold) => hold.isInUse && hold.call.terms.owner === terms.owner && !lost.includes(hold.token));
 }
 
 /** The owner of a hold goes with its ticket. */
 function lostBy({ holds }: ScenarioWorld, { process, names, terms }: Call): readonly Hold[] {
   const own = holds.filter((hold) => hold.process === process && hold.lock === names[0] && !hold.isSettled);
-  return own.filter(
-    ({ call, signal }) => signal.aborted && (call.terms.owner === terms.owner || call.kind === 'attach'),
-  );
+  return own.filter(({ call, isLost }) => isLost && (call.terms.owner === terms.owner || call.kind === 'attach'));
 }
 
 /** `use` releases its hold some microtasks after its work has ended. */
 function justEndedBy({ holds, now }: ScenarioWorld, { process, names, terms }: Call): Hold | undefined {
   const own = holds.filter((hold) => hold.process === process && hold.lock === names[0]);
   const ended = own.filter((hold) => hold.call.kind === 'use' && hold.endedAtMs === now && !hold.isReleased);
-  return ended.findLast((hold) => !hold.signal.aborted && hold.call.terms.owner === terms.owner);
+  return ended.findLast((hold) => !hold.isLost && hold.call.terms.owner === terms.owner);
 }
 
 /** The options of the step that its way and target allow. */

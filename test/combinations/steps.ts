@@ -67,7 +67,7 @@ export interface Extras {
   readonly watches?: true;
   /** The work ends as soon as it has begun. */
   readonly isBrief?: true;
-  /** The work of a single flight throws when it ends, and `own` at once. */
+  /** Work throws when it ends, and `own` at once. */
   readonly fails?: 'always' | 'on one partition';
   /** No step ends the work of a single flight before the ending. */
   readonly hangs?: true;

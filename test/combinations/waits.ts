@@ -28,7 +28,7 @@ export function checkTime(world: ScenarioWorld): void {
   expectEndOfGrace(world);
   for (const call of world.calls) call.checkDue();
   for (const hold of world.holds) {
-    if (hold.call.kind === 'lead' && hold.signal.aborted && !hold.isEnding && !hold.process.isStopped) {
+    if (hold.call.kind === 'lead' && hold.isLost && !hold.isEnding && !hold.process.isStopped) {
       world.journal.violate('hidden-loss', `${hold.name} is lost, but its leader was not told to stop`);
     }
     if (world.scenario.polls || (hold.isInUse && hasEndedLongAgo(world, endedAt(world, hold)))) poll(world, hold);

@@ -81,6 +81,8 @@ export class DistributedLock {
    * does not interrupt `fn`, so pass the handle's `signal` to its work. A release that is not confirmed within a
    * session TTL is logged and continues in the background, unless the hold is sticky.
    *
+   * If `fn` throws, the signal of its handle aborts before the release, so that what it has left running can stop.
+   *
    * @example
    * ```ts
    * await holdfast.createLock('invoices').use(async ({ signal, fencingToken }) => {

@@ -126,7 +126,7 @@ const campaigning: readonly Mutant[] = [
     id: 'leads-on-when-lost',
     guard: 'the work is told to stop when the leadership is lost',
     in: 'LeaderWork',
-    find: "    else signal.addEventListener('abort', lost, { once: true });\n",
+    find: "    else signal.addEventListener('abort', stop, { once: true });\n",
     plant: '',
     killer: { tests: ['test/api/election/leader-work.test.ts'] },
   },

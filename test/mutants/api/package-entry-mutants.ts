@@ -147,7 +147,7 @@ export const packageEntryMutants: readonly Mutant[] = [
     id: 'web-lost',
     guard: 'a web lock that is lost rejects at once',
     in: 'holding',
-    find: "handle.on('lost', (error) => reject(stolen(afterEffect(error))));",
+    find: 'reject(stolen(afterEffect(error)));',
     plant: '',
     killer: facades,
   },

@@ -2,6 +2,9 @@ import type { Mutant } from '../mutant.ts';
 
 const close = { tests: ['test/testing/work/close.test.ts'] };
 const disposal = { tests: ['test/testing/disposal.test.ts'] };
+const failure = { tests: ['test/testing/work/failure.test.ts'] };
+const losses = { tests: ['test/api/locks/reported-losses.test.ts'] };
+const turns = { tests: ['test/session/hand-off/writes.long.test.ts'] };
 const generators = { tests: ['test/testing/work/generators.test.ts'] };
 const reentry = { tests: ['test/testing/stale-reentry.test.ts'] };
 const stops = { tests: ['test/testing/work/random-stops.long.test.ts'] };
@@ -52,8 +55,8 @@ export const workMutants: readonly Mutant[] = [
     id: 'close-releases-sticky-beside-work',
     guard: 'a sticky hold outlives a close that waits for work',
     in: 'HoldView',
-    find: 'if (this.options?.sticky === true) this.grant.remove(this);\n    else this.grant.release(this);',
-    plant: 'this.grant.release(this);',
+    find: 'if (this.options?.sticky === true) this.grant.remove(this);\n    else this.grant.releaseLost(this);',
+    plant: 'this.grant.releaseLost(this);',
     killer: close,
   },
   {
@@ -124,8 +127,8 @@ export const workMutants: readonly Mutant[] = [
     id: 'stale-reentry-granted',
     guard: 'a reentry after a loss gets no new hold',
     in: 'OwnerHolds',
-    find: 'return loss?.refusal();',
-    plant: 'return undefined;',
+    find: '?.refusal();',
+    plant: ' && undefined;',
     killer: reentry,
   },
   {
@@ -135,5 +138,101 @@ export const workMutants: readonly Mutant[] = [
     find: 'loss.isWorking ? this.#lostUnderWork : this.#lostHandles',
     plant: 'this.#lostHandles',
     killer: reentry,
+  },
+  {
+    id: 'failed-work-goes-on',
+    guard: 'the signal of work that throws aborts before its lock passes on',
+    in: 'beginWork',
+    find: 'if (failure !== undefined) handle.abortWork(failure);',
+    plant: '',
+    killer: failure,
+  },
+  {
+    id: 'failed-work-reads-live-signal',
+    guard: 'a signal that is first read after the work has thrown has aborted',
+    in: 'HandleEmitter',
+    find: 'if (failure !== undefined) this.abort(abortReasonOf(hold.name, failure));',
+    plant: '',
+    killer: failure,
+  },
+  {
+    id: 'failed-flight-goes-on',
+    guard: 'the signal of a single flight that throws aborts',
+    in: 'Flight',
+    find: "worked.status === 'rejected' ? { error: worked.reason } : undefined",
+    plant: '',
+    killer: failure,
+  },
+  {
+    id: 'failed-web-lock-goes-on',
+    guard: 'the signal of a web lock whose callback throws aborts',
+    in: 'holding',
+    find: 'endWork({ error });',
+    plant: 'endWork();',
+    killer: failure,
+  },
+  {
+    id: 'failed-leader-goes-on',
+    guard: 'the signals of a leader that throws abort',
+    in: 'LeaderWork',
+    find: 'this.#leadership.abortWork({ error });',
+    plant: '',
+    killer: failure,
+  },
+  {
+    id: 'ended-leader-goes-on',
+    guard: 'stop aborts when lead has returned',
+    in: 'LeaderWork',
+    find: 'this.stop(undefined);',
+    plant: '',
+    killer: failure,
+  },
+  {
+    id: 'failed-own-goes-on',
+    guard: 'the signal of a partition aborts when own throws',
+    in: 'Ownership',
+    find: 'this.#abort.abort(reason);',
+    plant: '',
+    killer: failure,
+  },
+  {
+    id: 'close-skips-delay-of-handle',
+    guard: 'a handle that close ends is followed by its lock delay',
+    in: 'Grant',
+    find: 'options?.sticky !== true',
+    plant: 'false',
+    killer: close,
+  },
+  {
+    id: 'close-skips-delay-of-work',
+    guard: 'work that close has stopped is followed by its lock delay',
+    in: 'HoldView',
+    find: 'this.grant.releaseLost(this)',
+    plant: 'this.grant.release(this)',
+    killer: close,
+  },
+  {
+    id: 'hand-off-passes-open-write',
+    guard: 'a lock is not passed on locally while a write of its hold can take effect',
+    in: 'HoldView',
+    find: ' && !writes.areUnder(grant)',
+    plant: '',
+    killer: turns,
+  },
+  {
+    id: 'hand-off-passes-given-up-write',
+    guard: 'a write that was sent counts until it is answered, even if its caller has given up',
+    in: 'ImmediateRequest',
+    find: 'if (this.#isSent) this.#write?.end();',
+    plant: 'if (this.#isSent) this.#write?.close();',
+    killer: turns,
+  },
+  {
+    id: 'mutex-releases-next-hold',
+    guard: 'the release of a mutex ends the oldest hold',
+    in: 'Mutex',
+    find: 'this.#holds.entries().find(',
+    plant: '[...this.#holds].findLast(',
+    killer: losses,
   },
 ];
