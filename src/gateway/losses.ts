@@ -4,7 +4,7 @@ import type { OperatorAction, SessionId } from '../commands/index.ts';
 export type LossCause =
   /** The leader heard nothing of the session for its TTL. */
   | 'expired'
-  /** The holder gave its session up, because no heartbeat was acknowledged in time, or at a close with running work or a lock delay. */
+  /** The holder gave its session up, because no heartbeat was acknowledged in time, or its `close` ran out of time. */
   | 'abandoned'
   /** The holder closed its session with the hold in it. A holder that cannot report `abandoned` does the same. */
   | 'closed'

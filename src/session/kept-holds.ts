@@ -1,6 +1,6 @@
 import type { StateChanges } from './state-changes.ts';
 
-/** The holds that a closing provider keeps, because their work is still running or their release waits for a write. */
+/** The holds that a closing provider keeps, because their work is still running, their release waits for a write, or their lock delay has yet to begin. */
 export class KeptHolds {
   readonly #changes: StateChanges;
   readonly #holds = new Set<object>();

@@ -72,7 +72,9 @@ export class CompositeHandle implements AsyncDisposable {
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
       const abort = new BoundAbortController();
-      for (const { signal } of this.parts) {
+      // If work has thrown after a loss, the signals of the other parts do not tell of that.
+      const lost = this.parts.find(({ signal }) => signal.reason instanceof LockLostError);
+      for (const { signal } of lost === undefined ? this.parts : [lost]) {
         if (signal.aborted) abort.abort(signal.reason);
         else signal.addEventListener('abort', () => abort.abort(signal.reason), { once: true });
       }

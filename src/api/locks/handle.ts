@@ -357,7 +357,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * @internal
    */
   abortWork(failure: WorkFailure): void {
-    if (this.loss !== undefined) return;
+    // A loss that only the answer to a release has shown has aborted nothing.
+    if (!this.#hold.isHeld && this.#hold.loss !== undefined) return;
     this.#failure ??= failure;
     this.#emitter?.abort(abortReasonOf(this.name, this.#failure));
   }
@@ -461,10 +462,9 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   #notHeldText(): string {
-    const why =
-      this.#release === undefined
-        ? 'the clocks jumped and no heartbeat has been acknowledged since'
-        : 'it was released';
+    const why = this.#hold.isGone
+      ? 'it was released'
+      : 'the clocks jumped and no heartbeat has been acknowledged since';
     return `lock ${JSON.stringify(this.name)} (token ${this.fencingToken}) is not held: ${why}`;
   }
 }

@@ -68,14 +68,13 @@ export class Ownership {
     const { working, clock } = this.#context;
     const { name, token: fencingToken } = hold;
     const { signal } = this.#abort;
-    const isHeld = (): boolean => !signal.aborted && hold.isHeld;
     const partition: Partition = {
       index,
       name,
       fencingToken,
       signal,
       get isHeld() {
-        return isHeld();
+        return hold.isHeld;
       },
     };
     hold.listen({

@@ -47,7 +47,7 @@ function whyLost({ cause, ttlMs, by }: Loss): string {
   const because = by === null || by.reason === '' ? '' : `: ${JSON.stringify(by.reason)}`;
   const texts: Readonly<Record<LossCause, string>> = {
     expired: `its session expired: no heartbeat reached the leader for its TTL of ${ttl}`,
-    abandoned: `it gave its session up: no heartbeat was acknowledged in time (TTL ${ttl}), or it closed while work ran or a lockDelay was due`,
+    abandoned: `it gave its session up: no heartbeat was acknowledged in time (TTL ${ttl}), or its shutdown ran out of time`,
     closed: 'it closed its session without a release: at a shutdown, or after a loss that only its own log explains',
     superseded: 'its node was started again',
     overdue: 'an adapter or a shutdown gave it up, or its maxHold had passed, or its clocks jumped',

@@ -92,6 +92,7 @@ export class LocalQueue implements TurnQueue {
   passed(hold: HoldView): void {
     const check = (): boolean => hold.isHeld;
     this.#passed = hold;
+    hold.isUnclaimed = true;
     handOverSoon(hold.grant.session.deps, check, () => this.#grant(hold));
   }
 
@@ -139,6 +140,7 @@ export class LocalQueue implements TurnQueue {
     if (this.#passed === hold) this.#passed = undefined;
     if (next === undefined || !isHeld) return hold.release(() => undefined);
     this.#waiters.delete(next);
+    hold.isUnclaimed = false;
     next.settle({ kind: 'granted', hold, others: [] });
   }
 

@@ -63,6 +63,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   readonly since: number;
   sharing: HoldSharing | undefined;
   localOwner: string | undefined;
+  isUnclaimed = false;
   readonly #deps: SessionDeps;
   readonly #acquiredAt: number;
   #state: State = held;

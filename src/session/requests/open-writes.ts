@@ -47,6 +47,16 @@ export class OpenWrites {
     return this.#byHold.size > 0 && this.#byHold.has(keyOf(hold));
   }
 
+  /** Calls `done` once no caller waits for a write of this hold, which may be at once. */
+  afterAwaited(hold: HoldName, done: () => void): void {
+    const awaited = this.#byHold
+      .get(keyOf(hold))
+      ?.values()
+      .find(({ isAwaited }) => isAwaited);
+    if (awaited === undefined) done();
+    else awaited.onEnd.push(() => this.afterAwaited(hold, done));
+  }
+
   /** Whether the request is a release of a hold whose writes are still awaited. */
   areEndedBy(body: RequestBody): boolean {
     return (

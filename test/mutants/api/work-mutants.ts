@@ -196,11 +196,11 @@ export const workMutants: readonly Mutant[] = [
     killer: failure,
   },
   {
-    id: 'close-skips-delay-of-handle',
-    guard: 'a handle that close ends is followed by its lock delay',
-    in: 'Grant',
-    find: 'options?.sticky !== true',
-    plant: 'false',
+    id: 'close-delays-other-locks',
+    guard: 'close starts the lock delay of each handle alone, and of no lock that is on its way',
+    in: 'SessionPool',
+    find: ' || grants.oweDelay',
+    plant: '',
     killer: close,
   },
   {

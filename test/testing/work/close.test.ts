@@ -78,6 +78,46 @@ describe('close()', () => {
     expect(await other.tryAcquireLock('plain')).toBeNull();
   });
 
+  it.each([1, 4, 8, 12])('starts no lockDelay for an acquire that it ends after %i ms', async (ms) => {
+    const cluster = await start({ nodes: 1, networkDelay: 10 });
+    const [holder, other] = [cluster.client(), cluster.node('a')];
+    await cluster.settle(Promise.all([holder.acquireLock('x', { lockDelay: 60_000 }), holder.acquireLock('plain')]));
+    const acquired = codeOf(holder.acquireLock('y', { lockDelay: 60_000 }));
+    await cluster.advance(ms);
+
+    await cluster.settle(holder.close());
+
+    expect(await acquired).toBe('SHUTTING_DOWN');
+    expect((await other.list()).locks).toMatchObject([{ name: 'x', lockDelay: 60_000 }]);
+    expect((await other.recentLosses({ limit: 10 })).losses).toMatchObject([{ name: 'x' }]);
+  });
+
+  it('starts no lockDelay for a local turn that no caller has got', async () => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    const options = { localHandOff: true, lockDelay: 60_000 };
+    const first = await holder.acquireLock('x', options);
+    const second = codeOf(holder.acquireLock('x', options));
+
+    await first.release();
+    await cluster.settle(holder.close());
+
+    expect(await second).toBe('SHUTTING_DOWN');
+    expect((await cluster.node('a').list()).locks).toEqual([]);
+  });
+
+  it('lets a write under a hold with a lockDelay finish', async () => {
+    const cluster = await start({ nodes: 1, networkDelay: 10 });
+    const holder = cluster.client();
+    const guard = await cluster.settle(holder.acquireLock('x', { lockDelay: 60_000 }));
+    const writes = ['one', 'two'].map((name) => codeOf(holder.createRegister(name).set('v', { guard })));
+
+    await cluster.settle(holder.close());
+
+    expect(await Promise.all(writes)).toEqual(['none', 'none']);
+    expect(await cluster.node('a').inspect('x')).toMatchObject({ lockDelay: 60_000 });
+  });
+
   it('ends a session in order if only a sticky hold of it has a lockDelay', async () => {
     const cluster = await start({ nodes: 1 });
     const holder = cluster.client();

@@ -1,11 +1,13 @@
+import { once } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
-import type { CompositeHandle, LockHandle } from '../../../src/index.ts';
+import type { CompositeHandle, Leadership, LockHandle } from '../../../src/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { codeOf, start } from '../start.ts';
 import { type Held, kinds, kindsWithOptions } from './kinds.ts';
 
 const error = new Error('one row is invalid');
 const abortedByError = { name: 'AbortError', cause: error };
+const by = { actor: 'a test', reason: '' };
 const logger = { ...silentLogger };
 
 describe('work that throws', () => {
@@ -86,6 +88,36 @@ describe('work that throws', () => {
 
     await expect(cluster.settle(used)).rejects.toBe(error);
     expect(handle?.signal.reason).toMatchObject({ code: 'LOCK_LOST' });
+  });
+
+  it('keeps the loss of any part as the reason of a signal that is first read later', async () => {
+    const cluster = await start({ nodes: 1 });
+    let both: CompositeHandle | undefined;
+
+    const used = cluster.client().useAll([{ lock: 'x' }, { lock: 'y' }], async (given) => {
+      both = given;
+      await cluster.node('a').forceRelease('y', by);
+      await once(given.part('y') ?? expect.unreachable(), 'lost');
+      throw error;
+    });
+
+    await expect(cluster.settle(used)).rejects.toBe(error);
+    expect(both?.signal.reason).toMatchObject({ code: 'LOCK_LOST' });
+  });
+
+  it('has its signals aborted although only its own release has shown a loss', async () => {
+    const cluster = await start({ nodes: 1, networkDelay: 10 });
+    const signals: AbortSignal[] = [];
+    const lead = async (leadership: Leadership, stop: AbortSignal): Promise<void> => {
+      signals.push(leadership.signal, stop);
+      await cluster.node('a').forceRelease('x', by);
+      await leadership.resign();
+    };
+
+    const run = cluster.client().createElection('x').run({ lead, again: false });
+
+    expect(await cluster.settle(codeOf(run))).toBe('LOCK_LOST');
+    expect(signals.map(({ reason }) => reason?.name)).toEqual(['AbortError', 'AbortError']);
   });
 
   it('in a reentry leaves the outer work alone', async () => {
