@@ -263,7 +263,8 @@ export class NodeLifecycle {
       logger.info({ nodeId, members: self.first }, `this node is blank: it waits for ${waitsFor}`);
       this.#setPeers();
       // If this node was a member of a cluster and has lost its disk, the other members and its clients contact it meanwhile.
-      this.#formerClients.listen(this.#options.foundsAfterMs ?? 0);
+      const { foundsAfterMs = 0, whenPortIsOpen = (listen) => listen() } = this.#options;
+      whenPortIsOpen(() => this.#formerClients.listen(foundsAfterMs));
     }
     done({ ok: true });
   }

@@ -120,6 +120,8 @@ export interface RuntimeOptions {
   readonly onlyFoundersVote?: boolean | undefined;
   /** How long a blank node listens for an earlier cluster before it founds one, in milliseconds. Default 0; see `FormerClients`. */
   readonly foundsAfterMs?: number | undefined;
+  /** Calls back when the port of `transport` is open, which begins that time. Default: it is open at once. */
+  readonly whenPortIsOpen?: ((opened: () => void) => void) | undefined;
   /** A new cluster begins with a token that follows from the time, not with 1. */
   readonly hasTimedTokens?: boolean | undefined;
   /** A new cluster is sealed: it grants nothing until it is restored or unsealed. */

@@ -115,6 +115,8 @@ export class SimulatedCluster {
   servedLevelOf: (nodeId: string) => number | undefined = () => undefined;
   /** How long a blank node waits before it forms a cluster alone, in milliseconds. */
   foundsAfterMs = 0;
+  /** For how long a node that starts hears no client, as during a slow lookup of its address. Milliseconds. */
+  portDelayMs = 0;
   /** When nodes that start count as overloaded or crowded. Default: like real nodes. */
   loadLimits: LoadLimits | undefined;
   /** The permissions of clients at the nodes that start from now on. Default: everybody may do everything. */
@@ -180,6 +182,7 @@ export class SimulatedCluster {
     const logger = this.#loggerOf(nodeId);
     const failures: Failure[] = [];
     const address = this.addresses.get(nodeId) ?? `${nodeId}:7400`;
+    const deafUntil = clock.now() + this.portDelayMs;
     const runtime = new Runtime({
       nodeId,
       store: this.#storeOf(nodeId, clock),
@@ -195,6 +198,7 @@ export class SimulatedCluster {
       founders: this.founders,
       onlyFoundersVote: this.withOnlyFoundersVote.has(nodeId),
       foundsAfterMs: this.foundsAfterMs,
+      whenPortIsOpen: (opened) => (clock.now() < deafUntil ? clock.after(deafUntil - clock.now(), opened) : opened()),
       address,
       timings: this.timings,
       limits: { ...this.#limits, ...this.limitsOf.get(nodeId) },
@@ -211,7 +215,7 @@ export class SimulatedCluster {
     const service = new LockService({
       clock,
       logger,
-      node: () => runtime,
+      node: () => (clock.now() < deafUntil ? undefined : runtime),
       loadLimits: this.loadLimits,
       access: this.access,
     });

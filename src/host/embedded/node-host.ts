@@ -156,6 +156,8 @@ export class NodeHost implements Host {
       checkup: () => ({ ...checkups.read(), ...this.#linkCheckup() }),
       // No peer can know an address that the system has just chosen.
       foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
+      // `#start` reports a port that cannot be opened.
+      whenPortIsOpen: (opened) => void this.#listening.then(opened, () => undefined),
       address: this.#address,
       timings,
       limits: nodeLimits(settings),

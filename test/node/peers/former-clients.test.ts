@@ -78,3 +78,13 @@ it('a blank node that was blocked goes on listening afterwards', () => {
 
   expect(foundedAt()).toBeGreaterThan(13_000);
 });
+
+it('a blank node whose port opens late listens for a whole second from then on', () => {
+  const { cluster, foundedAt } = blank(['a'], (each) => {
+    each.portDelayMs = 3_000;
+  });
+  cluster.time.advance(3_900);
+  dial(cluster, 'former');
+
+  expect(foundedAt()).toBeGreaterThan(13_000);
+});
