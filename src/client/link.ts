@@ -362,7 +362,9 @@ export class Link {
     this.#timer?.cancel();
     this.#ticker.cancel(this.#onTick);
     this.#waiting.length = 0;
-    this.#events.closed(this, failure);
+    // Only a node without a cluster refuses a client's handshake with this code.
+    const isBlank = failure.code === 'NOT_READY' && this.#clusterId === undefined;
+    this.#events.closed(this, isBlank ? { ...failure, kind: 'blank' } : failure);
   }
 }
 

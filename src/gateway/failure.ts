@@ -46,8 +46,11 @@ export type FailureKind =
 /** Why one endpoint does not serve a client. */
 export interface EndpointFailure {
   readonly endpoint: string;
-  /** `refused`: nobody listens there. `expired`: the certificate there has. Absent for all other causes. */
-  readonly kind?: 'refused' | 'timeout' | 'expired' | 'leaderless' | 'untried' | undefined;
+  /**
+   * `refused`: nobody listens there. `expired`: the certificate there has. `blank`: the node there belongs to no cluster.
+   * Absent for all other causes.
+   */
+  readonly kind?: 'refused' | 'timeout' | 'expired' | 'leaderless' | 'blank' | 'untried' | undefined;
   readonly text: string;
 }
 

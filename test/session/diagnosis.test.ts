@@ -64,6 +64,24 @@ describe('the diagnosis of a loss', () => {
     expect(text).not.toContain('sessionTtl');
   });
 
+  it.each([
+    [['blank'], true],
+    [['blank', 'refused', 'refused'], true],
+    [['blank', 'blank', 'leaderless'], true],
+    [['blank', 'leaderless', 'leaderless'], false],
+    [['refused'], false],
+  ] as const)(
+    'with the endpoints %j, whether it names a blank node and advises no longer TTL is %s',
+    (kinds, isNamed) => {
+      const endpoints = kinds.map((kind, at) => ({ endpoint: `a:${at}`, kind, text: '' }));
+      const samples = [...seen(unreachable, 4_000, 6_000), ...seen({ code: 'NOT_READY', text: '', endpoints }, 9_000)];
+
+      const { kind, text } = diagnose({ ...quiet, samples });
+
+      expect([kind === 'blank', !text.includes('sessionTtl')]).toEqual([isNamed, isNamed]);
+    },
+  );
+
   it.each<[string, Partial<Evidence>]>([
     ['no measurement', {}],
     ['a suspend', { suspendedMs: 9_000 }],

@@ -1,4 +1,4 @@
-import type { Failure } from '../../gateway/index.ts';
+import type { EndpointFailure, Failure } from '../../gateway/index.ts';
 import { optionAdvice } from '../../platform/index.ts';
 import { heartbeatIntervalOf } from '../session-liveness.ts';
 
@@ -34,7 +34,15 @@ export interface Evidence {
 }
 
 export interface Diagnosis {
-  readonly kind: 'suspended' | 'not-running' | 'other-cluster' | 'unreachable' | 'leaderless' | 'late' | 'unclear';
+  readonly kind:
+    | 'suspended'
+    | 'not-running'
+    | 'other-cluster'
+    | 'blank'
+    | 'unreachable'
+    | 'leaderless'
+    | 'late'
+    | 'unclear';
   /** The cause, and then a sentence with what would have helped. */
   readonly text: string;
 }
@@ -59,7 +67,7 @@ const slowConnectionMs = 1_000;
  * finds its connections silent and its leader gone. If no measurement is decisive, the text lists what was observed.
  */
 export function diagnose(evidence: Evidence): Diagnosis {
-  const found = suspend(evidence) ?? stall(evidence) ?? otherCluster(evidence);
+  const found = suspend(evidence) ?? stall(evidence) ?? otherCluster(evidence) ?? blankNode(evidence);
   if (found !== undefined) return found;
   const isUndisturbed = stalledMs(evidence) < intervals(evidence, notableIntervals);
   return (isUndisturbed ? (lateAnswers(evidence) ?? outage(evidence)) : undefined) ?? unclear(evidence);
@@ -107,6 +115,19 @@ function otherCluster({ samples, fleetTtlMs }: Evidence): Diagnosis | undefined 
   if (last?.code !== 'WRONG_CLUSTER') return undefined;
   const text = `another cluster answers in place of this one: ${last.text}. ${againstOtherCluster(fleetTtlMs)}`;
   return { kind: 'other-cluster', text };
+}
+
+/**
+ * Blank nodes may begin another cluster, so a longer TTL would do the same harm. A blank node beside several members without a
+ * leader is not the cause, because those could elect one.
+ */
+function blankNode({ samples, fleetTtlMs }: Evidence): Diagnosis | undefined {
+  const last = lastOutage(samples);
+  const kinds = last?.endpoints?.map(({ kind }) => kind) ?? [];
+  const count = (wanted: EndpointFailure['kind']): number => kinds.filter((kind) => kind === wanted).length;
+  if (last === undefined || count('blank') < Math.max(1, count('leaderless'))) return undefined;
+  const text = `a blank node answers, without the data of this cluster: ${last.text}. ${againstOtherCluster(fleetTtlMs)}`;
+  return { kind: 'blank', text };
 }
 
 /** What to do if the nodes of a client belong to another cluster. `fleetTtlMs` is undefined unless its own is a fleet. */

@@ -6,7 +6,7 @@ import { assertRule } from '../violation.ts';
 import { runWorld } from '../world/run-world.ts';
 import { World } from '../world/world.ts';
 
-const faults = ['restarts', 'pauses', 'broken-streams', 'clocks'];
+const faults = ['restarts', 'pauses', 'broken-streams', 'clocks', 'slow-ports'];
 
 /** The default TTL, how long a real blank node listens, and how long it waits after it has heard a client, in milliseconds. */
 const ttlMs = 10_000;
@@ -25,6 +25,8 @@ const coverage: Coverage = {
     'restarts of blank nodes',
     'pauses of blank nodes',
     'broken streams',
+    'slow ports',
+    'losses that name a blank node',
   ],
   rare: [],
 };
@@ -57,16 +59,26 @@ async function run(world: World, holders: number): Promise<void> {
   }
   for (const nodeId of world.nodeIds) world.kill(nodeId);
   world.cluster.disks.clear();
+  if (world.has('slow-ports')) {
+    world.count('slow ports');
+    world.cluster.portDelayMs = stream.between(0, 3 * listeningMs);
+  }
   await world.advance(stream.between(0, 0.8 * ttlMs));
   for (const nodeId of world.nodeIds) {
     await world.advance(stream.logUniform(1, 700));
     await startBlank(world, nodeId, stream);
   }
   if (handles.some(({ isHeld }) => isHeld)) world.count(`holders that outlive all disks: ${world.nodeIds.length}`);
-  const limitMs = listeningMs + foundingMs + (holders === 0 ? 0 : waitMs);
+  const limitMs = world.cluster.portDelayMs + listeningMs + foundingMs + (holders === 0 ? 0 : waitMs);
   const isLed = await world.until(() => world.leader() !== undefined, limitMs);
   assertRule(isLed, 'B2', () => `no cluster after ${limitMs} ms`);
   assertRule(!handles.some(({ isHeld }) => isHeld), 'B1', () => 'a new cluster can grant a lock that is still held');
+  for (const { signal } of handles) {
+    const text = String(signal.reason);
+    if (!text.includes('belongs to no cluster yet')) continue;
+    world.count('losses that name a blank node');
+    assertRule(text.includes('a blank node answers') && !text.includes('sessionTtl'), 'B3', () => text);
+  }
   if (holders === 0) world.count('foundings without former clients');
   await world.settle(world.startClient('newcomer').provider.acquireLock('lock 1'));
 }
