@@ -45,7 +45,8 @@ export interface HoldfastOptions {
   /**
    * The first members of the cluster, 1 to 9, as node id and address. This node must be among them. Used only while the
    * data directory is new; later the replicated log defines the members. Default: a cluster of this node alone.
-   * With `NODE_ENV=production`, a new node needs this option, `shared` or `sealed`. A single node lists itself.
+   * With `NODE_ENV=production`, a node that is new or has no `listen` needs this option, `shared` or `sealed`.
+   * A single node lists itself.
    */
   readonly members?: Readonly<Record<string, string>> | undefined;
   /**

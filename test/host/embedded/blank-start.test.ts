@@ -1,4 +1,4 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { checkBlankStart } from '../../../src/host/embedded/index.ts';
@@ -32,12 +32,28 @@ describe('with NODE_ENV=production', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('a node that lists itself begins a cluster, whose data open without members until they are wiped', async () => {
+  it('a node that lists itself begins a cluster, whose data open without members only with listen, until they are wiped', async () => {
+    const checkWithPort = () =>
+      checkBlankStart(checkNodeOptions({ dataDir, listen: '127.0.0.1:1' }), { isServer: false });
     await openAndClose({ members });
-    await openAndClose();
-    await resetDataDir(dataDir);
 
-    await expect(openAndClose()).rejects.toMatchObject(refusal('members is needed'));
+    await expect(checkWithPort()).resolves.toBeUndefined();
+    await resetDataDir(dataDir);
+    await expect(checkWithPort()).rejects.toMatchObject(refusal('members is needed'));
+  });
+
+  it('the data of a run in development are refused without members, and open once the node lists itself', async () => {
+    vi.stubEnv('NODE_ENV', 'development');
+    await openAndClose();
+    vi.stubEnv('NODE_ENV', 'production');
+    const identity = readFileSync(join(dataDir, 'identity.json'));
+
+    await expect(openAndClose()).rejects.toThrow(/are intact.* lists itself.* list each other, and never share a copy/);
+    expect(readFileSync(join(dataDir, 'identity.json'))).toEqual(identity);
+    for (const options of [{ shared: true }, { sealed: true }]) {
+      await checkBlankStart(checkNodeOptions({ dataDir, ...options }), { isServer: false });
+    }
+    await openAndClose({ members });
   });
 
   it('data that have lost their identity are reported as that, not as blank', async () => {
