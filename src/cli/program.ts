@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { hiddenVariable } from '../config/index.ts';
+import { hiddenVariable, withMarkedVariables } from '../config/index.ts';
 import { packageVersion } from '../platform/index.ts';
 import {
   addBackup,
@@ -77,6 +77,7 @@ export function program(end: End): Command {
       inheritFlags(command);
       const hidden = hiddenVariable(process.env);
       if (hidden !== undefined) throw usageFailure(hidden);
+      for (const [name, value] of Object.entries(withMarkedVariables(process.env))) process.env[name] ??= value;
       // `serve` writes the warnings to its log.
       if (command.name() === 'serve') return;
       const flags = command.options.map((option) => option.attributeName());

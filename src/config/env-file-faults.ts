@@ -8,8 +8,29 @@ interface SettingFault {
   readonly warning: string;
 }
 
+/** The `HOLDFAST_` variables that have a byte-order mark before their names, under their real names. */
+export const markedVariables = (environment: Environment): Environment =>
+  Object.fromEntries(
+    Object.entries(environment).flatMap(([given, value]) => {
+      const name = withoutMark(given);
+      return name !== given && name.startsWith('HOLDFAST_') ? [[name, value]] : [];
+    }),
+  );
+
+/** Adds those variables. One that is also set without the mark keeps its value, because `--env-file` overrides none. */
+export const withMarkedVariables = (environment: Environment): Environment => ({
+  ...markedVariables(environment),
+  ...environment,
+});
+
+/** Warns of each marked variable that has another value without the mark. Without it, the file might have had precedence. */
+export const shadowedVariables = (environment: Environment): readonly string[] =>
+  Object.entries(markedVariables(environment))
+    .filter(([name, value]) => (environment[name] ?? value) !== value)
+    .map(([name]) => `${name} is set twice, and the value behind a byte-order mark is ignored: set it once`);
+
 /**
- * Says why a `HOLDFAST_` variable is lost, if a byte-order mark or `export` has become a part of its name. Callers refuse to start,
+ * Says why a `HOLDFAST_` variable is lost, if a blank or `export` has become a part of its name. Callers refuse to start,
  * because the default of that setting could mean a second cluster, lost data or no protection.
  */
 export function hiddenVariable(environment: Environment): string | undefined {
@@ -17,30 +38,24 @@ export function hiddenVariable(environment: Environment): string | undefined {
   if (Object.keys(environment).some((given) => given.startsWith('\uFFFD\uFFFD'))) {
     return 'an env file is in UTF-16, so its variables are lost: save the file as UTF-8 without a byte-order mark';
   }
+  const names = Object.keys(environment).map(withoutMark);
   // Node.js removes `export` only before a space.
-  const [exported] = Object.keys(environment).flatMap((given) => /^export\s+(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
+  const [exported] = names.flatMap((given) => /^export\s+(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
   if (exported !== undefined) return `${exported} is lost: in the env file, put a space after "export", and no tab`;
-  // `\s` includes the byte-order mark.
-  const [name] = Object.keys(environment).flatMap(
-    (given) => /^\s+(?:export\s+)?(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? [],
-  );
-  return (
-    name &&
-    `${name} has a byte-order mark or a blank before its name: save the env file as UTF-8 without a byte-order mark`
-  );
+  const [name] = names.flatMap((given) => /^\s+(?:export\s+)?(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
+  return name && `${name} has a blank before its name, such as a no-break space: remove it from the env file`;
 }
 
 /** Warns of each of the `settings` whose line has become the value of another variable. */
-export const swallowedSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>
-  Object.entries(environment)
-    .flatMap(([name, value = '']) =>
-      isScript(name) ? [] : [...value.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=/gm)],
-    )
-    .filter(([, lost = '']) => settings.includes(lost) && environment[lost] === undefined)
-    .map(([, lost = '']) => ({
-      meant: lost,
-      warning: `${lost} is ignored, because it was read as the value of another variable: look for an empty value or an open quote before its line`,
-    }));
+export function swallowedSettings(environment: Environment, settings: readonly string[]): readonly SettingFault[] {
+  const faults = Object.entries(environment).flatMap(([name, value = '']) =>
+    [...(isScript(name) ? [] : value.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=/gm))]
+      .filter(([, lost = '']) => settings.includes(lost) && environment[lost] === undefined)
+      .map(([, lost = '']) => ({ meant: lost, warning: swallowedBy(withoutMark(name), lost) })),
+  );
+  // A marked variable is there under both of its names.
+  return [...new Map(faults.map((fault) => [fault.warning, fault])).values()];
+}
 
 /** Warns of each of the `settings` that had bytes of another encoding. A node may already have its data under such a path. */
 export const misreadSettings = (environment: Environment, settings: readonly string[]): readonly SettingFault[] =>
@@ -53,3 +68,16 @@ export const misreadSettings = (environment: Environment, settings: readonly str
 
 /** Package managers and shells export the text of scripts, which can set variables for other commands. */
 const isScript = (name: string): boolean => /^(npm_lifecycle_script|npm_package_|BASH_FUNC_)/i.test(name);
+
+/** The name that Node.js would have read without a byte-order mark. The mark also keeps it from removing blanks and `export`. */
+const withoutMark = (name: string): string => name.replace(/^\uFEFF+[ \t\r\n]*(?:export [ \t]*)?/, '');
+
+/**
+ * The last line of a secret in Base64 ends with `=`, so it can become the name of a variable that swallows the next line. A name
+ * that is neither in capitals nor made of words is therefore cut.
+ */
+function swallowedBy(name: string, lost: string): string {
+  const isPlain = /^(?:[A-Z\d_.-]+|[A-Za-z_.-]+)$/.test(name);
+  const container = isPlain ? name : `the variable whose name begins with ${JSON.stringify(name.slice(0, 4))}`;
+  return `${lost} is ignored, because its line is in the value of ${container}: unset that variable, or look for an empty value or an open quote in its env file`;
+}

@@ -3,7 +3,7 @@
 import { wrongType } from '../errors.ts';
 import type { HoldfastOptions, JoiningOptions } from '../options.ts';
 import { formatAddress, messageOf } from '../platform/index.ts';
-import { hiddenVariable } from './env-file-faults.ts';
+import { hiddenVariable, withMarkedVariables } from './env-file-faults.ts';
 import { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 import { asVariable } from './setting-names.ts';
 import { type SettingKey, settingKeys, settingOf } from './setting-table.ts';
@@ -117,5 +117,5 @@ function variablesIn(env: unknown): Environment {
   const environment = Object.fromEntries(found);
   const hidden = hiddenVariable(environment);
   if (hidden !== undefined) throw wrongType(hidden);
-  return environment;
+  return withMarkedVariables(environment);
 }

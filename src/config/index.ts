@@ -5,7 +5,7 @@
 
 export type { ConfigFile } from './config-file.ts';
 export { durationMs } from './duration.ts';
-export { hiddenVariable } from './env-file-faults.ts';
+export { hiddenVariable, markedVariables, withMarkedVariables } from './env-file-faults.ts';
 export { homePath, shellPath, tildeFolderWarning } from './home-path.ts';
 export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
 export { asFlag, flagName, logLevels, variableName } from './setting-names.ts';
@@ -23,5 +23,5 @@ export {
 } from './sources.ts';
 export { type TlsSettings, tlsFiles } from './tls-files.ts';
 export { quoted, quotedAddress, switchIn } from './typed-text.ts';
-export { unknownVariables } from './unknown-variables.ts';
+export { type UnknownVariable, unknownVariables } from './unknown-variables.ts';
 export { type Environment, unwrapped, variableIn } from './variables.ts';

@@ -1,4 +1,4 @@
-import { misreadSettings, swallowedSettings } from './env-file-faults.ts';
+import { misreadSettings, shadowedVariables, swallowedSettings } from './env-file-faults.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { settingKeys } from './setting-table.ts';
 import type { Environment } from './variables.ts';
@@ -7,6 +7,10 @@ import type { Environment } from './variables.ts';
 export interface UnknownVariable {
   /** The variable or flag that has this name, or almost. Without one, it may belong to the user's own program. */
   readonly meant: string | undefined;
+  /** Set if only the name is wrong: the variables that it resembles most, beginning with `meant`. */
+  readonly resembled?: readonly string[];
+  /** It differs from `meant` only by its case, one slip, or `FILE` or `PATH` at its end. */
+  readonly isEvident?: boolean;
   /** It never contains the value, which may be a secret. */
   readonly warning: string;
 }
@@ -23,25 +27,32 @@ export function unknownVariables(environment: Environment, flags: readonly strin
     .filter(([name, value = '']) => /^HOLDFAST_/i.test(name) && !isServiceLink(name, value))
     .filter(([name]) => !settings.includes(name) && !exported.includes(name))
     .map(([name]) => unknownName(name, flags));
-  return [...unknown, ...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
+  const misread = [...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
+  return [...unknown, ...misread, ...shadowedVariables(environment).map((warning) => ({ meant: undefined, warning }))];
 }
 
 /**
  * Whether the user has evidently tried to set this variable: an env file has swallowed its line, or a name differs from it only by
- * its case, one letter, or `FILE` or `PATH` at its end. A less similar name may belong to the user's own program.
+ * its case, one slip, or `FILE` or `PATH` at its end. A less similar name may belong to the user's own program.
  */
 export const isAttempted = (variable: string, environment: Environment): boolean =>
   swallowedSettings(environment, [variable]).length > 0 ||
   Object.keys(environment)
     .filter((name) => /^HOLDFAST_/i.test(name) && !settings.includes(name))
-    .some((name) => editDistance(name.toUpperCase().replace(/_?(?:FILE|PATH)$/, ''), variable) <= 1);
+    .some((name) => evidentlyMeans(name, variable));
+
+const evidentlyMeans = (name: string, variable: string): boolean =>
+  slipsBetween(name.toUpperCase().replace(/_?(?:FILE|PATH)$/, ''), variable) <= 1;
 
 function unknownName(name: string, flags: readonly string[]): UnknownVariable {
   const flag = flags.find((key) => variableName(key) === name);
-  const meant = flag === undefined ? closestTo(firstWord(name).toUpperCase()) : flagName(flag);
-  const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
+  const resembled = flag === undefined ? closestTo(firstWord(name).toUpperCase()) : [flagName(flag)];
+  const [meant] = resembled;
+  const isEvident = meant !== undefined && evidentlyMeans(firstWord(name), meant);
+  const advice =
+    meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${resembled.join(' or ')}?`;
   const shown = firstWord(name) === name ? name : `${firstWord(name)} with more text before its "="`;
-  return { meant, warning: `${shown} is not a setting, and is ignored: ${advice}` };
+  return { meant, resembled, isEvident, warning: `${shown} is not a setting, and is ignored: ${advice}` };
 }
 
 /** What follows may be a secret, as in the line `HOLDFAST_TOKEN: c2VjcmV0=`. */
@@ -56,26 +67,30 @@ const isServiceLink = (name: string, value: string): boolean =>
   /_SERVICE_(?:HOST|PORT)(?:_|$)|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_|$)/.test(name) ||
   (name.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(value));
 
-/** The setting that differs by one or two letters, or else by words at the end, as in `HOLDFAST_AUTH_FILE`. */
-function closestTo(name: string): string | undefined {
-  const [nearest] = settings.toSorted((a, b) => editDistance(a, name) - editDistance(b, name));
+/** The settings that differ by the fewest slips, at most two, or else the one that differs by words at the end, as in `HOLDFAST_AUTH_FILE`. */
+function closestTo(name: string): readonly string[] {
+  const fewest = Math.min(...settings.map((known) => slipsBetween(known, name)));
   // Among short names, two letters are the difference between unrelated words.
-  const editsMax = name.length > 'HOLDFAST_'.length + 3 ? 2 : 1;
-  if (nearest !== undefined && editDistance(nearest, name) <= editsMax) return nearest;
+  const slipsMax = name.length > 'HOLDFAST_'.length + 3 ? 2 : 1;
+  if (fewest <= slipsMax) return settings.filter((known) => slipsBetween(known, name) === fewest);
   const shorter = settings.filter((known) => name.startsWith(`${known}_`)).toSorted((a, b) => b.length - a.length);
-  return shorter[0] ?? settings.find((known) => known.startsWith(`${name}_`));
+  return [...shorter, ...settings.filter((known) => known.startsWith(`${name}_`))].slice(0, 1);
 }
 
-/** The Levenshtein distance: how many letters must be added, removed or replaced. */
-function editDistance(from: string, to: string): number {
-  let previous = Array.from({ length: to.length + 1 }, (_, at) => at);
-  for (const [row, letter] of [...from].entries()) {
+/** A slip adds, removes or replaces a letter, or swaps two neighbours. This is the optimal string alignment distance. */
+function slipsBetween(from: string, to: string): number {
+  const [given, wanted] = [[...from], [...to]];
+  let earlier: readonly number[] = [];
+  let previous = Array.from({ length: wanted.length + 1 }, (_, at) => at);
+  for (const [row, letter] of given.entries()) {
     const current = [row + 1];
-    for (const [at, other] of [...to].entries()) {
+    for (const [at, other] of wanted.entries()) {
       const replaced = (previous[at] ?? 0) + (letter === other ? 0 : 1);
-      current.push(Math.min(replaced, (previous[at + 1] ?? 0) + 1, (current[at] ?? 0) + 1));
+      const isSwap = letter === wanted[at - 1] && other === given[row - 1];
+      const swapped = isSwap ? (earlier[at - 1] ?? 0) + 1 : replaced;
+      current.push(Math.min(replaced, swapped, (previous[at + 1] ?? 0) + 1, (current[at] ?? 0) + 1));
     }
-    previous = current;
+    [earlier, previous] = [previous, current];
   }
   return previous.at(-1) ?? 0;
 }

@@ -67,7 +67,7 @@ it('serve does not start without the rules that an env file has swallowed, and n
   const { code, stderr } = await refusal(['serve', '--listen', '127.0.0.1:0'], { EMPTY: 'HOLDFAST_AUTH=rules.json' });
 
   expect(code).toBe(64);
-  expect(stderr).toContain('HOLDFAST_AUTH is ignored, because it was read as the value of another variable');
+  expect(stderr).toContain('HOLDFAST_AUTH is ignored, because its line is in the value of EMPTY');
 });
 
 it('a client blames a missing --tls-ca on that flag, not on --tls-dir beside it', async () => {

@@ -28,21 +28,33 @@ it.each(['  # who may\n', 'A=1\n  \n  # two\n\t', '# who may\nexport ', '\uFEFF#
   },
 );
 
-it.each(['\uFEFF', '\uFEFFexport ', '\u00A0'])('optionsFromEnv refuses a setting right after %j', (before) => {
-  expect(() => embedded(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toThrow(/^HOLDFAST_AUTH has a byte-order mark/);
+it.each(['\uFEFF', '\uFEFFexport ', '\uFEFF  '])('optionsFromEnv reads a setting right after %j', (before) => {
+  expect(embedded(parseEnv(`${before}HOLDFAST_AUTH=rules\r\n`))).toMatchObject({ auth: 'rules', warnings: [] });
 });
 
-it('optionsFromEnv refuses a setting after "export" and a tab', () => {
-  expect(() => embedded(parseEnv('export\tHOLDFAST_AUTH=rules'))).toThrow(/^HOLDFAST_AUTH is lost: .* no tab/);
+it('a variable that is also set without a byte-order mark keeps that value, with a warning', () => {
+  const warnings = [expect.stringContaining('HOLDFAST_DATA_DIR is set twice')];
+
+  expect(embedded(parseEnv('\uFEFFHOLDFAST_DATA_DIR=other'))).toMatchObject({ dataDir: 'data', warnings });
+});
+
+it.each(['\u00A0', '\uFEFF\u00A0'])('optionsFromEnv refuses a setting right after %j', (before) => {
+  expect(() => embedded(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toThrow(/^HOLDFAST_AUTH has a blank/);
+});
+
+it.each(['export\t', '\uFEFFexport\t'])('optionsFromEnv refuses a setting after %j', (before) => {
+  expect(() => embedded(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toThrow(/^HOLDFAST_AUTH is lost: .* no tab/);
 });
 
 it.each([
-  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of another variable'],
-  [{ s3cr3t: 'HOLDFAST_AUTH=rules' }, 'the value of another variable'],
-  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of another variable'],
-  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of another variable'],
-  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of another variable'],
+  [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of NPM_TOKEN:'],
+  [{ s3cr3t: 'HOLDFAST_AUTH=rules' }, 'the value of the variable whose name begins with "s3cr":'],
+  [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of EMPTY:'],
+  [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of OPEN:'],
+  [parseEnv('OPEN="a\nexport\tHOLDFAST_AUTH=s3cr3t\nNEXT="b"'), 'the value of OPEN:'],
   [{ HOLDFAST_AUTH_FILE: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
+  [parseEnv('\uFEFFEMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of EMPTY:'],
+  [{ HOLDFAST_AUHT: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
   [{ HOLDFAST_AUT: 's3cr3t' }, 'did you mean HOLDFAST_AUTH?'],
   [{ holdfast_authfile: 's3cr3t' }, 'holdfast_authfile is not a setting'],
 ])('%j keeps a node from starting without its rules, and shows no secret', (environment, text) => {
@@ -54,6 +66,7 @@ it.each([
 it.each(['HOLDFAST_SEALED', 'HOLDFAST_FOUNDED'])('optionsFromEnv refuses to go on without a lost %s', (name) => {
   expect(() => embedded(parseEnv(`EMPTY= \n${name}=true\n`))).toThrow(`${name} is not set`);
   expect(() => embedded({ [name.slice(0, -1)]: 'true' })).toThrow(`${name} is not set`);
+  expect(() => embedded({ [name.replace(/ED$/, 'DE')]: 'true' })).toThrow(`${name} is not set`);
 });
 
 it('a lost variable does not count if a flag gives its setting', () => {
@@ -64,7 +77,7 @@ it.each([
   [{ 'HOLDFAST_TOKEN: s3cr3t': '' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN"s3cr3t': '"' }, 'with more text before its "="'],
   [{ 'HOLDFAST_TOKEN-s3cr3t': '' }, 'with more text before its "="'],
-  [parseEnv('EMPTY= \nHOLDFAST_TOKEN=s3cr3t\n'), 'the value of another variable'],
+  [parseEnv('EMPTY= \nHOLDFAST_TOKEN=s3cr3t\n'), 'the value of EMPTY:'],
   [{ HOLDFAST_PATH: 's3cr3t' }, 'is not a setting'],
   [{ HOLDFAST_AUTH_TOKEN: 's3cr3t' }, 'is not a setting'],
   [{ HOLDFAST_SHARED: 'true' }, 'is not a setting'],
