@@ -18,9 +18,10 @@ COPY --from=build /app/package.json ./
 COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/dist dist
 # A new volume gets the owner of its directory: /data is for a node, and /run/holdfast for the socket of a sidecar.
+# A node closes its own directory to others. Under another user id, serve must see that /data/node is absent.
 RUN chmod 0755 dist/src/cli/main.js \
   && ln -s /app/dist/src/cli/main.js /usr/local/bin/holdfast \
-  && install -d -m 0700 -o node -g node /data \
+  && install -d -m 0755 -o node -g node /data \
   && install -d -m 0755 -o node -g node /run/holdfast
 USER node
 WORKDIR /data
