@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
+import { lstatSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import type { BootTime } from './clock.ts';
 
 /** The type of a file system that the kernel itself fills. LXCFS mounts the age of a container over `/proc/uptime`. */
@@ -24,8 +24,13 @@ export function readBootTime(): BootTime | undefined {
 function clockIdNow(): string | undefined {
   if (statfsSync('/proc/uptime').type !== procFileSystem) return undefined;
   const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  if (!readdirSync('/proc/self/ns').includes('time')) return boot;
+  // A process that has changed its user may not list this folder, but can still read its links.
+  if (!exists('/proc/self/ns')) return undefined;
+  if (!exists('/proc/self/ns/time')) return boot;
   // The file has the offsets of the children of this process.
   if (readlinkSync('/proc/self/ns/time') !== readlinkSync('/proc/self/ns/time_for_children')) return undefined;
   return `${boot} ${readFileSync('/proc/self/timens_offsets', 'utf8').trim().replaceAll(/\s+/g, ' ')}`;
 }
+
+/** Throws if the system does not tell. */
+const exists = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
