@@ -129,7 +129,7 @@ export class HoldfastNode extends Provider {
     const until = clock.now() + leftMs;
     if (this.#isLeaving) {
       const leaver = { nodeId: this.#nodeId, gateway, outage: () => host.outage, clock, logger };
-      await new Promise<void>((resolve) => leaveCluster(leaver, leftMs / 2, resolve));
+      await new Promise<boolean>((resolve) => leaveCluster(leaver, leftMs / 2, resolve));
     }
     await host.shutDown(Math.max(0, until - clock.now()));
   }
@@ -220,8 +220,9 @@ export const Holdfast: {
    * await using node = await Holdfast.open({ dataDir: './.data/a', nodeId: 'a', listen: members.a, members });
    * ```
    * @throws Rejects with a TypeError or RangeError for invalid options.
-   * @throws Rejects with a TypeError if the data directory is blank and lies in a folder that a build deletes, or is blank
-   * while `NODE_ENV` is `production` and the node has neither `members` nor `sealed`.
+   * @throws Rejects with a TypeError if the data directory is blank and lies in a folder that a build deletes.
+   * @throws Rejects with a TypeError if `NODE_ENV` is `production` and the node has neither `members` nor `sealed`, unless it
+   * has both data and `listen`.
    * @throws Rejects with {@link NotReadyError} if there is no leader within `readyTimeout`.
    * @throws Rejects with {@link DataDirInUseError} if another process has the directory open.
    * @throws Rejects with another {@link LockError} if the node cannot start, such as {@link QuarantinedError} for

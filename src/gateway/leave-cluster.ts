@@ -22,7 +22,7 @@ const passing: ReadonlySet<FailureCode> = new Set(['CONNECTION', 'OVERLOADED', '
  * Asks the leader to remove the member, and repeats that for up to `limitMs`. Calls `done` once. If the node may still be a
  * member then, that is logged with the reason.
  */
-export function leaveCluster(leaving: Leaving, limitMs: number, done: () => void): void {
+export function leaveCluster(leaving: Leaving, limitMs: number, done: (hasLeft: boolean) => void): void {
   const { nodeId, gateway, outage, clock, logger } = leaving;
   let reason = 'the cluster did not answer in time';
   let isOver = false;
@@ -30,7 +30,7 @@ export function leaveCluster(leaving: Leaving, limitMs: number, done: () => void
     isOver = true;
     limit.cancel();
     if (!hasLeft) logger.warn({ reason }, `${nodeId} may still be a member: see "holdfast members"`);
-    done();
+    done(hasLeft);
   };
   const limit = clock.after(limitMs, () => end(false));
   const ask = (): void => {

@@ -24,6 +24,8 @@ export interface Layout {
   readonly claim: string;
   /** The newest `TimeMark`. */
   readonly timeMark: string;
+  /** Has the data of a former member while they are being deleted. */
+  readonly discarded: string;
   table(number: number): string;
 }
 
@@ -42,6 +44,7 @@ export function layoutOf(dataDir: string): Layout {
     // These names begin with a dot, so that older versions, which ignore such files, accept the directory.
     claim: join(root, '.claim'),
     timeMark: join(root, '.time'),
+    discarded: join(root, '.discarded'),
     table: (number) => join(root, `table-${number}`),
   };
 }

@@ -1,9 +1,10 @@
 import { copyFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { renamePath } from '../busy-files.ts';
+import { removePath, renamePath } from '../busy-files.ts';
 import { syncDirectory } from '../descriptor-sync.ts';
 import type { Callback } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
+import { lockDirectory } from './directory-lock.ts';
 import {
   checkDirectory,
   exists,
@@ -117,14 +118,38 @@ function reset(layout: Layout): Promise<void> {
   });
 }
 
+/**
+ * Like `resetDataDir`, but deletes the data, for the process of a member that has left its cluster. Changes nothing if the node
+ * is quarantined, and never deletes anything in `quarantine/`.
+ */
+export async function discardMemberData(dataDir: string): Promise<void> {
+  const layout = layoutOf(dataDir);
+  const lock = await lockDirectory(layout);
+  try {
+    if (await exists(layout.verdict)) return;
+    // Moving is much quicker than deleting, so a crash hardly ever leaves a part of the data in place.
+    await moveAside({ ...layout, quarantine: layout.discarded }, 'left', [
+      ...(await dataToMove(layout)),
+      layout.identity,
+    ]);
+    await removePath(layout.discarded);
+  } finally {
+    await lock.close();
+  }
+}
+
 async function moveDataAside({ layout, enter }: StoppedDirectory): Promise<void> {
-  const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
-  const data = [layout.log, layout.segments, ...tables, ...layout.watermarks];
+  const data = await dataToMove(layout);
   if (!(await Promise.all([...data, layout.verdict, layout.identity].map(exists))).includes(true)) return;
   const quarantine = await enter(layout.quarantine);
   // The identity is moved last: until then it shows that the directory is not blank.
   const parts = [...data, join(quarantine, basename(layout.verdict)), layout.identity];
   await moveAside({ ...layout, quarantine }, 'reset', parts, enter);
+}
+
+async function dataToMove(layout: Layout): Promise<readonly string[]> {
+  const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
+  return [layout.log, layout.segments, ...tables, ...layout.watermarks];
 }
 
 /**

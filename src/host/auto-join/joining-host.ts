@@ -66,6 +66,7 @@ export class JoiningHost extends SwitchingHost {
       hasDataFiles: directory.hasDataFiles,
       start: directory.start,
       setAside: directory.setAside,
+      discard: directory.discard,
     });
     this.#health = healthOf(own, {
       node: () => this.#checked(),

@@ -42,6 +42,8 @@ export interface JoiningProcessDeps {
   ) => void;
   /** Moves the data of a former member aside, so that the next node is blank. */
   readonly setAside: (done: () => void) => void;
+  /** Deletes the files of the last node, which has left its cluster and stopped. Leaves damaged and other data alone. */
+  readonly discard: (done: () => void) => void;
 }
 
 /** Continues a sentence which says that no cluster was found. */
@@ -55,6 +57,9 @@ const adviceMs = { first: 30_000, again: 60_000 } as const;
 
 /** How often this process looks at its situation, in milliseconds. */
 const pollMs = 200;
+
+/** How long a process that stops waits at least until its data are deleted, in milliseconds. */
+const discardMsMin = 250;
 
 /** The pause before the first request for a place: a random time up to this, in milliseconds. So a fleet does not ask at once. */
 const firstAskMs = 5_000;
@@ -225,7 +230,25 @@ export class JoiningProcess {
     if (isFounder || !mayBeMember || leftMs === 0) return this.#closeNode(leftMs, done);
     const until = clock.now() + leftMs;
     const leaving = { nodeId, gateway: connection.gateway, outage: () => connection.gateway.outage, clock, logger };
-    leaveCluster(leaving, leftMs / 2, () => this.#closeNode(Math.max(0, until - clock.now()), done));
+    const restMs = (): number => Math.max(0, until - clock.now());
+    leaveCluster(leaving, leftMs / 2, (hasLeft) => {
+      // Another cluster confirms the departure too, because it has no such member. A recovery may need the data of the former one.
+      const ownCluster = this.node?.status().clusterId;
+      const areDataObsolete = hasLeft && ownCluster !== undefined && ownCluster === connection.gateway.clusterId;
+      this.#closeNode(restMs(), areDataObsolete ? () => this.#discard(restMs(), done) : done);
+    });
+  }
+
+  /** The next process then starts blank, and need not find out that this member was removed. A disk that hangs delays no stop. */
+  #discard(leftMs: number, done: () => void): void {
+    let isDone = false;
+    const end = (): void => {
+      limit.cancel();
+      if (!isDone) done();
+      isDone = true;
+    };
+    const limit = this.#deps.clock.after(Math.max(leftMs, discardMsMin), end);
+    this.#deps.discard(end);
   }
 
   #closeNode(leftMs: number, done: () => void): void {

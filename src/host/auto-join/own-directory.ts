@@ -3,6 +3,7 @@ import type { Failure } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
 import { codeOf } from '../../platform/index.ts';
 import {
+  discardMemberData,
   hasDataFiles,
   lockFor,
   memberDataIn,
@@ -77,6 +78,19 @@ export class OwnDirectory {
       .then(done);
   };
 
+  /** After a failure, the next process learns from the cluster that the data are obsolete, and moves them aside. */
+  readonly discard: JoiningProcessDeps['discard'] = (done) => {
+    const { logger } = this.#settings.own;
+    void this.#discard()
+      .catch((err: unknown) => logger.warn({ err }, 'the data of the member that has left could not be deleted'))
+      .then(done);
+  };
+
+  async #discard(): Promise<void> {
+    if (this.#files === undefined || (await this.#files.findLoss()) !== undefined) return;
+    await discardMemberData(await this.#path);
+  }
+
   async #setAside(): Promise<void> {
     const haveReturned = this.#missed !== undefined && this.#missed === this.#files && !(await this.#lacksOwnFiles());
     if (!haveReturned) await resetDataDir(await this.#path);
@@ -143,7 +157,8 @@ export class OwnDirectory {
       healthListen: undefined,
     };
     const lock = await lockFor(settings);
-    if (mustBeBlank && (await this.#data()) !== 'none') {
+    // The former process may have left the cluster, and deleted its data, while this one waited for the lock.
+    if (mustBeBlank !== ((await this.#data()) === 'none')) {
       await lock.close();
       return undefined;
     }

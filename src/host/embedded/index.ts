@@ -2,6 +2,7 @@
 
 export {
   DirectoryLoss,
+  discardMemberData,
   hasDataFiles,
   type MemberData,
   memberDataIn,

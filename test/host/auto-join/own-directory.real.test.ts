@@ -1,4 +1,4 @@
-import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { JoiningProcessDeps } from '../../../src/host/auto-join/joining-process.ts';
@@ -108,4 +108,30 @@ test('a directory without an identity has data files until it is moved aside', a
   await new Promise<void>((resolve) => directory.setAside(resolve));
 
   expect(await hasDataFiles()).toBe(false);
+});
+
+const discard = (directory: OwnDirectory) => new Promise<void>((resolve) => directory.discard(resolve));
+
+test('the data of a member that has left are deleted, unless they are damaged or not its own', async () => {
+  const { directory, dataDir, ofNextProcess } = await formerMember();
+  const hasData = (): boolean => existsSync(join(dataDir, 'identity.json'));
+  renameSync(dataDir, `${dataDir}.away`);
+  cpSync(`${dataDir}.away`, dataDir, { recursive: true });
+  await discard(directory);
+  expect(hasData(), 'a copy').toBe(true);
+
+  renameSync(dataDir, `${dataDir}.copy`);
+  renameSync(`${dataDir}.away`, dataDir);
+  mkdirSync(join(dataDir, 'quarantine', 'reset-1'), { recursive: true });
+  writeFileSync(join(dataDir, 'quarantine', 'verdict.json'), '{}');
+  await discard(directory);
+  expect(hasData(), 'damaged data').toBe(true);
+
+  rmSync(join(dataDir, 'quarantine', 'verdict.json'));
+  const next = ofNextProcess();
+  await read(next);
+  await discard(directory);
+  expect(readdirSync(dataDir).filter((name) => !/^(lock|\.claim|\.time)$/.test(name))).toEqual(['quarantine']);
+  expect(readdirSync(join(dataDir, 'quarantine'))).toEqual(['reset-1']);
+  expect(await start(next), 'a process that has seen them before').toMatchObject(changed);
 });

@@ -85,6 +85,7 @@ export const expectedFleetEvents = [
   'departures without a standby',
   'snapshots installed',
   'data set aside',
+  'data deleted after a departure',
   'founders that have waited for vanished files',
   'second clusters',
   'return waits',

@@ -102,6 +102,10 @@ export class FleetProcess implements LockUser {
         directory.setAside();
         clock.soon(done);
       },
+      discard: (done) => {
+        directory.discard();
+        clock.soon(done);
+      },
     });
     const { gateway } = this.connection;
     this.pool = new SessionPool({ gateway, clock, random, ttlMs, label: name, isHome: false });

@@ -81,6 +81,13 @@ export class SimulatedDirectory {
     this.#empty();
   }
 
+  /** Leaves damaged and other data alone. */
+  discard(): void {
+    if (!this.knowsOwnFiles || this.#lacksOwnFiles || this.#disk?.image.damage !== undefined) return;
+    this.#journal.count('data deleted after a departure', this.#name);
+    this.#empty();
+  }
+
   /** Starts the node. Returns false if the directory has changed since it was read. */
   open(founds: boolean): boolean {
     const cluster = this.#cluster;

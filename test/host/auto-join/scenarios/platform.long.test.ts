@@ -115,6 +115,7 @@ describe('processes that are no founders leave when they close', () => {
         clock.soon(() => done({ ok: false, failure: { code: 'DATA_DIR_IN_USE', text: '' } })),
       hasDataFiles: (done) => done(false),
       setAside: (done) => done(),
+      discard: (done) => done(),
     });
     connection.gateway.start(() => {});
     second.start();
@@ -135,6 +136,26 @@ describe('processes that are no founders leave when they close', () => {
 
     expect(fleet.run(1_000, () => fleet.processes.get(leaving)?.isAlive === false)).toBe(true);
     expect(fleet.members().voters).not.toContain(leaving);
+  });
+
+  it('and delete their data, so that they start again without an error', () => {
+    const fleet = running(5);
+    close(fleet, 'p4');
+    expect(fleet.disks.memberOf('p4')).toBeUndefined();
+
+    fleet.start('p4');
+
+    expect(fleet.run(30_000, () => fleet.members().voters.includes('p4'))).toBe(true);
+    expect(fleet.journal.lines.filter((line) => line.includes('runs no node'))).toEqual([]);
+  });
+
+  it('but keep their data if the cluster does not confirm it', () => {
+    const fleet = running(5);
+    for (const name of founders) fleet.kill(name);
+
+    close(fleet, 'p4');
+
+    expect(fleet.disks.memberOf('p4')).toBeDefined();
   });
 
   it('also during an election', () => {
