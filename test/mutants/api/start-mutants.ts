@@ -1,6 +1,8 @@
 import type { Mutant } from '../mutant.ts';
 
 const blankStart = { tests: ['test/host/embedded/blank-start.test.ts'] };
+const ignoredSettings = { tests: ['test/config/ignored-settings.test.ts'] };
+const ownDirectory = { tests: ['test/host/auto-join/own-directory.real.test.ts'] };
 const doubtfulStart = { tests: ['test/cli/doubtful-start.real.test.ts'] };
 
 /** Bugs that let a node start although it could grant a lock twice, or that keep it from its data. */
@@ -9,8 +11,16 @@ export const startMutants: readonly Mutant[] = [
     id: 'replica-begins-own-cluster',
     guard: 'in production, a blank node without members begins no cluster',
     in: 'checkBlankStart',
-    find: 'isServer ? undefined : missingMembers(settings)',
-    plant: 'isServer ? missingMembers(settings) : undefined',
+    find: '!isServer && needsMembers(settings)',
+    plant: 'isServer && needsMembers(settings)',
+    killer: blankStart,
+  },
+  {
+    id: 'replica-opens-copied-data',
+    guard: 'in production, a node without listen and members opens no data',
+    in: 'checkBlankStart',
+    find: 'if (owner !== undefined) throw',
+    plant: "if (owner === '') throw",
     killer: blankStart,
   },
   {
@@ -23,7 +33,7 @@ export const startMutants: readonly Mutant[] = [
   },
   {
     id: 'existing-data-refused',
-    guard: 'only a blank directory is refused',
+    guard: 'a node that listens is refused only with a blank directory',
     in: 'checkBlankStart',
     find: ' && (await isBlankDirectory(settings.dataDir))',
     plant: '',
@@ -35,7 +45,7 @@ export const startMutants: readonly Mutant[] = [
     in: 'refuseLostProtection',
     find: 'if (lost === undefined) return;',
     plant: "if (lost === undefined || lost === 'auth') return;",
-    killer: { tests: ['test/config/ignored-settings.test.ts'] },
+    killer: ignoredSettings,
   },
   {
     id: 'serve-begins-cluster-in-doubt',
@@ -52,6 +62,70 @@ export const startMutants: readonly Mutant[] = [
     find: 'meant === variableName(key)',
     plant: 'meant === key',
     killer: doubtfulStart,
+  },
+  {
+    id: 'swapped-letters-count-twice',
+    guard: 'two swapped letters are one slip',
+    in: 'slipsBetween',
+    find: '(earlier[at - 1] ?? 0) + 1',
+    plant: '(earlier[at - 1] ?? 0) + 2',
+    killer: ignoredSettings,
+  },
+  {
+    id: 'misspelt-directory-hidden-by-image',
+    guard: 'an evident misspelling of the data directory counts although the image sets one',
+    in: 'isHarmless',
+    find: 'isEvident === true',
+    plant: 'isEvident === undefined',
+    killer: doubtfulStart,
+  },
+  {
+    id: 'misspelt-founded-hidden-by-founders',
+    guard: 'a name is harmless only if all settings that it resembles have values',
+    in: 'isHarmless',
+    find: 'resembled.includes(variableName(key))',
+    plant: 'meant === variableName(key)',
+    killer: doubtfulStart,
+  },
+  {
+    id: 'marked-directory-begins-cluster',
+    guard: 'serve refuses a blank directory that follows from a variable behind a byte-order mark',
+    in: 'refuseDoubtfulStart',
+    find: 'await refuseMarkedPlace(settings, sources);',
+    plant: 'await refuseMarkedPlace(settings, { ...sources, environment: {} });',
+    killer: doubtfulStart,
+  },
+  {
+    id: 'blank-start-listens-at-closed-port',
+    guard: 'a blank node listens from the moment that its port is open',
+    in: 'NodeHost',
+    find: 'void this.#listening.then(opened, () => undefined)',
+    plant: 'opened()',
+    killer: { tests: ['test/host/embedded/late-port.real.test.ts'] },
+  },
+  {
+    id: 'data-deleted-without-departure',
+    guard: 'a process deletes its data only if it has left the cluster',
+    in: 'JoiningProcess',
+    find: 'hasLeft && ownCluster',
+    plant: '(hasLeft || !hasLeft) && ownCluster',
+    killer: { tests: ['test/host/auto-join/scenarios/platform.long.test.ts'] },
+  },
+  {
+    id: 'other-data-deleted-at-departure',
+    guard: 'a process that has left deletes only its own files',
+    in: 'OwnDirectory',
+    find: ' || (await this.#files.findLoss()) !== undefined',
+    plant: '',
+    killer: ownDirectory,
+  },
+  {
+    id: 'damaged-data-deleted-at-departure',
+    guard: 'a process that has left keeps damaged data',
+    in: 'discardMemberData',
+    find: 'if (await exists(layout.verdict)) return;',
+    plant: '',
+    killer: ownDirectory,
   },
   {
     id: 'rules-accepted-in-plaintext',
