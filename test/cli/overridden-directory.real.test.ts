@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
@@ -133,4 +133,10 @@ it('another spelling of the same path gets no warning, before and after the firs
 
 it.each([undefined, '', 7])('the value %j in the file is no path, and stays ignored', async (dataDir) => {
   expect(await check({ dataDir })).toEqual([]);
+});
+
+it('the image lets every user see whether its data directory exists, so that a flag can override it', () => {
+  const dockerfile = readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8');
+
+  expect(dockerfile).toMatch(/install -d -m 0755 .* \/data\b/);
 });

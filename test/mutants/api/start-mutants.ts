@@ -112,6 +112,14 @@ export const startMutants: readonly Mutant[] = [
     killer: { tests: ['test/host/auto-join/scenarios/platform.long.test.ts'] },
   },
   {
+    id: 'former-cluster-deleted-at-departure',
+    guard: 'a process keeps its data if another cluster has confirmed its departure',
+    in: 'JoiningProcess',
+    find: ' && ownCluster === connection.gateway.clusterId',
+    plant: '',
+    killer: { tests: ['test/sim/fleet/scenarios/two-clusters.long.test.ts'] },
+  },
+  {
     id: 'other-data-deleted-at-departure',
     guard: 'a process that has left deletes only its own files',
     in: 'OwnDirectory',

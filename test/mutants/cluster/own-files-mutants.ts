@@ -66,8 +66,8 @@ export const ownFilesMutants: readonly Mutant[] = [
     id: 'own-files-copy-for-blank-node',
     guard: 'a node that was to start blank does not start on data that have appeared since',
     in: 'OwnDirectory',
-    find: "mustBeBlank && (await this.#data()) !== 'none'",
-    plant: "mustBeBlank && (await this.#data()) === 'unreadable'",
+    find: "mustBeBlank !== ((await this.#data()) === 'none')",
+    plant: "!mustBeBlank && (await this.#data()) === 'none'",
     killer: fleet,
   },
   {

@@ -18,7 +18,7 @@ export const downtimeMutants: readonly Mutant[] = [
     id: 'downtime-in-another-namespace',
     guard: 'no time is counted across time namespaces',
     in: 'clockIdNow',
-    find: "if (!readdirSync('/proc/self/ns').includes('time')) return boot;",
+    find: "if (!exists('/proc/self/ns/time')) return boot;",
     plant: "if (boot !== '') return boot;",
     killer: { tests: ['test/e2e/scenarios/short-scripts.real.test.ts'] },
   },

@@ -87,6 +87,23 @@ describe('a member of an earlier cluster', () => {
     expect(fleet.oracle.clusterIds).toHaveLength(2);
   });
 
+  it('keeps its data when it closes, although the current cluster confirms that it is no member', () => {
+    const fleet = started(4);
+    const [process, earlier] = [fleet.processes.get('p3'), fleet.disks.clusterOf('p3')];
+    fleet.faults.isolate('p3', 600_000);
+    for (const name of founders) fleet.kill(name);
+    for (const name of founders) fleet.wipe(name);
+    for (const name of founders) fleet.start(name);
+    expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
+
+    fleet.faults.heal();
+    expect(fleet.run(60_000, () => process?.clusterId !== earlier, 1)).toBe(true);
+    process?.close(4_000);
+    fleet.run(5_000);
+
+    expect([process?.isAlive, fleet.disks.clusterOf('p3')]).toEqual([false, earlier]);
+  });
+
   it('delays the next founding by two more minutes if the current cluster is lost as well', () => {
     const fleet = started(5);
     const restartEmpty = (names: readonly string[]): void => {
