@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fleetTtlMsMax } from '../../../../src/commands/index.ts';
+import { RivalWatch } from '../../../../src/host/auto-join/rival-watch.ts';
 import type { Hold } from '../../../../src/session/holds/hold.ts';
 import { SessionPool } from '../../../../src/session/session-pool.ts';
 import { acquireParams } from '../../../acquire-params.ts';
@@ -89,6 +90,9 @@ describe('a member of an earlier cluster', () => {
 
   it('keeps its data when it closes, although the current cluster confirms that it is no member', () => {
     const fleet = started(4);
+    // The process closes in the moment before this comparison stops its node.
+    const compare = vi.spyOn(RivalWatch.prototype, 'compare').mockReturnValue();
+    onTestFinished(() => compare.mockRestore());
     const [process, earlier] = [fleet.processes.get('p3'), fleet.disks.clusterOf('p3')];
     fleet.faults.isolate('p3', 600_000);
     for (const name of founders) fleet.kill(name);
@@ -97,7 +101,8 @@ describe('a member of an earlier cluster', () => {
     expect(fleet.run(60_000, () => fleet.oracle.clusterIds.length === 2)).toBe(true);
 
     fleet.faults.heal();
-    expect(fleet.run(60_000, () => process?.clusterId !== earlier, 1)).toBe(true);
+    expect(fleet.run(60_000, () => process?.clusterId === fleet.disks.clusterOf('p0'))).toBe(true);
+    expect(fleet.cluster.isAlive('p3')).toBe(true);
     process?.close(4_000);
     fleet.run(5_000);
 
