@@ -26,7 +26,11 @@ const entries = [
  * client needs `core`, but not `library`. The small groups come first, so programs that need only those stay small.
  */
 const groups = [
-  { name: 'errors', test: /(src|storage)\/errors\.ts|src\/(error-identity|platform\/ignored-input)\.ts/, priority: 1 },
+  {
+    name: 'errors',
+    test: /(src|storage)\/errors\.ts|src\/(error-identity|error-parties|platform\/ignored-input)\.ts/,
+    priority: 1,
+  },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },
   // The command line needs these before it knows its command, and `--help` must not load the library.
   { name: 'basics', test: /src\/platform\/(address|own-package|thrown)\.ts/, priority: 1 },

@@ -18,7 +18,7 @@ console.log('asked by', (await asked).actor, '- still held:', hanging.isHeld);
 const { tokens } = await node.forceRelease('report', { actor: 'ann@desk', reason: 'it hangs' });
 const { reason, by, message } = await lost;
 const handle = await next;
-console.log('released by force:', tokens, '-', message);
+console.log('released by force:', tokens, 'by', by.actor, '-', message);
 console.log('the next one has token', handle.fencingToken);
 
 const isSound = !hanging.isHeld && reason === 'forced' && by.actor === 'ann@desk' && handle.isHeld;

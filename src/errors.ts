@@ -1,4 +1,5 @@
 import { identifyByName } from './error-identity.ts';
+import { type DeadlockStep, type ForcedBy, type LockHolder, partiesText, withoutParties } from './error-parties.ts';
 
 /**
  * The effect of a failed call on the cluster.
@@ -48,7 +49,8 @@ export type LockErrorCode =
 
 /**
  * Base class of all errors of locks and of the cluster. Only wrong arguments are reported as TypeError or RangeError
- * instead. `instanceof` also recognizes these errors if they come from another copy of the package.
+ * instead. `instanceof` also recognizes these errors if they come from another copy of the package. A message names no
+ * other holder and no administrator: only fields do.
  *
  * @example
  * ```ts
@@ -81,22 +83,11 @@ export abstract class LockError extends Error {
   override set name(value: string) {
     Object.defineProperty(this, 'name', { value, writable: true, enumerable: true, configurable: true });
   }
-}
 
-/** A holder of a lock that a call has waited for. */
-export interface LockHolder {
-  /** The name of the lock. */
-  readonly lock: string;
-  /** The node id, or the label of a client. */
-  readonly label: string;
-  /** The node in which the holder is embedded; null for a client. */
-  readonly node: string | null;
-  /** Null if the holder has named none. */
-  readonly owner: string | null;
-  /** The fencing token of the hold. */
-  readonly token: number;
-  /** Time of the grant in milliseconds since 1970, by the clock of the leader. */
-  readonly since: number;
+  /** The fields for `JSON.stringify`, without `holders`, `by`, `attachedBy`, `cycle` and `highestSeen`. */
+  toJSON(): Record<string, unknown> {
+    return withoutParties(this);
+  }
 }
 
 /** Arguments of a `TimeoutError`. */
@@ -169,14 +160,6 @@ export class ConnectionError extends LockError {
  */
 export type LossReason = 'deadline' | 'session' | 'closed' | 'failed' | 'overdue' | 'forced' | 'handed-over';
 
-/** Who ended or requested the end of another session's hold, and why. */
-export interface ForcedBy {
-  /** The person or program, as given by the caller. */
-  readonly actor: string;
-  /** Free text; may be empty. */
-  readonly reason: string;
-}
-
 /**
  * The hold has ended, and another process may already have the lock. This is final: the library never acquires the lock
  * again by itself.
@@ -193,14 +176,21 @@ export class LockLostError extends LockError {
   readonly reason: LossReason;
   /** Set only if `reason` is `forced`. */
   readonly by: ForcedBy | undefined;
+  /** The label of the process that has attached the hold. Set only if `reason` is `handed-over`. */
+  readonly attachedBy: string | undefined;
 
   constructor(
     message: string,
-    init: LockErrorInit & { readonly reason: LossReason; readonly by?: ForcedBy | undefined },
+    init: LockErrorInit & {
+      readonly reason: LossReason;
+      readonly by?: ForcedBy | undefined;
+      readonly attachedBy?: string | undefined;
+    },
   ) {
     super(message, init);
     this.reason = init.reason;
     this.by = init.by;
+    this.attachedBy = init.attachedBy;
   }
 }
 
@@ -275,6 +265,13 @@ export class BackendError extends LockError {
 export class SessionExpiredError extends LockError {
   readonly code = 'SESSION_EXPIRED' as const;
   readonly retryable: boolean = true;
+  /** Set if an administrator has closed the session. */
+  readonly by: ForcedBy | undefined;
+
+  constructor(message: string, init: LockErrorInit | (LockErrorInit & { readonly by: ForcedBy | undefined }) = {}) {
+    super(message, init);
+    this.by = 'by' in init ? init.by : undefined;
+  }
 }
 
 /**
@@ -302,17 +299,6 @@ export class LimitExceededError extends LockError {
 export class NotHeldError extends LockError {
   readonly code = 'NOT_HELD' as const;
   readonly retryable: boolean = false;
-}
-
-/**
- * One step of a deadlock: `owner` waits for `lock`, which the owner of the next step holds or waits for. The last step
- * leads back to the first.
- */
-export interface DeadlockStep {
-  /** Null if the request has no owner. */
-  readonly owner: string | null;
-  /** The name of the lock. */
-  readonly lock: string;
 }
 
 /**
@@ -558,6 +544,9 @@ export class PermissionDeniedError extends LockError {
   readonly retryable: boolean = false;
 }
 
+/** What the command and Holdfast's own logs add to the message of a thrown value. See `partiesText`. */
+export const partiesTextOf = (thrown: unknown): string => (thrown instanceof LockError ? partiesText(thrown) : '');
+
 identifyByName({
   LockError,
   TimeoutError,
@@ -588,3 +577,4 @@ identifyByName({
 });
 
 export { type InvalidArgument, outOfRange, wrongType } from './error-identity.ts';
+export { type DeadlockStep, type ForcedBy, type LockHolder, partiesText } from './error-parties.ts';

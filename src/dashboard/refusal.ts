@@ -1,3 +1,4 @@
+import { partiesTextOf } from '../errors.ts';
 import { codeOf, messageOf } from '../platform/index.ts';
 import { isLockError } from './error-codes.ts';
 
@@ -13,7 +14,7 @@ export class RefusedRequest extends Error {
 
 /** The HTTP status and text for any error. */
 export function refusalOf(error: unknown): { readonly status: number; readonly text: string } {
-  const text = messageOf(error);
+  const text = `${messageOf(error)}${partiesTextOf(error)}`;
   if (error instanceof RefusedRequest) return { status: error.status, text };
   const code = codeOf(error);
   if (code === 'INVALID_NAME' || code === 'INVALID_ARGUMENT') return { status: 400, text };

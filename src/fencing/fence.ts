@@ -75,7 +75,7 @@ export class Fence {
     const highestSeen = this.highest(resource);
     checkTurn(turn);
     if (highestSeen !== undefined && token < highestSeen) {
-      const text = `${JSON.stringify(resource)} refuses token ${token}: ${highestSeen} was here already`;
+      const text = `${JSON.stringify(resource)} refuses token ${token}: a higher one was here already`;
       throw new FencedError(text, { token, highestSeen });
     }
     const highestTurn = token === highestSeen ? (this.#turns.get(resource) ?? 1) : 1;

@@ -1,5 +1,12 @@
 import { STATUS_CODES } from 'node:http';
-import { LockError, type LockErrorCode, LockLostError, type LockOutcome, type LossReason } from '../errors.ts';
+import {
+  LockError,
+  type LockErrorCode,
+  LockLostError,
+  type LockOutcome,
+  type LossReason,
+  partiesTextOf,
+} from '../errors.ts';
 import { codeOf, lossInTermsOfFlags, messageOf } from '../platform/index.ts';
 
 /** What the sidecar answers to a request. */
@@ -40,9 +47,12 @@ export const gone = (reason: EndReason, detail: string): Answer =>
 
 export const noContent: Answer = { status: 204 };
 
+/** The message of an error for the sidecar's callers and its log, with who holds the lock or has ended the hold. */
+export const detailOf = (error: unknown): string => `${lossInTermsOfFlags(messageOf(error))}${partiesTextOf(error)}`;
+
 /** The answer for anything that the client or a check of the request has thrown. */
 export function answerForError(error: unknown): Answer {
-  const detail = lossInTermsOfFlags(messageOf(error));
+  const detail = detailOf(error);
   if (error instanceof LockLostError) return gone(error.reason, detail);
   if (error instanceof LockError) {
     const { code, outcome, retryable } = error;

@@ -1,7 +1,7 @@
 import type { CompositeHandle, LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
-import { type Clock, lossInTermsOfFlags, messageOf, type Timer } from '../platform/index.ts';
-import { type Answer, answerForError, gone, noContent, problem } from './answers.ts';
+import type { Clock, Timer } from '../platform/index.ts';
+import { type Answer, answerForError, detailOf, gone, noContent, problem } from './answers.ts';
 
 export interface HoldDeps {
   readonly clock: Clock;
@@ -108,7 +108,7 @@ export class Hold {
 
   #lose(): void {
     if (this.#state === 'ended') return;
-    this.#deps.log(lossInTermsOfFlags(messageOf(this.#handle.signal.reason)));
+    this.#deps.log(detailOf(this.#handle.signal.reason));
     this.runOut();
   }
 
@@ -139,7 +139,7 @@ export class Hold {
     } catch (error) {
       if (error instanceof LockLostError) return answerForError(error);
       // The locks were held until now, and the client goes on releasing them.
-      this.#deps.log(messageOf(error));
+      this.#deps.log(detailOf(error));
     }
     return noContent;
   }

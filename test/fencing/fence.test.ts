@@ -43,7 +43,7 @@ describe('a fence', () => {
       token: 9,
       highestSeen: 12,
     });
-    expect(error).toHaveProperty('message', '"account/7" refuses token 9: 12 was here already');
+    expect(error).toHaveProperty('message', '"account/7" refuses token 9: a higher one was here already');
   });
 
   it('keeps resources apart, whatever they are called', () => {

@@ -49,7 +49,8 @@ export const folders: readonly Folder[] = [
   // Settings need only the second file.
   folder('commands', { isPure: true, entries: ['index', 'node-id'] }),
   folder('error-identity.ts'),
-  folder('errors.ts', { values: 'error-identity.ts' }),
+  folder('error-parties.ts'),
+  folder('errors.ts', { values: 'error-identity.ts error-parties.ts' }),
   folder('platform', { packages: ['jsonc-parser'], entries: ['index', 'files/index', 'ignored-input'] }),
   folder('access', { values: 'commands platform', packages: ['zod'] }),
   folder('table', { isPure: true, values: 'commands' }),

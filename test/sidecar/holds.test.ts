@@ -108,8 +108,9 @@ describe('a hold of the sidecar', () => {
     expect(await sidecar.renew(id)).toMatchObject({
       status: 410,
       reason: 'forced',
-      detail: expect.stringMatching('stuck'),
+      detail: expect.stringContaining('Ended by "ops": "stuck"'),
     });
+    expect(sidecar.log).toEqual([expect.stringContaining('Ended by "ops": "stuck"')]);
     expect(await held()).toEqual(['other']);
     expect(await scene.brokenPromises(2_500)).toEqual([]);
     expect(await sidecar.release(id)).toMatchObject({ status: 410, reason: 'forced' });
@@ -154,6 +155,7 @@ describe('a request for a hold', () => {
     const unanswered = await cluster.settle(sidecar.acquire({ locks: [{ lock: 'free' }], timeout: 500 }));
 
     expect(busy).toMatchObject({ status: 409, code: 'TIMEOUT', outcome: 'not-applied', retryable: true });
+    expect(busy).toMatchObject({ detail: expect.stringMatching(/; held by "\w+" \(token \d+\)$/) });
     expect(unanswered).toMatchObject({ status: 503, code: 'TIMEOUT', retryable: true });
   });
 

@@ -10,6 +10,7 @@ import {
   variableIn,
   variableName,
 } from '../../config/index.ts';
+import { partiesTextOf } from '../../errors.ts';
 import { Holdfast } from '../../holdfast.ts';
 import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
@@ -101,7 +102,8 @@ const ignore = (): void => undefined;
 const printWarning = (context: object, text: string): void => {
   // Commands report their losses themselves, together with what became of the child process.
   if ('lost' in context) return;
-  const reason = 'err' in context && context.err instanceof Error ? `: ${context.err.message}` : '';
+  const reason =
+    'err' in context && context.err instanceof Error ? `: ${context.err.message}${partiesTextOf(context.err)}` : '';
   printError(`${text}${reason}`);
 };
 

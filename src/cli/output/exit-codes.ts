@@ -1,3 +1,4 @@
+import { partiesTextOf } from '../../errors.ts';
 import { codeOf, encryptionNeeded } from '../../platform/index.ts';
 
 /**
@@ -75,11 +76,11 @@ export function exitCodeFor(error: unknown): number {
   return byErrorCode.get(codeOf(error) ?? '') ?? exitCodes.internal;
 }
 
-/** Returns the message for the user. Only internal errors include a stack trace. */
+/** Returns the message for the user, with who holds the lock or has ended the hold. Only internal errors include a stack trace. */
 export function messageFor(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (exitCodeFor(error) === exitCodes.internal) return error.stack ?? error.message;
-  const text = inPlainWords(error.message);
+  const text = `${inPlainWords(error.message)}${partiesTextOf(error)}`;
   const cause = error.cause instanceof Error ? error.cause.message : '';
   const isIncluded = error.message.includes(cause) || text.includes(inPlainWords(cause));
   return isIncluded ? text : `${text} (${inPlainWords(cause)})`;

@@ -1,5 +1,5 @@
 import type { Answer, HoldOptions, Mode } from '../../commands/index.ts';
-import { type ForcedBy, LockLostError } from '../../errors.ts';
+import { type ForcedBy, LockLostError, partiesText } from '../../errors.ts';
 import type { PendingRelease } from '../pending-releases.ts';
 import { afterDeliveries } from '../requests/after-deliveries.ts';
 import { shownHold } from '../requests/answer-errors.ts';
@@ -159,7 +159,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { cause, session } = this.grant;
     const { ttlMs } = this.#deps;
     const isOverdue = session.isInJeopardy || session.remainingMs < ttlMs / 2;
-    return (cause ?? (isOverdue ? session.explainSilence() : undefined))?.text;
+    const found = cause ?? (isOverdue ? session.explainSilence() : undefined);
+    return found && `${found.text}${partiesText(found)}`;
   }
 
   lossDespiteRelease(): LockLostError | undefined {
@@ -278,7 +279,12 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     if (this.isKept) return this.#loseKept(cause);
     const isSticky = by === 'session' && this.options?.sticky === true;
     const advice = isSticky ? '; it is sticky, so it stays held: attachLock(ticket) takes it over' : '';
-    const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
+    const details = {
+      reason: cause.reason,
+      by: cause.by,
+      attachedBy: cause.attachedBy,
+      outcome: 'not-applied',
+    } as const;
     const error = new LockLostError(escapeControls(`${shownHold(this)} is lost: ${cause.text}${advice}`), details);
     this.#state = { kind: 'lost', error };
     const { changes, metrics, losses, owners } = this.#deps;
@@ -385,9 +391,9 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     if (isLogged) this.#deps.losses.add(this.name, cause);
   }
 
-  #lossBeforeRelease({ reason, text, by }: TerminationCause, advice = ''): LockLostError {
+  #lossBeforeRelease({ reason, text, by, attachedBy }: TerminationCause, advice = ''): LockLostError {
     const message = escapeControls(`${shownHold(this)} was lost before its release: ${text}${advice}`);
-    return new LockLostError(message, { reason, by, outcome: 'unknown' });
+    return new LockLostError(message, { reason, by, attachedBy, outcome: 'unknown' });
   }
 
   #settleRelease(outcome: ReleaseOutcome): void {

@@ -7,10 +7,15 @@ import { escapeControls } from '../requests/termination-cause.ts';
 /** The error of a reentry whose hold is lost. */
 export const lostBeforeReentry = (
   hold: HoldName,
-  { reason, text, by }: TerminationCause,
+  { reason, text, by, attachedBy }: TerminationCause,
   outcome: LockOutcome,
 ): LockLostError =>
-  new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), { reason, by, outcome });
+  new LockLostError(escapeControls(`${shownHold(hold)} was lost before its reentry: ${text}`), {
+    reason,
+    by,
+    attachedBy,
+    outcome,
+  });
 
 /** Makes that error for later reentries, and keeps nothing else of the hold in memory. */
 export const refusalAfterLoss =

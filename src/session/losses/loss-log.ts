@@ -1,3 +1,4 @@
+import { partiesText } from '../../errors.ts';
 import { type Clock, type Logger, report, type Timer } from '../../platform/index.ts';
 import type { TerminationCause } from '../requests/reply-handler.ts';
 import { escapeControls } from '../requests/termination-cause.ts';
@@ -94,10 +95,11 @@ export class LossLog {
   }
 
   /** A program that closes with locks, abandons them or passes on their tickets knows that. So only its own logger hears of it. */
-  #write({ cause: { reason, finding, text: cause }, count }: Line, what: string): void {
+  #write({ cause, count }: Line, what: string): void {
+    const { reason, finding } = cause;
     const { logger, label } = this.#deps;
     const about = { label: escapeControls(label), reason, lost: count };
-    const text = escapeControls(`${what}: ${cause}`);
+    const text = escapeControls(`${what}: ${cause.text}${partiesText(cause)}`);
     if (reason === 'handed-over' || finding === 'abandoned') logger?.info(about, text);
     else if (reason === 'closed') logger?.warn(about, text);
     else if (logger !== undefined) report(logger, { logLevel: 'warn', text, about });

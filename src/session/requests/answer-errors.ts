@@ -74,7 +74,7 @@ const semaphores = new WeakMap<SemaphoreLimitError, string>();
 const fencedErrorOf = (shown: string, { name, token }: HoldName = unknownHold, highest: number): LockError => {
   const guard = `${JSON.stringify(name)} with token ${token}`;
   if (highest === 0) return new FencedError(`${shown}: the hold that guards the call has ended: ${guard}`, { token });
-  const text = `${shown} was written under token ${highest}, above that of ${guard}`;
+  const text = `${shown} was written under a higher token than that of ${guard}`;
   return new FencedError(text, { token, highestSeen: highest });
 };
 
@@ -106,9 +106,9 @@ const limitErrorOf = (
 
 const deadlockText = (cycle: readonly CycleStep[]): string => {
   const waits = cycle.map(
-    ({ owner, lock }) => `${owner === null ? 'somebody' : owner} waits for ${JSON.stringify(lock)}`,
+    ({ lock }, at) => `${at === 0 ? 'this request' : 'another owner'} waits for ${JSON.stringify(lock)}`,
   );
-  if (cycle.length === 1) return `deadlock: ${waits[0]}, which it already holds or is waiting for`;
+  if (cycle.length === 1) return `deadlock: ${waits[0]}, which its owner already holds or is waiting for`;
   return `deadlock: ${waits.join(', ')}, which closes the cycle`;
 };
 

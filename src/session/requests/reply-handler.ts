@@ -6,11 +6,14 @@ import type { Sendable } from '../sending/send-queue.ts';
 /** Why a hold or a session has ended. */
 export interface TerminationCause {
   readonly reason: LossReason;
+  /** Goes into messages, so it names no other holder and no administrator. */
   readonly text: string;
   /** Tells apart causes with the same reason, so that many losses from one do not keep another out of the log. */
   readonly finding?: string | undefined;
   /** Who ended it; only if it was ended by force. */
   readonly by?: Attribution | undefined;
+  /** The label of the process that has taken the hold over with its ticket. */
+  readonly attachedBy?: string | undefined;
 }
 
 /** Why a session has ended, and the error for requests that still waited in it. */

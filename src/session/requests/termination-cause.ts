@@ -7,8 +7,8 @@ const askFirst = 'Asking first, as with "holdfast release --ask", lets a holder 
 /** Why a single hold ended that was released by force or taken over. */
 export const revocationCause = ({ by, isHandedOver }: RevokedHold): TerminationCause =>
   isHandedOver
-    ? { reason: 'handed-over', text: `${JSON.stringify(by.actor)} has taken it over with its ticket` }
-    : byForce(by, 'ended it by force');
+    ? { reason: 'handed-over', text: 'another process has taken it over with its ticket', attachedBy: by.actor }
+    : byForce(by, 'an administrator or a steal ended it by force');
 
 /** Why a hold ended that the cluster does not know, if no revocation has said more. */
 export const unknownHold: TerminationCause = {
@@ -46,13 +46,13 @@ export const replacedCluster: TerminationCause = {
 
 /** Why a session ended that the cluster has ended. `by`: the administrator who closed it, if any. */
 export const sessionEndCause = (end: SessionEnd, by: OperatorAction | undefined): TerminationCause =>
-  by === undefined ? { reason: 'session', text: endTexts[end] } : byForce(by, 'closed its session');
+  by === undefined ? { reason: 'session', text: endTexts[end] } : byForce(by, 'an administrator closed its session');
 
 /** Makes the error for requests that waited in a session that has ended. */
 export const sessionExpiredError =
-  ({ text }: TerminationCause) =>
+  ({ text, by }: TerminationCause) =>
   (outcome: LockOutcome): SessionExpiredError =>
-    new SessionExpiredError(`the session ended: ${text}`, { outcome });
+    new SessionExpiredError(`the session ended: ${text}`, { outcome, by });
 
 /** Escapes what could begin a line of a log, control a terminal, or reorder text. */
 export const escapeControls = (text: string): string =>
@@ -60,7 +60,7 @@ export const escapeControls = (text: string): string =>
 
 const byForce = ({ actor, reason }: OperatorAction, what: string): TerminationCause => ({
   reason: 'forced',
-  text: escapeControls(`${JSON.stringify(actor)} ${what}${reason === '' ? '' : `: ${reason}`}. ${askFirst}`),
+  text: `${what}. ${askFirst}`,
   by: { actor, reason },
 });
 

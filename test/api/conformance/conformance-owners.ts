@@ -42,7 +42,7 @@ export const owning = (pair: () => Pair): void => {
         { owner: ann, lock: b },
       ],
     });
-    expect(String(error)).toContain(ann);
+    expect(String(error)).toContain(`this request waits for "${a}", another owner waits for "${b}"`);
     expect((await subject.inspect(a)).waiting).toBe(0);
     await Promise.all([ofAnn, second].map((handle) => handle.release()));
   });

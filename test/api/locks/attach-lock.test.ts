@@ -40,7 +40,7 @@ describe('a hold that is taken over', () => {
     expect([had.hold.isHeld, kept.hold.isHeld, taken.hold.isHeld]).toEqual([false, true, true]);
     expect(a.events).toEqual(['lost:handed-over']);
     expect(had.hold.loss?.message).toMatch(/"x".*taken it over/);
-    expect(had.hold.loss?.by).toBeUndefined();
+    expect(had.hold.loss).toMatchObject({ by: undefined, attachedBy: expect.any(String) });
     expect(taken.hold.options).toEqual({ secret });
   });
 

@@ -42,7 +42,7 @@ describe('a hold that is ended by force', () => {
     expect([asked.hold.isHeld, kept.hold.isHeld]).toEqual([false, true]);
     expect(a.events).toEqual(['lost:forced']);
     expect(asked.hold.loss).toMatchObject({ code: 'LOCK_LOST', reason: 'forced', by });
-    expect(asked.hold.loss?.message).toMatch(/"x".*"ann".*it hangs/);
+    expect(asked.hold.loss?.message).toMatch(/"x".*: an administrator or a steal ended it by force/);
     expect(holders('y')).toHaveLength(1);
   });
 

@@ -106,8 +106,8 @@ describe('the holder', () => {
     await cluster.settle(cluster.client().forceRelease(name, { actor: 'ann', reason: 'one\u2028two' }));
     await cluster.until(() => lines.length > 0);
 
-    expect(lines[0]?.text).toContain('lost lock "a\\u{202e}\\"b": "ann" ended it by force: one\\u{2028}two');
-    expect(signal.reason.message).toMatch(/^lock "a\\u\{202e\}\\"b" .* one\\u\{2028\}two/);
+    expect(lines[0]?.text).toMatch(/^lost lock "a\\u\{202e\}\\"b": .* by force.* Ended by "ann": "one\\u\{2028\}two"$/);
+    expect(signal.reason.message).toMatch(/^lock "a\\u\{202e\}\\"b" .* by force/);
   });
 
   it('emits no process warning in a test cluster, where losses are provoked on purpose', async () => {

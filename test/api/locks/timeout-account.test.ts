@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { partiesTextOf } from '../../../src/errors.ts';
 import type { LockProvider } from '../../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../../src/testing/public.ts';
 import { outcomeOf } from '../pair.ts';
@@ -30,10 +31,9 @@ describe.each(providers)('a TimeoutError of %s', (_name, provider) => {
       outcome: 'not-applied',
       position: 2,
       holders: [{ lock: 'report', label: 'b', node: 'b', owner: 'nightly', token: held.fencingToken }],
-      message: expect.stringContaining(
-        `held by "b" for "nightly" (token ${held.fencingToken}), position 2 of 2 in the queue`,
-      ),
+      message: expect.stringContaining('; the lock is held, position 2 of 2 in the queue'),
     });
+    expect(partiesTextOf(error)).toBe(`; held by "b" for "nightly" (token ${held.fencingToken})`);
     await held.release();
     await (await before).release();
   });
@@ -55,7 +55,7 @@ describe.each(providers)('a TimeoutError of %s', (_name, provider) => {
     const error = await cluster.settle(outcomeOf(caller.acquireAll(requests, { timeout: 50 })));
 
     expect(error).toMatchObject({ holders: names.map((lock) => ({ lock })), position: 1 });
-    expect(String(error)).toMatch(/held by "b" \(token \d+\), "b" \(token \d+\), "b" \(token \d+\) and 2 more,/);
+    expect(partiesTextOf(error)).toMatch(/held by "b" \(token \d+\), "b" \(token \d+\), "b" \(token \d+\) and 2 more$/);
     await held.release();
   });
 });
@@ -67,6 +67,16 @@ it('a caller that waits behind others of its process also gets the holder in its
 
   expect(error).toMatchObject({ code: 'TIMEOUT', outcome: 'not-applied', holders: [{ token: held.fencingToken }] });
   await held.release();
+});
+
+it('says that a lease is in the way', async () => {
+  const lease = cluster.node('b').createLease('leased', 'order-7');
+  const term = await lease.tryAcquire({ ttl: 60_000 });
+  const error = await cluster.settle(outcomeOf(cluster.node('a').acquireLock('leased', { timeout: 0 })));
+
+  expect(String(error)).toMatch(/; the lock is leased$/);
+  expect(partiesTextOf(error)).toBe(`; held by a holder without a label (token ${term?.fencingToken})`);
+  await lease.release();
 });
 
 it('a client that may not see locks gets its error without the holder', async () => {

@@ -96,7 +96,9 @@ it('the error for a busy lock names no cause', async () => {
 
   expect(error).toMatchObject({ code: 'TIMEOUT', outcome: 'not-applied' });
   expect(Object(error).cause).toBeUndefined();
-  expect(error).toMatchObject({ message: expect.stringMatching(/\(the request is out of the queue\); held by "a" /) });
+  expect(error).toMatchObject({
+    message: expect.stringMatching(/\(the request is out of the queue\); the lock is held/),
+  });
 });
 
 describe('a request without a timeout', () => {

@@ -58,6 +58,17 @@ describe.runIf(isPosix)('holdfast lock', () => {
     expect(late.stderr).toContain('"busy" was not acquired in time');
   });
 
+  it('says who has released its lock by force, and why', async () => {
+    await using holder = locking('taken', ...tickingArgs('SIGTERM'));
+    await processOf(holder);
+    await using client = await connect();
+
+    await client.forceRelease('taken', { actor: 'ann', reason: 'it hangs' });
+
+    expect(await holder.end()).toBe(76);
+    expect(holder.stderr).toContain('Ended by "ann": "it hangs"');
+  });
+
   it('forwards SIGINT and exits as the command does', async () => {
     await using holder = locking('stoppable', ...tickingArgs());
     await processOf(holder);

@@ -5,8 +5,9 @@ const inherited = { tests: ['test/api/inherited-options.test.ts'] };
 const callbacks = { tests: ['test/api/callbacks.test.ts'] };
 const unreachable = { tests: ['test/api/provider/unreachable.long.test.ts'] };
 const position = { tests: ['test/api/queries/event-position.test.ts'] };
+const parties = { tests: ['test/api/error-parties.test.ts'] };
 
-/** Bugs of errors that hide their cause, and of options and signals that users hand in. */
+/** Bugs of errors that hide their cause or name others, and of options and signals that users hand in. */
 export const errorMutants: readonly Mutant[] = [
   {
     id: 'signal-kept-after-the-call',
@@ -71,5 +72,21 @@ export const errorMutants: readonly Mutant[] = [
     find: 'if (end === undefined) return;',
     plant: "if (end === undefined) throw ofOtherCluster('no quorum', 1);",
     killer: position,
+  },
+  {
+    id: 'json-names-others',
+    guard: 'the JSON of an error names no other holder and no administrator',
+    in: 'withoutParties',
+    find: '!Object.hasOwn(partyFields, name)',
+    plant: 'name !== undefined',
+    killer: parties,
+  },
+  {
+    id: 'message-names-administrator',
+    guard: 'the message of a forced loss names no administrator',
+    in: 'byForce',
+    find: '  by: { actor, reason },',
+    plant: '  by: { actor, reason },\n  ...{ text: what + actor },',
+    killer: parties,
   },
 ];

@@ -9,7 +9,7 @@ const words = {
   leaderless: /: no leader was known: .*holdfast status/,
   late: /: answers came too late: the last one took (\d+) ms.*sessionTtl/,
   maxHold: /: its maximum hold has passed\. Raise maxHold \((\d+) ms\)/,
-  operator: /: "[^"]*" (?:ended it by force|closed its session).*--ask/,
+  operator: /: an administrator (?:or a steal ended it by force|closed its session).*--ask/,
 } as const;
 
 export type Cause = keyof typeof words;

@@ -1,3 +1,4 @@
+import { partiesTextOf } from '../../../src/errors.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { Coverage } from '../coverage.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
@@ -194,6 +195,7 @@ function isLastPeerTooLate(message: string, electionTimeoutMs: number, injected:
 /** D2: a loss gives one warning, with the cause that its error has. A request that the fault has met may cause one before. */
 function isWarned({ loss, warnings }: HoldingProcess, meetsRequest: boolean): boolean {
   const isAboutRequest = meetsRequest && warnings[0]?.startsWith('requests wait for a cluster that cannot be reached');
-  const expected = loss === undefined ? [] : [loss.message.replace(/^.*? is lost: /, 'lost lock "x": ')];
+  const expected =
+    loss === undefined ? [] : [loss.message.replace(/^.*? is lost: /, 'lost lock "x": ') + partiesTextOf(loss)];
   return JSON.stringify(warnings.slice(isAboutRequest ? 1 : 0)) === JSON.stringify(expected);
 }

@@ -1,0 +1,109 @@
+import { Writable } from 'node:stream';
+import { inspect } from 'node:util';
+import { pino } from 'pino';
+import { describe, expect, it } from 'vitest';
+import { messageFor } from '../../src/cli/output/exit-codes.ts';
+import { refusalOf } from '../../src/dashboard/refusal.ts';
+import { createFence } from '../../src/fencing/index.ts';
+import { SessionExpiredError, TimeoutError } from '../../src/index.ts';
+import { answerForError } from '../../src/sidecar/answers.ts';
+import type { TestCluster } from '../../src/testing/public.ts';
+import { packed, unpacked } from '../../src/thread/values.ts';
+import { start } from '../testing/start.ts';
+import { outcomeOf } from './pair.ts';
+
+const by = { actor: 'bob-of-ops', reason: 'suspected fraud' };
+const owner = 'ann@example.com';
+
+/** An error, and what it knows about others. */
+type Meet = (cluster: TestCluster) => Promise<readonly [error: unknown, ...names: string[]]>;
+
+const meetings: Readonly<Record<string, Meet>> = {
+  'a timeout': async (cluster) => {
+    const { fencingToken } = await cluster.client('other-host').acquireLock('x', { owner });
+    const error = await outcomeOf(cluster.client().acquireLock('x', { timeout: 50 }));
+    return [error, 'other-host', owner, String(fencingToken)];
+  },
+  'a refusal without a wait': async (cluster) => {
+    const { fencingToken } = await cluster.client('other-host').acquireLock('x', { owner });
+    const error = await outcomeOf(cluster.client().acquireLock('x', { timeout: 0 }));
+    return [error, 'other-host', owner, String(fencingToken)];
+  },
+  'a deadlock': async (cluster) => {
+    const node = cluster.node('a');
+    await Promise.all([node.acquireLock('x', { owner: 'task' }), node.acquireLock('y', { owner })]);
+    await new Promise((onQueued) => void outcomeOf(node.acquireLock('x', { owner, onQueued })));
+    return [await outcomeOf(node.acquireLock('y', { owner: 'task' })), owner];
+  },
+  'a forced release': async (cluster) => {
+    const node = cluster.node('a');
+    const error = await outcomeOf(node.createLock('x').use(() => node.forceRelease('x', by)));
+    return [error, by.actor, by.reason];
+  },
+  'a closed session': async (cluster) => {
+    const [node, client] = [cluster.node('a'), cluster.client()];
+    await node.acquireLock('x');
+    const { promise: queued, resolve: onQueued } = Promise.withResolvers();
+    const waiting = outcomeOf(client.acquireLock('x', { onQueued }));
+    await queued;
+    await node.closeSession((await node.inspect('x')).queue[0]?.session ?? 0, by);
+    return [await waiting, by.actor, by.reason];
+  },
+  'a hold that was attached elsewhere': async (cluster) => {
+    const handle = await cluster.node('a').acquireLock('x', { transferable: true });
+    await cluster.client('other-host').attachLock(handle.ticket ?? { name: '', secret: '' });
+    return [await outcomeOf(handle.release()), 'other-host'];
+  },
+  'a write to a register': async (cluster) => {
+    const node = cluster.node('a');
+    const [earlier, later] = [await node.acquireLock('x'), await node.acquireLock('y')];
+    await node.createRegister('r').set('', { guard: later });
+    return [await outcomeOf(node.createRegister('r').set('', { guard: earlier })), String(later.fencingToken)];
+  },
+  'a fence': async () => {
+    const fence = createFence();
+    fence.admit('r', 987_654);
+    return [await outcomeOf(Promise.try(() => fence.admit('r', 1))), '987654'];
+  },
+};
+
+function loggedByPino(err: unknown): string {
+  let text = '';
+  const write = (line: Buffer): void => {
+    text += line;
+  };
+  pino(new Writable({ write })).error({ err });
+  return text;
+}
+
+describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
+  it('names others in logs and for operators, but not in its message, stack or JSON', async () => {
+    const cluster = await start({ nodes: 1, time: 'virtual' });
+    await cluster.settle(cluster.node('a').raiseTokens({ above: 7_000_000 }));
+
+    const [error, ...names] = await cluster.settle(meet(cluster));
+
+    const namedIn = (text: string): readonly string[] => names.filter((name) => text.includes(name));
+    const { message, stack, code, outcome, retryable } = Object(error);
+    expect([message, stack, JSON.stringify(error)].flatMap(namedIn)).toEqual([]);
+    expect(JSON.parse(JSON.stringify(error))).toMatchObject({ code, outcome, retryable });
+    const { detail } = Object(answerForError(error).body);
+    // No command uses a fence or a guard.
+    const ofCommand = code === 'FENCED' ? [] : [messageFor(error)];
+    const shown = [inspect(error), loggedByPino(error), detail, refusalOf(error).text, ...ofCommand];
+    expect(shown.map(namedIn)).toEqual(shown.map(() => names));
+  });
+});
+
+it('the JSON of an error keeps its other fields, also those that a program has added', () => {
+  const error = Object.assign(new TimeoutError('late', { position: 2 }), { orderId: 7 });
+
+  expect(error.toJSON()).toEqual({ code: 'TIMEOUT', outcome: 'not-applied', retryable: true, position: 2, orderId: 7 });
+});
+
+it('an error from another thread has the administrator in its field, and not in its JSON', () => {
+  const error = unpacked(structuredClone(packed(new SessionExpiredError('ended', { by }))));
+
+  expect(error).toMatchObject({ by });
+  expect(JSON.stringify(error)).not.toContain(by.actor);
+});
