@@ -1,5 +1,6 @@
 import { failureOf } from '../combinations/call.ts';
 import { checkQuery, checkSettled } from '../combinations/leftovers.ts';
+import type { Process } from '../combinations/process.ts';
 import { interruptions } from './interruptions.ts';
 import { checkCall, leftovers } from './rules.ts';
 import type { Scenario } from './scenario.ts';
@@ -64,7 +65,7 @@ export class Play {
   async #call(script: Script): Promise<void> {
     const world = this.#world;
     await world.make(this.#scenario.name, script).catch(() => undefined);
-    await releaseAll(world.owned);
+    await this.#releaseAll(world.callerProcess, world.owned);
     const [made] = world.made;
     if (made !== undefined && this.#moment === undefined) checkSettled(world, made.call);
     this.#isCallerDone = true;
@@ -108,6 +109,7 @@ export class Play {
       (error: unknown) => {
         const { code, message } = failureOf(error);
         this.#rival = 'rejected';
+        world.checkNames(world.processAt(1), error);
         journal.observe(`the rival's call rejects with ${code}`);
         if (this.#moment === undefined || !/^[A-Z_]+$/.test(code)) journal.violate('rival-fails', message);
       },
@@ -125,7 +127,7 @@ export class Play {
       journal.violate('rival-undone', 'the rival has lost a lock');
     journal.note('the end: the rival releases its locks');
     world.ending.abort();
-    world.spawn(() => releaseAll(world.kept));
+    world.spawn(() => this.#releaseAll(world.processAt(1), world.kept));
     const open = (): readonly string[] => [
       ...world.calls.filter(({ isPending }) => isPending).map(({ name }) => name),
       ...(this.#isCallerDone ? [] : ['a release of the caller']),
@@ -140,9 +142,13 @@ export class Play {
     if (this.#isRivalLater && this.#rival === 'resolved' && script.survives?.() === false)
       journal.violate('rival-undone', "the rival's later change is gone");
     for (const made of world.made) checkCall(world, made, interruption);
+    for (const { reason } of world.workSignals) world.checkNames(world.callerProcess, reason);
+  }
+
+  /** The rules of the combinations judge releases after a loss. Here only the names in their errors count. */
+  async #releaseAll(process: Process, handles: readonly Handle[]): Promise<void> {
+    const check = (error: unknown): void => this.#world.checkNames(process, error);
+    await Promise.all(handles.map((handle) => handle.release().catch(check)));
+    for (const { signal } of handles) check(signal.reason);
   }
 }
-
-/** The rules of the combinations judge releases after a loss. */
-const releaseAll = (handles: readonly Handle[]): Promise<unknown> =>
-  Promise.allSettled(handles.map((handle) => handle.release()));

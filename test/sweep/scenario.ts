@@ -18,5 +18,5 @@ export const scenario = <T>(
 
 export const always = (): boolean => true;
 
-export const byCaller = { actor: 'caller', reason: 'sweep' } as const;
-export const byRival = { actor: 'rival', reason: 'sweep' } as const;
+export const byCaller = { actor: 'first-operator', reason: 'a drill' } as const;
+export const byRival = { actor: 'second-operator', reason: 'it hangs' } as const;

@@ -6,6 +6,7 @@ import { ScenarioWorld } from '../combinations/scenario-world.ts';
 import type { Place } from '../combinations/steps.ts';
 import { ClientLinks } from './client-links.ts';
 import { History } from './history.ts';
+import { PartyNames } from './party-names.ts';
 import type { Attempt, Traits } from './script.ts';
 
 /** What a seed decides. */
@@ -66,6 +67,8 @@ export class SweepWorld extends ScenarioWorld {
   readonly kept: Handle[] = [];
   /** Aborts at the ending, when the rival stops its work. */
   readonly ending: AbortController = new AbortController();
+  /** The signals of the handles under which the caller's work has run. */
+  readonly workSignals: AbortSignal[] = [];
   hasRivalBegun = false;
   /** While it is set, what the caller's node sends to other nodes goes here instead. */
   latePackets: (() => void)[] | undefined;
@@ -73,6 +76,7 @@ export class SweepWorld extends ScenarioWorld {
   isElectionLate = false;
   /** How many instants there were at which the caller sent or got a message, or the cluster executed an entry. */
   moments = 0;
+  readonly #partyNames: PartyNames;
   #lastMomentAt = 0;
   #callerProcess: Process | undefined;
 
@@ -93,12 +97,15 @@ export class SweepWorld extends ScenarioWorld {
     this.conditions = conditions;
     this.traits = traits;
     this.history = new History(cluster);
+    this.#partyNames = new PartyNames(this.history);
     this.links = new ClientLinks(cluster, callerHost);
     this.writeMs = () => writeMs;
     if (delayMs[0] < delayMs[1]) cluster.linkMs = () => delays.int(10 * delayMs[0], 10 * delayMs[1]) / 10;
     if (traits.isLimited === true) cluster.access = new AccessControl(limitedRules);
     // The simulator of nodes checks their cached values.
     cluster.checkMemo = undefined;
+    // A small token could not be told from other numbers in a message.
+    cluster.hasTimedTokens = true;
     cluster.isSealed = traits.isSealed === true;
     const { arriving, failed } = cluster;
     cluster.arriving = (from, to, packet, deliver) => {
@@ -169,6 +176,7 @@ export class SweepWorld extends ScenarioWorld {
       return value;
     } catch (error) {
       call.failure = failureOf(error);
+      this.checkNames(callerProcess, error);
       journal.observe(`${what} rejects with ${call.failure.code} (${call.failure.outcome})`);
       journal.logged(callerProcess.name, String(Object(error).stack));
       throw error;
@@ -178,6 +186,12 @@ export class SweepWorld extends ScenarioWorld {
       made.effectsAtEnd = attempt.effects?.();
       made.metRival = this.hasRivalBegun;
     }
+  }
+
+  /** Judges an error that this process has met. */
+  checkNames({ name, host }: Process, error: unknown): void {
+    const leak = this.#partyNames.leakIn(error, host);
+    if (leak !== undefined) this.journal.violate('names-others', `in an error of ${name}, ${leak}`);
   }
 
   async own<H extends Handle | null>(acquired: Promise<H>): Promise<H> {
@@ -195,7 +209,11 @@ export class SweepWorld extends ScenarioWorld {
 
   /** Runs a task beside the call. Under faults, its own calls may fail. */
   beside(task: () => Promise<unknown>): void {
-    this.spawn(() => this.call('rival', 'a call beside', task()));
+    const check = (error: unknown): Promise<never> => {
+      this.checkNames(this.processAt(1), error);
+      return Promise.reject(error);
+    };
+    this.spawn(() => this.call('rival', 'a call beside', task().catch(check)));
   }
 
   /** Returns a function that counts such events of the caller's sessions from now on. */

@@ -172,14 +172,17 @@ const settings: readonly Scenario[] = [
     survives: () => history.table.memberSettings.deadAfterMs === 200_000,
     stoppedWith,
   })),
-  administrative('raiseTokens', ({ caller, rival, history }) => ({
-    call: () => caller.raiseTokens({ above: 1_000 }),
-    rival: () => rival.raiseTokens({ above: 2_000 }),
-    effects: history.timesThat(({ lastToken }) => lastToken === 1_000),
-    claims: () => undefined,
-    wrongResult: () => history.table.lastToken < 1_000 && 'has not raised the tokens',
-    survives: () => history.table.lastToken >= 2_000,
-  })),
+  administrative('raiseTokens', ({ caller, rival, history }) => {
+    const [above, ofRival] = [history.table.lastToken + 1_000, history.table.lastToken + 2_000];
+    return {
+      call: () => caller.raiseTokens({ above }),
+      rival: () => rival.raiseTokens({ above: ofRival }),
+      effects: history.timesThat(({ lastToken }) => lastToken === above),
+      claims: () => undefined,
+      wrongResult: () => history.table.lastToken < above && 'has not raised the tokens',
+      survives: () => history.table.lastToken >= ofRival,
+    };
+  }),
   scenario('provider.holdLevel', ({ caller, rival, history }) => ({
     call: () => caller.holdLevel(),
     rival: () => rival.raiseLevel(),

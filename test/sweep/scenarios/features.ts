@@ -121,6 +121,7 @@ export function working(world: SweepWorld, feature: Feature, lock: string, work:
   let runs = 0;
   const counted: Work = (held) => {
     runs += 1;
+    world.workSignals.push(held.signal);
     world.journal.observe(`the work of ${feature.name} begins`);
     const isCurrent = world.history.table.views.isCurrent({ name, token: held.fencingToken });
     if (held.isHeld === true && !isCurrent && kind !== 'handle')

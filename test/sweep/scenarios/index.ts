@@ -2,6 +2,7 @@ import type { Scenario } from '../scenario.ts';
 import { acquires } from './acquires.ts';
 import { administration } from './administration.ts';
 import { changes } from './changes.ts';
+import { conflicts } from './conflicts.ts';
 import { pairs, refusedWork, sharedWork } from './pairs.ts';
 import { reads } from './reads.ts';
 import { streams } from './streams.ts';
@@ -16,4 +17,5 @@ export const scenarios: readonly Scenario[] = [
   ...sharedWork,
   ...pairs,
   ...refusedWork,
+  ...conflicts,
 ];
