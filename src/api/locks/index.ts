@@ -42,7 +42,6 @@ export { checkHold, type HoldReference, passedOnError, type StoredHold } from '.
 export { answerTo } from './immediate-request.ts';
 export { DistributedLease, type LeaseTerm } from './lease.ts';
 export type { ExpiringLeaseOptions, LeaseCallOptions, LeaseOptions } from './lease-options.ts';
-export { LevelRequests } from './level-requests.ts';
 export { DistributedLock } from './lock.ts';
 export { lockErrorIn } from './lock-error-in.ts';
 export type { LockRequest } from './lock-requests.ts';

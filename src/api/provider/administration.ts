@@ -104,9 +104,6 @@ const againMs = 100;
 /** How long a change that was interrupted waits for those of others, in milliseconds. The leader allows one that long. */
 const turnMsMax = 600_000;
 
-/** An error after which a request is repeated. */
-type PassingError = typeof ConnectionError | typeof OverloadedError;
-
 /** Failures before which the leader has changed nothing, unless it says so. */
 const harmless: ReadonlySet<FailureCode> = new Set(['UPGRADE_PENDING', 'NOT_READY', 'OVERLOADED', 'INVALID_ARGUMENT']);
 
@@ -180,14 +177,6 @@ export class Administration {
 
   raiseLevel(): Promise<void> {
     return this.#repeat({ kind: 'level' });
-  }
-
-  /**
-   * A node takes one request at a time from a client, and may still work on that of a call that has given up. The caller
-   * has not asked for this step, so it waits for its turn, as long as a request looks for a leader.
-   */
-  needLevel(level: number): Promise<void> {
-    return this.#repeat({ kind: 'need-level', level }, [ConnectionError, OverloadedError]);
   }
 
   /** `restore`: the id of the restore that has ended with this. */
@@ -296,7 +285,7 @@ export class Administration {
   }
 
   /** Repeats the request while the leader or the connection changes. It must do no harm if it arrives several times. */
-  async #repeat(request: AdminRequest, passing: readonly PassingError[] = [ConnectionError]): Promise<void> {
+  async #repeat(request: AdminRequest): Promise<void> {
     let failingSince = this.#clock.now();
     for (;;) {
       const [startedAt, rerouted] = [this.#clock.now(), this.#nextRoute()];
@@ -305,8 +294,7 @@ export class Administration {
       } catch (error) {
         // A leader that worked on the request until it stepped down begins a new search.
         if (this.#clock.now() - startedAt > leaderlessMsMax / 2) failingSince = this.#clock.now();
-        const isPassing = passing.some((each) => error instanceof each);
-        if (!isPassing || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
+        if (!(error instanceof ConnectionError) || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
       }
       await Promise.race([rerouted, this.pause(againMs)]);
     }

@@ -12,7 +12,6 @@ import {
 import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
 import { afterEffect, type SessionPool } from '../../session/index.ts';
 import { cancellable, checkSignal, type SignalOptions } from '../arguments.ts';
-import { LevelRequests } from '../locks/index.ts';
 import { askForEvents, type ClusterEvents, type EventOptions, EventReader, ReadQueue } from '../queries/index.ts';
 import { Administration } from './administration.ts';
 
@@ -30,7 +29,6 @@ export type Answered = { readonly value: unknown } & ReadPosition;
 
 /** The calls of a provider that need no session: reads, and changes of the cluster itself. None outlives the provider. */
 export class ClusterCalls {
-  readonly levels: LevelRequests;
   /** What single flights and scheduled jobs read with. */
   readonly reading: { readonly ask: ClusterCalls['ask']; readonly reads: ReadQueue };
   readonly #deps: ClusterCallsDeps;
@@ -46,17 +44,6 @@ export class ClusterCalls {
   constructor(deps: ClusterCallsDeps) {
     this.#deps = deps;
     this.reading = { ask: (query, signal) => this.ask(query, signal), reads: new ReadQueue(deps.clock) };
-    this.levels = new LevelRequests({
-      clock: deps.clock,
-      pool: deps.pool,
-      level: () => this.level,
-      needLevel: (level, signal) => this.administer({ signal }, (requests) => requests.needLevel(level)),
-    });
-  }
-
-  /** See `Gateway`. */
-  get level(): number {
-    return this.#deps.gateway.level;
   }
 
   get hasFailed(): boolean {

@@ -482,11 +482,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   /**
-   * Whether a request for a lock, for a feature level, or another one with a session has no answer yet.
+   * Whether a request for a lock, or another one with a session, has no answer yet.
    * @internal
    */
   get isWaiting(): boolean {
-    return this.#pool.openRequests > 0 || this.#calls.levels.isWaiting;
+    return this.#pool.openRequests > 0;
   }
 
   /**

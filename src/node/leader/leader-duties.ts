@@ -92,7 +92,7 @@ export class LeaderDuties {
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);
-    this.#automatic = new AutomaticMembers(membership, deps.replacements, this.#levelled);
+    this.#automatic = new AutomaticMembers(membership, deps.replacements);
     this.#changes = new MemberChanges(membership, this.#levelled, records);
     this.#stopChecks = new StopChecks(deps);
     // Duties are called in this order, and closed in the reverse order.
@@ -124,8 +124,6 @@ export class LeaderDuties {
     const now = this.#deps.clock.now();
     switch (request.kind) {
       case 'need-level':
-        this.#automatic.levelNeeded(request.level, now);
-        return this.#levelled.start(request, done);
       case 'level':
       case 'tokens':
       case 'seal':

@@ -12,12 +12,10 @@ import {
 import { type Failure, membersMax } from '../../gateway/index.ts';
 import type { Duty } from '../duty.ts';
 import { forgetFactor, presentMs } from '../health/thresholds.ts';
-import type { LevelledChanges } from '../levels/levelled-changes.ts';
 import type { JoinRequest } from '../peers/join-requests.ts';
 import { votersMax } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import type { Replacements } from './replacements.ts';
-import { silentOthersIn } from './silent-others.ts';
 
 /** How many standbys a cluster should have. */
 const standbysWanted = 2;
@@ -29,9 +27,6 @@ const placeMs = 60_000;
 /** How often a change is tried, in milliseconds. */
 const pauseMs = 200;
 
-/** For how long after a call has needed a higher feature level silent standbys make way for it, in milliseconds. */
-const levelNeededMs = 5_000;
-
 /**
  * Lets processes join by themselves, at the leader of a cluster that has recorded its founders. Processes ask for a place
  * first, so that only those start a node that the cluster needs. Also replaces members that have lost their disks.
@@ -39,7 +34,6 @@ const levelNeededMs = 5_000;
 export class AutomaticMembers implements Duty {
   readonly #deps: MembershipDeps;
   readonly #replacements: Replacements;
-  readonly #levelled: Pick<LevelledChanges, 'membersInWayOf'>;
   /** Places for nodes that are about to join: until when, by node id. */
   readonly #places = new Map<string, number>();
   /** When a blank node tried to connect last. */
@@ -47,13 +41,10 @@ export class AutomaticMembers implements Duty {
   /** The new incarnations whose replacements are under way. */
   readonly #replacing = new Set<MemberId>();
   #triedAt = 0;
-  /** The feature level that a call has last had to wait for, and when. */
-  #needed: { readonly level: number; readonly at: number } | undefined;
 
-  constructor(deps: MembershipDeps, replacements: Replacements, levelled: Pick<LevelledChanges, 'membersInWayOf'>) {
+  constructor(deps: MembershipDeps, replacements: Replacements) {
     this.#deps = deps;
     this.#replacements = replacements;
-    this.#levelled = levelled;
   }
 
   /** Returns why this node has no place in the cluster; undefined if it has one now. */
@@ -86,11 +77,6 @@ export class AutomaticMembers implements Duty {
     this.#places.delete(nodeId);
   }
 
-  /** A member that is not connected keeps the feature level from rising, and a standby that is not a founder may never return. */
-  levelNeeded(level: number, now: number): void {
-    if (this.#levelled.membersInWayOf(level).length > 0) this.#needed = { level, at: now };
-  }
-
   sweep(now: number): void {
     const { status: statusOf, founders, options, proposals } = this.#deps;
     const status = statusOf();
@@ -120,7 +106,7 @@ export class AutomaticMembers implements Duty {
       return { kind: 'remove-learner', member: lost.id };
     }
     const standbys = learners.filter(({ id }) => !this.#isObserver(id));
-    const forgotten = standbys.find(({ id }) => this.#isForgotten(id, now)) ?? this.#standbyInWayOfLevel(standbys, now);
+    const forgotten = standbys.find(({ id }) => this.#isForgotten(id, now));
     if (forgotten !== undefined) return { kind: 'remove-learner', member: forgotten.id };
     const members = [...voters, ...learners];
     for (const nodeId of this.#places.keys()) {
@@ -136,19 +122,6 @@ export class AutomaticMembers implements Duty {
     }
     const surplus = this.#surplusStandby(configuration, now);
     return surplus && { kind: 'remove-learner', member: surplus.id };
-  }
-
-  /** A removed standby must fetch all data again if it returns. So silent ones make way only if nothing else holds the level back. */
-  #standbyInWayOfLevel(standbys: readonly Member[], now: number): Member | undefined {
-    const needed = this.#needed;
-    if (needed === undefined || now - needed.at >= levelNeededMs) return undefined;
-    const silent = silentOthersIn(standbys, this.#deps, now).filter(({ id }) => !this.#isConnected(id));
-    // One that is only paused would lose its locks. The session of a dead one expires soon.
-    const sessions = silent.length === 0 ? [] : this.#deps.table().views.sessions();
-    if (sessions.some(({ node, holds }) => holds > 0 && silent.some(({ id }) => nodeIdOf(id) === node)))
-      return undefined;
-    // All that are not connected are in the way, so equal numbers mean that no other member is.
-    return this.#levelled.membersInWayOf(needed.level).length === silent.length ? silent[0] : undefined;
   }
 
   /** Voters that were replaced come back as standbys, and must not fill the places that founders need. */

@@ -11,7 +11,7 @@ export interface NextVoters {
 }
 
 /** Those of these members that can lose their places long before they count as dead. There are none outside a fleet. */
-export function silentOthersIn(members: readonly Member[], deps: MembershipDeps, now: number): readonly Member[] {
+function silentOthersIn(members: readonly Member[], deps: MembershipDeps, now: number): readonly Member[] {
   const { settings, health, thresholds } = deps;
   const founders = deps.founders();
   if (founders === undefined || !settings().replacesDead) return [];

@@ -1,11 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
-import { LevelRequests } from '../../../src/api/locks/level-requests.ts';
 import { assertSameLevels } from '../../../src/api/provider/administration.ts';
 import { isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
-import { VirtualClock } from '../virtual-clock.ts';
 
 /** What a node of the next release with a new level announces. */
 const later = { min: knownLevels.min, max: knownLevels.max + 1 };
@@ -99,20 +97,4 @@ it.each([
 
   if (isRefused) check.toThrow(`${unknown} is not connected`);
   else check.not.toThrow();
-});
-
-it('a level that the leader has confirmed counts only in its cluster', async () => {
-  const pool = { outage: undefined, clusterId: 'first' };
-  const levels = new LevelRequests({
-    clock: new VirtualClock(),
-    pool,
-    level: () => 5,
-    needLevel: async () => undefined,
-  });
-  await levels.reach(6, { what: 'a lease', signal: undefined });
-  expect([levels.has(6), levels.has(7)]).toEqual([true, false]);
-
-  pool.clusterId = 'second';
-
-  expect(levels.has(6)).toBe(false);
 });

@@ -121,22 +121,6 @@ export const featureLevelMutants: readonly Mutant[] = [
     killer: raising,
   },
   {
-    id: 'confirmed-level-forgotten',
-    guard: 'a process knows a level that the leader has confirmed',
-    in: 'LevelRequests',
-    find: 'confirmed.level >= level',
-    plant: 'confirmed.level > level',
-    killer: raising,
-  },
-  {
-    id: 'confirmed-level-of-other-cluster',
-    guard: 'a confirmed level says nothing about the next cluster',
-    in: 'LevelRequests',
-    find: ' && confirmed.clusterId === this.#deps.pool.clusterId',
-    plant: '',
-    killer: raising,
-  },
-  {
     id: 'raise-with-unknown-levels',
     guard: 'raiseLevel fails under a leader of an earlier release while the levels of a member are unknown',
     in: 'assertSameLevels',

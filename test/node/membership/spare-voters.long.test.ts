@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { knownLevels, levelHold } from '../../../src/commands/index.ts';
 import { type SimulatedCluster, simulatedTimings } from '../../../src/testing/index.ts';
 import { grantedTo, openOn } from '../client.ts';
 import { admit, fleetOf, recorded, ttlMax } from '../founded-cluster.ts';
@@ -201,92 +200,6 @@ describe('a voter that is about to stop beside a silent one that is no founder',
 
     expect(votersOf(cluster)).toBe(expected);
     expect(lines).toContainEqual(expect.stringMatching(/^the voters are .* now: e left while d did not answer$/));
-  });
-});
-
-describe('a call that needs a higher feature level', () => {
-  const needLevel = { kind: 'need-level', level: knownLevels.max + 1 } as const;
-
-  /** Its nodes know one level more than sessions need, as those of a later release will. */
-  function lowFleetOf(...others: readonly string[]): SimulatedCluster {
-    const cluster = recorded(['a', 'b', 'c'], (each) => {
-      for (const id of ['a', 'b', 'c', ...others]) each.levelsOf.set(id, { ...knownLevels, max: needLevel.level });
-    });
-    admit(cluster, ...others);
-    cluster.time.advance(10_000);
-    return cluster;
-  }
-
-  it('makes the leader forget silent standbys that are no founders, and succeeds', () => {
-    const cluster = lowFleetOf('d', 'e', 'f', 'g');
-    killFor(cluster, 10, 'f', 'g');
-    const before = membersOf(cluster);
-
-    const outcome = ask(cluster, needLevel);
-
-    expect([before, outcome, membersOf(cluster)]).toEqual(['(f) (g) a b c d e', { ok: true }, 'a b c d e']);
-  });
-
-  it.each([
-    ['after a short silence', 0.5, {}],
-    ['without replaceDead', 10, { replacesDead: false }],
-  ])('fails beside a silent standby %s', (_, timeouts, settings) => {
-    const cluster = lowFleetOf('d', 'e', 'f');
-    ask(cluster, policy(settings));
-    killFor(cluster, timeouts, 'f');
-
-    const outcome = ask(cluster, needLevel);
-
-    expect([outcome, membersOf(cluster)]).toMatchObject([{ failure: { code: 'UPGRADE_PENDING' } }, '(f) a b c d e']);
-  });
-
-  function holdLevel(cluster: SimulatedCluster): void {
-    const admin = openOn(cluster, 'a', 1, { isHome: false, ttlMs: ttlMax });
-    admin.order({ kind: 'limit', name: levelHold.name, limit: levelHold.held });
-  }
-
-  function rollBack(cluster: SimulatedCluster): void {
-    cluster.levelsOf.delete('e');
-    cluster.kill('e');
-    cluster.start('e');
-  }
-
-  it.each<[string, number, (cluster: SimulatedCluster) => void]>([
-    ['an administrator holds the level', needLevel.level, holdLevel],
-    ['a member runs an earlier release', needLevel.level, rollBack],
-    ['a voter is away', needLevel.level, (cluster) => cluster.kill('e')],
-    ['no node knows that level', needLevel.level + 1, () => {}],
-  ])('removes no standby if it fails anyway, because %s', (_, level, prepare) => {
-    const cluster = lowFleetOf('d', 'e', 'f');
-    prepare(cluster);
-    killFor(cluster, 10, 'f');
-
-    const outcome = ask(cluster, { kind: 'need-level', level });
-    cluster.time.advance(electionTimeoutMs);
-
-    expect([outcome, membersOf(cluster)]).toMatchObject([{ failure: { code: 'UPGRADE_PENDING' } }, '(f) a b c d e']);
-  });
-
-  it('removes a silent standby only after its locks have expired', () => {
-    const cluster = lowFleetOf('d', 'e', 'f');
-    grantedTo(cluster, openOn(cluster, 'f', 1, { isHome: true, ttlMs: ttlMax }), 'x');
-    // The call waits for two more seconds.
-    killFor(cluster, 2, 'f');
-
-    ask(cluster, needLevel);
-    const whileHeld = membersOf(cluster);
-    cluster.time.advance(2 * ttlMax);
-
-    expect([whileHeld, ask(cluster, needLevel)]).toEqual(['(f) a b c d e', { ok: true }]);
-  });
-
-  it('removes no standby that falls silent after the level has risen', () => {
-    const cluster = lowFleetOf('d', 'e', 'f');
-    const outcome = ask(cluster, needLevel);
-
-    killFor(cluster, 5, 'f');
-
-    expect([outcome, membersOf(cluster)]).toEqual([{ ok: true }, '(f) a b c d e']);
   });
 });
 
