@@ -1,4 +1,3 @@
-import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import type { AdminOutcome, AdminRequest, Failure } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { ClientMessage } from '../protocol/index.ts';
@@ -9,7 +8,7 @@ type Done = (outcome: AdminOutcome) => void;
 
 interface RemoteAdministrationDeps {
   readonly clock: Clock;
-  readonly connection: Pick<Connection, 'isConnected' | 'failure' | 'levels' | 'view'>;
+  readonly connection: Pick<Connection, 'failure'>;
   readonly send: Connection['send'];
   /** Returns a new message id, unique among all messages of this client. */
   readonly takeId: () => number;
@@ -33,14 +32,19 @@ export class RemoteAdministration {
     this.#deps = deps;
   }
 
-  /** Refused at once if the node would end the connection, because it does not know such requests. */
   administer(request: AdminRequest, done: Done): void {
-    const { isConnected, levels, view } = this.#deps.connection;
-    const level = levelOfMessage('adminRequests', request.kind);
-    if (!isConnected || (levels?.max ?? firstLevel) >= level) return this.#send(request, done);
-    const node = `node ${view?.nodeId ?? ''}, which serves this client, runs an earlier version of holdfast`;
-    const text = `this needs feature level ${level}, but ${node}: upgrade and start all nodes, then try again`;
-    this.#failSoon(done, { code: 'UPGRADE_PENDING', text });
+    const { clock, connection, send, takeId } = this.#deps;
+    const refusal = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
+    if (refusal !== undefined) return this.#failSoon(done, refusal);
+    const id = takeId();
+    const message = clientMessageOf(request, id);
+    const malformed = failureOfMalformed(message);
+    if (malformed !== undefined) return this.#failSoon(done, malformed);
+    if (!send(message)) return this.#failSoon(done, { ...connection.failure, isUnsent: true });
+    const timer = clock.after(replaceTimeoutMs, () =>
+      this.#giveUp(id, 'the request is taking too long; see the status of the node'),
+    );
+    this.#open.set(id, { done, timer });
   }
 
   get isIdle(): boolean {
@@ -68,21 +72,6 @@ export class RemoteAdministration {
       const done = this.#take(id);
       if (done !== undefined) this.#failSoon(done, failure);
     }
-  }
-
-  #send(request: AdminRequest, done: Done): void {
-    const { clock, connection, send, takeId } = this.#deps;
-    const refusal = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
-    if (refusal !== undefined) return this.#failSoon(done, refusal);
-    const id = takeId();
-    const message = clientMessageOf(request, id);
-    const malformed = failureOfMalformed(message);
-    if (malformed !== undefined) return this.#failSoon(done, malformed);
-    if (!send(message)) return this.#failSoon(done, { ...connection.failure, isUnsent: true });
-    const timer = clock.after(replaceTimeoutMs, () =>
-      this.#giveUp(id, 'the request is taking too long; see the status of the node'),
-    );
-    this.#open.set(id, { done, timer });
   }
 
   #giveUp(id: number, text: string): void {

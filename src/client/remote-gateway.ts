@@ -1,7 +1,5 @@
 import {
-  firstLevel,
   type HoldName,
-  levelToSend,
   type Release,
   type Sequence,
   type SessionId,
@@ -549,9 +547,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
-    // A node of an earlier version would end the stream. The request then waits until another node serves this client.
-    const isKnown = (this.#connection.levels?.max ?? firstLevel) >= levelToSend(request);
-    if (isKnown) this.#queries.sendChange({ kind: 'submit', request });
+    this.#queries.sendChange({ kind: 'submit', request });
   }
 
   #sendEnd(session: RemoteSession): void {

@@ -84,7 +84,7 @@ export const checkListOptions = (
   if (!Number.isInteger(limit) || limit < 1 || limit > listMax) {
     throw outOfRange(`limit must be a whole number from 1 to ${listMax}, not ${limit}`);
   }
-  // Nodes up to release 0.2.0 end the connection at a long text.
+  // A text of any length must fit into a message.
   return { prefix: comparedPart(prefix), limit, after: after && comparedPart(after), consistency, signal };
 };
 
@@ -96,9 +96,8 @@ const who = {
   mode: z.enum(['X', 'R', 'U', 'W', 'S']),
   permits: z.number(),
   owner: z.string().nullable(),
-  // Nodes of earlier versions do not send these two fields.
-  metadata: z.string().nullable().default(null),
-  sticky: z.boolean().default(false),
+  metadata: z.string().nullable(),
+  sticky: z.boolean(),
   since: z.number(),
 };
 const summary = {
@@ -116,8 +115,7 @@ const summary = {
     }),
   ),
   waiting: z.number(),
-  // Nodes of earlier versions do not send this field.
-  lockDelay: z.number().nullable().default(null),
+  lockDelay: z.number().nullable(),
 };
 const lockView = z.object({
   ...summary,
