@@ -1,9 +1,7 @@
 import type { Core, MemberId } from '../../../raft/index.ts';
-import { firstLevel, levelOfMessage } from '../../commands/index.ts';
-import { type AdminOutcome, type AdminRequest, type Failure, upgradePending } from '../../gateway/index.ts';
+import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
 import type { Driver, RequestSource } from '../driver/driver.ts';
 import type { LeadershipServices } from '../leader/leadership-services.ts';
-import { levelsOf, membersBelow } from '../levels/level-support.ts';
 import type { RuntimeOptions } from '../options.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
@@ -22,6 +20,7 @@ export interface AdminRoutesDeps {
 }
 
 const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
+const notConnected: Failure = { code: 'CONNECTION', text: 'the leader is not connected' };
 
 /** Requests after which nobody reads the table of this node. One that has left could not even catch up. */
 const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer', 'can-stop']);
@@ -43,12 +42,11 @@ export class AdminRoutes implements RequestSource {
     // Only a member can say that it is cut off.
     const request: AdminRequest =
       given.kind === 'transfer' ? { kind: 'transfer', term: given.term, to: given.to, call: given.call } : given;
-    const { core, forwarder } = this.#deps;
+    const { core, members, forwarder } = this.#deps;
     const { role, leader } = core;
     if (role === 'leader') return this.#deps.leader.administer(request, done);
     if (leader === undefined) return this.#fail(done, noLeader);
-    const obstacle = this.#obstacleAt(leader, request);
-    if (obstacle !== undefined) return this.#fail(done, obstacle);
+    if (request.kind !== 'replace' && members.introductionOf(leader) === undefined) return this.#fail(done, notConnected);
     forwarder.sendAdmin(leader, request, unread.has(request.kind) ? done : this.#whenCaughtUp(done));
   }
 
@@ -58,18 +56,6 @@ export class AdminRoutes implements RequestSource {
     for (const report of this.#confirmed.splice(0)) {
       reads.ask(now, (read) => (read.ok ? reads.whenApplied(read.index, report) : report()));
     }
-  }
-
-  /** A leader must have announced the level of a request, because it drops an unknown one without an answer. */
-  #obstacleAt(leader: MemberId, { kind }: AdminRequest): Failure | undefined {
-    const level = levelOfMessage('adminRequests', kind);
-    if (level === firstLevel) return undefined;
-    const { core, members } = this.#deps;
-    const hello = members.introductionOf(leader);
-    if (hello === undefined) return { code: 'CONNECTION', text: 'the leader is not connected' };
-    return levelsOf(hello).max < level
-      ? upgradePending(level, membersBelow(level, core.configuration, members))
-      : undefined;
   }
 
   #whenCaughtUp(done: Done): Done {

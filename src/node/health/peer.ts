@@ -1,5 +1,4 @@
 import type { CoreStatus, LogIndex, MemberId } from '../../../raft/index.ts';
-import { firstLevel, levelOfMessage } from '../../commands/index.ts';
 import type { Hello } from '../../transport/index.ts';
 import type { DelayHistory } from './delay-history.ts';
 import type { Thresholds } from './thresholds.ts';
@@ -23,8 +22,6 @@ export interface RoundTripRecord {
   longestMs: number | undefined;
   isProbeUnderWay: boolean;
 }
-
-const questionLevel = levelOfMessage('adminRequests', 'can-lead');
 
 /**
  * What this node knows of the health of one member. What Raft or the handshake knows is read there, so it is never outdated.
@@ -57,11 +54,6 @@ export class Peer {
   /** Whether it is connected, or this node itself. */
   get isReachable(): boolean {
     return this.isConnected || this.#isSelf;
-  }
-
-  /** Whether it is connected, and its release knows a `Question` and the request `transfer`. */
-  get canBeAsked(): boolean {
-    return (this.hello?.levels?.max ?? firstLevel) >= questionLevel;
   }
 
   /** Undefined unless this node leads it. */

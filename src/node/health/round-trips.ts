@@ -39,13 +39,7 @@ export class RoundTrips {
       if (id === self) continue;
       const link = this.#linkTo(id);
       link.awaited ??= { sentAt: now, round: 0 };
-      const peer = health.of(id);
-      if (!peer.isConnected || link.isProbeUnderWay) continue;
-      if (!peer.canBeAsked) {
-        // An open connection is all that can be known of an earlier release.
-        this.#onAnswer(link);
-        continue;
-      }
+      if (!health.of(id).isConnected || link.isProbeUnderWay) continue;
       link.isProbeUnderWay = true;
       askPeer(id, { kind: 'ping' }, (answer) => {
         link.isProbeUnderWay = false;
@@ -57,7 +51,7 @@ export class RoundTrips {
   askVotersToProbe({ configuration }: CoreStatus): void {
     const { health, askPeer } = this.#deps;
     for (const { id } of configuration.voters) {
-      if (health.of(id).canBeAsked) askPeer(id, { kind: 'start-probing' }, () => undefined);
+      if (health.of(id).isConnected) askPeer(id, { kind: 'start-probing' }, () => undefined);
     }
   }
 

@@ -102,7 +102,7 @@ export class LeaderTransfers implements Duty {
 
   /** Call it only while no other attempt is under way. `done` may be called within this call. */
   start(among: readonly MemberId[], plan: TransferPlan, done: (end: TransferEnd) => void): void {
-    const { electionTimeoutMs, askPeer, clock, health, fitness } = this.#deps;
+    const { electionTimeoutMs, askPeer, clock, fitness } = this.#deps;
     const now = clock.now();
     const poll = new SuccessorPoll({
       among,
@@ -110,7 +110,6 @@ export class LeaderTransfers implements Duty {
       askPeer,
       obstacleOf: (id) => this.#obstacleOf(id, clock.now(), plan),
       sicknessOf: (id) => fitness.sicknessOf(id),
-      canBeAsked: (id) => health.of(id).canBeAsked,
       changed: () => this.#onAnswer(attempt),
     });
     const attempt: Attempt = {

@@ -13,8 +13,6 @@ interface SuccessorPollDeps extends Pick<DutyDeps, 'askPeer'> {
   readonly obstacleOf: FaultOf;
   /** Says that the voter answers slowly. A follower does not know that of itself, unless it probes its links. */
   readonly sicknessOf: FaultOf;
-  /** False for a voter of an earlier release. */
-  readonly canBeAsked: (voter: MemberId) => boolean;
   /** Called after `ask`, and after each answer. */
   readonly changed: () => void;
 }
@@ -24,9 +22,6 @@ interface Candidacy {
   readonly voter: MemberId;
   readonly rank: number;
 }
-
-/** A voter that cannot be asked ranks behind those that have agreed to the same criteria. */
-const unaskedPenalty = 0.5;
 
 /** Asks voters which criteria they meet. All questions leave at once, so that a silent voter holds up none of them. */
 export class SuccessorPoll {
@@ -67,30 +62,24 @@ export class SuccessorPoll {
   }
 
   #askVoter(voter: MemberId): void {
-    const { criteria, sicknessOf, canBeAsked, askPeer } = this.#deps;
+    const { criteria, sicknessOf, askPeer } = this.#deps;
     const sickness = sicknessOf(voter);
     for (const [rank, wanted] of criteria.entries()) {
       if (sickness !== undefined && wanted.delayMax !== undefined) {
         this.#refusals.set(voter, describeMember(voter, sickness));
-      } else if (canBeAsked(voter)) {
+      } else {
         const candidacy = { voter, rank };
         this.#unanswered.add(candidacy);
         askPeer(voter, { kind: 'can-take-over', ...wanted }, (answer) => this.#onAnswer(candidacy, answer));
-      } else {
-        this.#accept({ voter, rank: rank + unaskedPenalty });
       }
     }
   }
 
   #onAnswer(candidacy: Candidacy, answer: AdminOutcome): void {
     this.#unanswered.delete(candidacy);
-    if (answer.ok) this.#accept(candidacy);
-    else if (answer.failure.code !== 'CONNECTION') this.#refusals.set(candidacy.voter, answer.failure.text);
+    if (answer.ok && this.#beatsBest(candidacy)) this.#best = candidacy;
+    if (!answer.ok && answer.failure.code !== 'CONNECTION') this.#refusals.set(candidacy.voter, answer.failure.text);
     this.#deps.changed();
-  }
-
-  #accept(candidacy: Candidacy): void {
-    if (this.#beatsBest(candidacy)) this.#best = candidacy;
   }
 
   #beatsBest({ rank }: Candidacy): boolean {

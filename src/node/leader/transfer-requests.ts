@@ -70,7 +70,7 @@ export class TransferRequests {
     const { leader, self, term, configuration } = status();
     const member = membersOf(configuration).find(({ id }) => nodeIdOf(id) === cutOff.nodeId);
     const reachesMember = member !== undefined && health.of(member.id).isConnected;
-    if (leader === undefined || !health.of(leader).canBeAsked)
+    if (leader === undefined || !health.of(leader).isConnected)
       return done(refusal('CONNECTION', 'it has no leader to ask'));
     // The request may be about the former leader, if another voter has been quicker.
     const isNewLeader = term !== this.#term.number || clock.now() - this.#term.since < thresholds.cutOffMs;
@@ -85,7 +85,7 @@ export class TransferRequests {
 
   #askVoters({ self, term, configuration }: CoreStatus, ms: number): void {
     const cutOff = { nodeId: nodeIdOf(self), ms };
-    for (const { id } of configuration.voters.filter((voter) => this.#deps.health.of(voter.id).canBeAsked)) {
+    for (const { id } of configuration.voters.filter((voter) => this.#deps.health.of(voter.id).isConnected)) {
       this.#deps.askMember(id, { kind: 'transfer', term, to: nodeIdOf(id), cutOff }, (answer) => {
         if (!answer.ok && answer.failure.code === 'NOT_READY') this.#explain(id, ms, answer.failure.text);
       });

@@ -1,10 +1,7 @@
 import type { Member, MemberId } from '../../../raft/index.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 
-/**
- * Finds out which other voters are about to stop. One of release 0.3.0 does not say so, and the leader notices its stop only
- * when its connections close.
- */
+/** Finds out which other voters are about to stop. */
 export class StoppingVoters {
   readonly #deps: MembershipDeps;
   readonly #unanswered = new Set<MemberId>();
@@ -25,7 +22,7 @@ export class StoppingVoters {
   ask(voters: readonly Member[]): void {
     const { health, askPeer, clock } = this.#deps;
     for (const { id } of voters) {
-      if (!health.of(id).canBeAsked || this.#unanswered.has(id)) continue;
+      if (!health.of(id).isConnected || this.#unanswered.has(id)) continue;
       this.#unanswered.add(id);
       askPeer(id, { kind: 'is-stopping' }, (answer) => {
         this.#unanswered.delete(id);

@@ -52,10 +52,8 @@ export class StopChecks implements Duty {
     const answers = new Map<MemberId, AdminOutcome>();
     this.#open.add({ nodeId, index: lastIndex + 1, until: now + limitMs, answers, done });
     for (const id of votersIn(configuration)) {
-      const peer = health.of(id);
-      if (nodeIdOf(id) === nodeId || !peer.isConnected) continue;
-      if (!peer.canBeAsked) answers.set(id, { ok: true });
-      else askPeer(id, { kind: 'can-do-without', nodeId, mayAvoid: true }, (answer) => answers.set(id, answer));
+      if (nodeIdOf(id) === nodeId || !health.of(id).isConnected) continue;
+      askPeer(id, { kind: 'can-do-without', nodeId, mayAvoid: true }, (answer) => answers.set(id, answer));
     }
   }
 

@@ -64,14 +64,6 @@ export const featureLevelMutants: readonly Mutant[] = [
     killer: levels,
   },
   {
-    id: 'sent-to-an-old-leader',
-    guard: 'a leader of an earlier version gets no message that it does not know',
-    in: 'AdminRoutes',
-    find: 'levelsOf(hello).max < level',
-    plant: 'levelsOf(hello).max < 0 * level',
-    killer: levels,
-  },
-  {
     id: 'old-node-let-in',
     guard: 'a node that does not know the level of the cluster is refused',
     in: 'refusalOfLevels',

@@ -107,19 +107,6 @@ describe.each(sicknesses)('with %s', (_, sicken, reason) => {
 
     expect([cluster.leader(), elections()]).toEqual(['c', 1]);
   });
-
-  it('a leader hands on to voters that ignore how fast they must be, as release 0.3.0 does', () => {
-    const { cluster } = busyCluster();
-    cluster.inTransit = (packet) => {
-      if (packet.kind !== 'forward' || !Array.isArray(packet.body) || packet.body[0] !== 'admin') return packet;
-      return { ...packet, body: ['admin', packet.body[1], packet.body[2].slice(0, 2)] };
-    };
-
-    sicken(cluster, ['a']);
-    cluster.time.advance(6_000);
-
-    expect(['b', 'c']).toContain(cluster.leader());
-  });
 });
 
 describe('a leader', () => {

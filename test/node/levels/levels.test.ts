@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { commandTuple, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { AdminOutcome, RaiseRequest } from '../../../src/gateway/index.ts';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../../../src/testing/index.ts';
-import type { Packet } from '../../../src/transport/index.ts';
 import type { Store } from '../../../storage/index.ts';
 import { grantedTo, openOn } from '../client.ts';
 import { fallBehind, untilCaughtUp, upToDate } from '../forwarding/lagging-follower.ts';
@@ -109,19 +108,6 @@ describe('a request that needs a new level', () => {
     expect(refused).toMatchObject(pending(`${gone} is not connected`));
     expect(cluster.runtime(gone).isReady).toBe(true);
     expect(raised(cluster, cluster.leader() ?? '')).toMatchObject(pending(`${gone} runs an earlier version`));
-  });
-
-  it('is never sent to a leader of an earlier version, which would drop it without an answer', () => {
-    const cluster = clusterOf([...ids]);
-    const [at = ''] = cluster.followers();
-    restart(cluster, at, undefined);
-    const sent: Packet[] = [];
-    cluster.leaving = (from, _, packet) => void (from === at && packet.kind === 'forward' && sent.push(packet));
-
-    const refused = raised(cluster, at);
-
-    expect(refused).toMatchObject(pending(`${cluster.leader()} runs an earlier version`));
-    expect(JSON.stringify(sent)).not.toContain('admin');
   });
 });
 

@@ -18,16 +18,13 @@ interface VersionChangesOptions {
 
 /**
  * Begins a cluster with nodes that behave like release 0.9.0, and so stay below the level of sessions. From some moment on, each
- * restart upgrades a node or rolls it back. In some seeds, nodes also start with a still earlier release, which lacks that level.
- * Between those two, a raise goes as it will for each future level.
+ * restart upgrades a node or rolls it back. Under an earlier leader, a raise goes as it will for each future level.
  */
 export class VersionChanges {
   readonly #cluster: SimulatedCluster;
   readonly #checker: InvariantChecker;
   readonly #options: VersionChangesOptions;
   readonly #stream: RandomStream;
-  /** The highest level that the release before 0.9.0 knows. Undefined if no node runs it. */
-  readonly #oldestMax: number | undefined;
   readonly #upgradeAt: number;
   readonly #earlier = new Set<string>();
   /** The nonces of the sessions that processes of earlier releases have asked for. */
@@ -39,7 +36,6 @@ export class VersionChanges {
     this.#checker = checker;
     this.#options = options;
     this.#stream = new RandomStream(options.seed, 'versions');
-    this.#oldestMax = this.#stream.chance(0.3) ? this.#stream.pick([1, 5, 6]) : undefined;
     this.#upgradeAt = this.#stream.chance(0.3) ? 0 : this.#stream.between(0, options.faultsMs / 2);
     cluster.servedLevelOf = (nodeId) => (this.isEarlier(nodeId) ? firstLevel : undefined);
     if (options.areOn) this.#requestLater();
@@ -47,14 +43,10 @@ export class VersionChanges {
 
   /** Called before a process of the node starts. */
   starts(nodeId: string): void {
-    const { disks, levelsOf, time } = this.#cluster;
-    levelsOf.delete(nodeId);
+    const { time } = this.#cluster;
     this.#earlier.delete(nodeId);
     if (!this.#options.areOn || this.#isOver || (time.now >= this.#upgradeAt && this.#stream.chance(0.5))) return;
     this.#earlier.add(nodeId);
-    // The oldest release would refuse data of a higher level, and its operator would start a newer one.
-    const [level, max = 0] = [disks.get(nodeId)?.image.identity?.level ?? firstLevel, this.#oldestMax];
-    if (level <= max && this.#stream.chance(0.25)) levelsOf.set(nodeId, { min: firstLevel, max });
   }
 
   /** Called when that process has started. */
@@ -126,8 +118,7 @@ export class VersionChanges {
   #requestLater(): void {
     this.#cluster.time.at(this.#stream.exponential(this.#options.everyMs), () => {
       if (this.#isOver) return;
-      const { members, levelsOf } = this.#cluster;
-      const able = Object.keys(members).filter((id) => this.#cluster.isAlive(id) && !levelsOf.has(id));
+      const able = Object.keys(this.#cluster.members).filter((id) => this.#cluster.isAlive(id));
       const request: AdminRequest = this.#stream.chance(0.5)
         ? { kind: 'tokens', above: this.#stream.int(1, 1_000) }
         : { kind: 'need-level', level: this.#stream.int(firstLevel, servedLevel - 1) };
