@@ -57,16 +57,12 @@ export interface Append extends Envelope {
   readonly commit: LogIndex;
 }
 
-/**
- * The `request` of an empty append that only announces the commit index. It needs no reply. Earlier versions send one, which
- * the leader ignores.
- */
+/** The `request` of an empty append that only announces the commit index. It needs no reply. */
 export const commitNotice: number = Number.MAX_SAFE_INTEGER;
 
 /**
  * The `request` of an empty append which says that the leader's log is durable up to `prevIndex`, and that the leader and
  * the receiver are a quorum. So the receiver can commit these entries as soon as they are durable there. It needs no reply.
- * Earlier versions take it for a probe and reply, which tells the leader that they need a `commitNotice`.
  */
 export const durableNotice: number = commitNotice - 1;
 

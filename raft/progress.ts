@@ -75,19 +75,13 @@ export class Progress {
   #round = 0;
   /**
    * The commit index that the peer is expected to learn: from a message that was sent, or by committing entries itself
-   * after a `durableNotice`. It only saves messages, and proves nothing about the peer. It falls only when the peer
-   * turns out to ignore such notices, and then to 0.
+   * after a `durableNotice`. It only saves messages, and proves nothing about the peer. It never falls.
    */
   #commitSent: LogIndex = 0;
   /** The last entry that clients of the peer wait for; 0 if there was none yet. It never falls. */
   #awaited: LogIndex = 0;
   /** The largest index in a `durableNotice` to the peer. It returns to 0 when the peer may have ignored the notices. */
   #durableSent: LogIndex = 0;
-  /**
-   * False from when the peer has acknowledged a `durableNotice`, as earlier versions do, until a connection to it
-   * breaks. Meanwhile it gets no such notices.
-   */
-  #knowsDurableNotices = true;
   /**
    * The peer has lost entries that it had acknowledged. From then on it gets no appends or snapshots, and does not
    * count towards a commit, a read or contact with a quorum. It stays true for as long as this record exists.
@@ -186,18 +180,11 @@ export class Progress {
   wantsDurableNotice(index: LogIndex, commit: LogIndex): boolean {
     const known = Math.max(commit, this.#durableSent);
     if (this.#awaited <= known || index <= known) return false;
-    return this.#knowsDurableNotices && this.#mode === 'replicate' && !this.#reverted;
+    return this.#mode === 'replicate' && !this.#reverted;
   }
 
   recordDurableSent(index: LogIndex): void {
     this.#durableSent = index;
-  }
-
-  /** The peer has acknowledged a `durableNotice`, so it runs an earlier version and has committed nothing because of one. */
-  durableNoticeIgnored(): void {
-    this.#knowsDurableNotices = false;
-    this.#durableSent = 0;
-    this.#commitSent = 0;
   }
 
   /** Whether the peer was sent all entries and this commit index, and its clients wait for nothing beyond that. */
@@ -274,8 +261,6 @@ export class Progress {
   /** A connection to the peer broke. `timeoutMs`: see `PeerContact`. */
   disconnected(now: number, timeoutMs: number): void {
     this.#contact.broke(now, timeoutMs);
-    // The peer may return with another version.
-    this.#knowsDurableNotices = true;
   }
 
   /** Unacknowledged appends are probably lost. */

@@ -54,7 +54,6 @@ export class Replication {
   /** Returns true if the peer's `match` rose. */
   replied(progress: Progress, reply: AppendReply): boolean {
     const { log, now } = this.#state;
-    if (reply.request === durableNotice && reply.accepted) progress.durableNoticeIgnored();
     if (reply.request === durableNotice || reply.request === commitNotice) return false;
     // An empty append passes where larger ones do not.
     const isNews = !reply.accepted || reply.match > progress.match || reply.match >= log.last.index;

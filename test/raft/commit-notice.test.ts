@@ -34,7 +34,7 @@ describe('a commit notice', () => {
     expect(node.outbox).toEqual([]);
   });
 
-  test('that overtakes its entry and is rejected by an older version changes nothing at the leader', () => {
+  test('that is refused changes nothing at the leader', () => {
     const node = leaderOver([]).receive(accepted({ term: 1, match: 1 }));
     const before = node.status.progress;
 

@@ -88,7 +88,7 @@ describe('a leader', () => {
     expect(sentWith(node, durableNotice)).toEqual([]);
   });
 
-  test('does not take the refusal of a notice from its earlier term for the reply of an earlier version', () => {
+  test('ignores the refusal of a notice from its earlier term', () => {
     const node = settledLeader().receive(rejected({ term: 1, from: 'c', request: durableNotice, lastIndex: 1 }));
 
     expect(sentWith(proposeFor(node, 'c').sync(), durableNotice)).toHaveLength(1);
@@ -103,31 +103,6 @@ describe('a leader', () => {
     node.receive(accepted({ term: 1, from, request: 4, match: 2 }));
 
     expect(sentWith(node, commitNotice).map(({ to }) => to)).toEqual(notified);
-  });
-});
-
-describe('a follower of an earlier version, which replies to a durable notice,', () => {
-  function afterReply() {
-    const node = proposeFor(settledLeader(), 'c').sync();
-    node.receive(accepted({ term: 1, from: 'c', request: 3, match: 2 }));
-    node.outbox.length = 0;
-    return node.receive(accepted({ term: 1, from: 'c', request: durableNotice, match: 2 }));
-  }
-
-  test('gets the commit notice', () => {
-    expect(sentWith(afterReply(), commitNotice)).toMatchObject([{ to: 'c', commit: 2 }]);
-  });
-
-  test('gets no further one until it has connected again', () => {
-    const node = afterReply();
-
-    const before = sentWith(proposeFor(node, 'c').sync(), durableNotice);
-    node.step({ kind: 'unreachable', peer: 'c', refused: false });
-    node.receive(accepted({ term: 1, from: 'c', request: node.sent('append')[0]?.request ?? 0, match: 3 }));
-    const after = sentWith(proposeFor(node, 'c').sync(), durableNotice);
-
-    expect(before).toEqual([]);
-    expect(after).toMatchObject([{ to: 'c', prevIndex: 4 }]);
   });
 });
 
