@@ -5,7 +5,7 @@ import {
   sicknessCauseIn,
   silentMsMax,
 } from '../gateway/index.ts';
-import { checkupOf, type Observation, type Reply, repliesIn, type Silence, silencesIn } from './observation.ts';
+import { type Observation, type Reply, repliesIn, type Silence, silencesIn } from './observation.ts';
 
 type ListedMember = NodeStatus['members'][number];
 
@@ -75,7 +75,7 @@ export const refusalOf = ({ id }: MemberState, { refusals }: ClusterState): Refu
   refusals.find(({ nodeId, reporter }) => nodeId === id || reporter === id);
 
 export const sicknessCauseOf = (reply: Reply): SicknessCause | undefined =>
-  checkupOf(reply)?.sicknessCause ?? sicknessCauseIn(reply.status.sickness);
+  reply.checkup?.sicknessCause ?? sicknessCauseIn(reply.status.sickness);
 
 /** Whether a leader and a majority are seen to work. Only then can the disk of another member be given up. */
 export function hasWorkingMajority({ members, leader }: ClusterState): boolean {
@@ -86,7 +86,7 @@ export function hasWorkingMajority({ members, leader }: ClusterState): boolean {
 function refusalsAmong(members: readonly MemberState[]): readonly Refusal[] {
   const unexplained = members.filter(({ state }) => state !== 'blank' && state !== 'halted' && state !== 'returning');
   return unexplained.flatMap(({ id: reporter, reply }) =>
-    ((reply && checkupOf(reply)?.refusals) ?? [])
+    (reply?.checkup?.refusals ?? [])
       .filter(({ nodeId }) => unexplained.some(({ id }) => id === nodeId))
       .map((refusal) => ({ ...refusal, reporter })),
   );
@@ -106,7 +106,7 @@ export function contactOf(
 }
 
 const isHeardBy = (reply: Reply, member: ListedMember): boolean =>
-  contactOf(member, reply.status, checkupOf(reply)?.electionTimeoutMs) !== 'none';
+  contactOf(member, reply.status, reply.checkup?.electionTimeoutMs) !== 'none';
 
 export const isHalted = ({ role }: NodeStatus): boolean =>
   role === 'quarantined' || role === 'failed' || role === 'stopped';
@@ -142,7 +142,7 @@ function memberState(
 ): MemberState {
   const best = source.status;
   const { id, address, voter: isVoter } = member;
-  // Release 0.1.0 does not say whom it reaches.
+  // A leader that has removed itself may list no member that it reaches.
   const hasLeaderView = best.role === 'leader' && best.members.some(({ levels }) => levels !== undefined);
   const isHeard = isHeardBy(source, member);
   const witness = hasLeaderView ? (isHeard ? best.nodeId : undefined) : connectedTo(id, replies);
@@ -155,7 +155,7 @@ function memberState(
   if (reply?.status.role === 'blank') return { ...known, state: 'blank' };
   if (reply !== undefined && isHalted(reply.status)) return { ...known, state: 'halted' };
   const hasSuccessor = best.members.filter((each) => each.id === id).length > 1;
-  if (!hasSuccessor && checkupOf(source)?.revertedMembers?.includes(id) === true)
+  if (!hasSuccessor && source.checkup?.revertedMembers?.includes(id) === true)
     return { ...known, state: 'reverted' };
   if (reply === undefined) return { ...known, state: stateWithoutReply(known, best) };
   if (isHeard || !hasLeaderView) return { ...known, state: 'running' };
@@ -166,7 +166,7 @@ function stateWithoutReply({ id, silence, witness }: Omit<MemberState, 'state'>,
   // Connections to a process that hangs stay open for a while.
   if (best.leader === undefined && silence?.cause === 'timeout') return 'down';
   // A follower names its leader for a moment after that has died.
-  const isFollowed = id === best.leader && (silence?.cause !== 'refused' || best.levels === undefined);
+  const isFollowed = id === best.leader && silence?.cause !== 'refused';
   return witness !== undefined || isFollowed ? 'running' : 'down';
 }
 

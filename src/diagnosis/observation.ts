@@ -19,8 +19,8 @@ export type Answer = Reply | Silence;
 export interface Reply {
   readonly endpoint: string;
   readonly status: NodeStatus;
-  /** `unsupported`: the node runs an earlier release. Absent if it was not asked for. */
-  readonly checkup?: Checkup | 'unsupported' | undefined;
+  /** Absent if it was not asked for. */
+  readonly checkup?: Checkup | undefined;
   /** Those of the last `lossesWithinMs`, or why it has told none. Absent if they were not asked for. */
   readonly losses?: RecentLosses | 'denied' | 'unanswered' | undefined;
   /** Whether the feature level is frozen. Absent if it was not asked for. */
@@ -60,13 +60,10 @@ export function isLockedOut(answers: readonly Answer[]): boolean {
 /** Leaves out what the error of a client says beside the reason of its only endpoint. */
 export const reasonOf = ({ reason, error }: Silence): string => reason ?? error;
 
-/** Undefined if the node has none, or was not asked for it. */
-export const checkupOf = ({ checkup }: Reply): Checkup | undefined => (checkup === 'unsupported' ? undefined : checkup);
-
 /** The addresses of members that a peer reaches at another one. Clients dial them too, so credentials may go there. */
 export function unusedAddresses(answers: readonly Answer[]): readonly string[] {
   const addresses = repliesIn(answers).flatMap((reply) =>
-    (checkupOf(reply)?.addressMismatches ?? [])
+    (reply.checkup?.addressMismatches ?? [])
       .map(({ advertised }) => advertised)
       .filter((advertised) => reply.status.members.some(({ address }) => address === advertised)),
   );

@@ -3,29 +3,29 @@ import type { QuotaUsage } from '../commands/index.ts';
 import { isQuotaName } from './quotas.ts';
 
 /**
- * What a node tells `holdfast doctor` about itself. It travels in the field `checkup` of the answer to the query `status`,
- * which earlier clients ignore and earlier nodes leave out. It is no part of the public `NodeStatus`.
+ * What a node tells `holdfast doctor` about itself. It travels in the field `checkup` of the answer to the query `status`.
+ * It is no part of the public `NodeStatus`.
  */
 export interface Checkup {
   /** An idle leader hears of its members only five times in this span. */
   readonly electionTimeoutMs: number;
   /** Absent if the system does not tell. With less free space than the reserve, the node accepts no new locks. */
   readonly disk?: { readonly freeBytes: number; readonly reserveBytes: number } | undefined;
-  /** How many more files its file system can hold. Absent if that sets no limit, and before 0.5.0. */
+  /** How many more files its file system can hold. Absent if that sets no limit. */
   readonly freeInodes?: number | undefined;
-  /** The cause of the `sickness` in its status. Absent if it is healthy, and before 0.5.0. */
+  /** The cause of the `sickness` in its status. Absent if it is healthy. */
   readonly sicknessCause?: SicknessCause | undefined;
-  /** The members that lack entries which they have acknowledged to this leader. Absent before 0.5.0. */
+  /** The members that lack entries which they have acknowledged to this leader. Absent before it is a member. */
   readonly revertedMembers?: readonly string[] | undefined;
-  /** The peers whose latest handshake with this node was refused. Absent for a simulated node, and before 0.5.0. */
+  /** The peers whose latest handshake with this node was refused. Absent for a simulated node. */
   readonly refusals?: readonly PeerRefusal[] | undefined;
-  /** The peers that it reaches at another address than they advertise. Absent for a simulated node, and before 0.5.0. */
+  /** The peers that it reaches at another address than they advertise. Absent for a simulated node. */
   readonly addressMismatches?:
     | readonly { readonly nodeId: string; readonly advertised: string; readonly reachedAt: string }[]
     | undefined;
   /** The members to which this leader keeps failing to send its snapshot. */
   readonly failedSnapshots: readonly FailedSnapshots[];
-  /** Empty if the node has no lock table. `denied`: see {@link withoutQuotas}. Absent up to 0.5.0. */
+  /** Empty if the node has no lock table. `denied`: see {@link withoutQuotas}. */
   readonly quotas?: readonly QuotaUsage[] | 'denied' | undefined;
   /** Absent for a simulated node. */
   readonly process?: ProcessCheckup | undefined;
@@ -76,7 +76,7 @@ export interface ConfigurationCheckup {
   readonly tls: 'off' | 'optional' | 'required';
   /** Negative once the certificate has expired. Absent without TLS. */
   readonly certificateLeftMs?: number | undefined;
-  /** Why the TLS files on its disk are not in force. Absent if they are, and before 0.5.0. */
+  /** Why the TLS files on its disk are not in force. Absent if they are. */
   readonly refusedTls?: string | undefined;
   /** The same for its file of permissions. */
   readonly refusedAuth?: string | undefined;

@@ -50,8 +50,7 @@ it('the most recent table that is reported counts', () => {
   expect(findingsFor(leases(90), [], 'denied')).toMatchObject(found('warning', '90 of 100 leases'));
 });
 
-it('quotas that no node reports are unknown, with the reason', () => {
-  expect(findingsFor()).toMatchObject(found('unknown', 'earlier release'));
+it('quotas that this client may not see are unknown', () => {
   expect(findingsFor('denied')).toMatchObject(found('unknown', 'may not see'));
 });
 

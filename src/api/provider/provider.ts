@@ -552,7 +552,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   /**
-   * The status of the node that serves this provider, with its checkup. Earlier releases have none.
+   * The status of the node that serves this provider, with its checkup.
    * @internal
    */
   async askCheckup(options?: SignalOptions): Promise<{ status: NodeStatus; checkup: Checkup | undefined }> {

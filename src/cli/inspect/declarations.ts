@@ -50,9 +50,9 @@ export function addDoctor(root: Command, end: End): void {
 }
 
 const doctorHelp = `
-It changes nothing. A finding is an error, a warning, or unknown if a node cannot be asked, runs an
-earlier release, or needs the admin permission. The exit code is 0 unless there is an error: then
-69, or 77 if certificates or tokens keep this client from all nodes.`;
+It changes nothing. A finding is an error, a warning, or unknown if a node cannot be asked or
+needs the admin permission. The exit code is 0 unless there is an error: then 69, or 77
+if certificates or tokens keep this client from all nodes.`;
 
 export function addLocks(root: Command): void {
   const command = root

@@ -123,7 +123,7 @@ async function answerOf(endpoint: string, flags: SurveyFlags): Promise<Answer> {
 
 async function replyOf(client: HoldfastClient, signal: AbortSignal): Promise<Omit<Reply, 'endpoint'>> {
   const askedAt = Date.now();
-  const { status, checkup = 'unsupported' } = await client.askCheckup({ signal });
+  const { status, checkup } = await client.askCheckup({ signal });
   const { time } = status;
   // The node has read its clock at some moment between question and answer.
   const clockAheadMs = time === undefined ? undefined : time - Math.min(Math.max(time, askedAt), Date.now());

@@ -197,7 +197,7 @@ function withoutSpare({ voters, missing }: Votes): Finding {
   };
 }
 
-/** All nodes that answer are blank or halted. Blank nodes of releases before 0.3.0 give no reason. */
+/** All nodes that answer are blank or halted. */
 function withoutMembers(replies: readonly Reply[]): Finding {
   const states = replies.map(({ status }) => {
     const { nodeId, role, reason } = status;

@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { checkupOf, type Reply, type Silence } from '../observation.ts';
+import { type Reply, type Silence } from '../observation.ts';
 import { timeSpan } from '../wording.ts';
 
 /** From this time before the end on, the log of the node warns too. */
@@ -39,7 +39,7 @@ function failedHandshake({ endpoint }: Silence, { members }: ClusterState): Find
 }
 
 function reportedEnd(reply: Reply): Finding | undefined {
-  const leftMs = checkupOf(reply)?.configuration?.certificateLeftMs;
+  const leftMs = reply.checkup?.configuration?.certificateLeftMs;
   if (leftMs === undefined || leftMs > warningMs) return undefined;
   const end = leftMs > 0 ? `expires in ${timeSpan(leftMs)}` : `expired ${timeSpan(leftMs)} ago`;
   return {

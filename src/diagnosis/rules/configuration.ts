@@ -1,12 +1,12 @@
 import type { ConfigurationCheckup } from '../../gateway/index.ts';
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { checkupOf, type Reply } from '../observation.ts';
+import { type Reply } from '../observation.ts';
 
 /** Options that are unsafe in production. */
 export const configuration = ({ replies, clusters }: ClusterState): readonly Finding[] => [
   ...replies.flatMap((reply) => {
-    const options = checkupOf(reply)?.configuration;
+    const options = reply.checkup?.configuration;
     const hazards =
       options === undefined ? [] : [plaintext, openAccess, secondCluster].map((rule) => rule(reply, options));
     return hazards.flatMap((found) => (found === undefined ? [] : [{ ...about(reply), ...setUp, ...found }]));

@@ -1,6 +1,6 @@
 import type { ClusterState, MemberState, Refusal } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
-import { checkupOf, reasonOf } from '../observation.ts';
+import { reasonOf } from '../observation.ts';
 import { mendCredentials } from '../wording.ts';
 
 const warning = { check: 'link', severity: 'warning' } as const;
@@ -61,7 +61,7 @@ function wrongAddress(
   { replies, atUnusedAddresses, isFleet }: ClusterState,
 ): Finding | undefined {
   const mismatch = replies
-    .flatMap((reply) => checkupOf(reply)?.addressMismatches ?? [])
+    .flatMap((reply) => reply.checkup?.addressMismatches ?? [])
     .find(({ nodeId, advertised }) => nodeId === id && advertised === address);
   const answer = atUnusedAddresses?.find(({ endpoint }) => endpoint === address);
   if (state !== 'running' || mismatch === undefined || answer === undefined) return undefined;

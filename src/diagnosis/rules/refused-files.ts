@@ -1,6 +1,5 @@
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { checkupOf } from '../observation.ts';
 
 const kinds = [
   { field: 'refusedTls', check: 'certificate', files: 'TLS files' },
@@ -11,7 +10,7 @@ const kinds = [
 export const refusedFiles = ({ replies }: ClusterState): readonly Finding[] =>
   replies.flatMap((reply) =>
     kinds.flatMap(({ field, check, files }): Finding | readonly Finding[] => {
-      const reason = checkupOf(reply)?.configuration?.[field];
+      const reason = reply.checkup?.configuration?.[field];
       if (reason === undefined) return [];
       return {
         ...about(reply),

@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
-import { checkupOf, type Reply } from '../observation.ts';
+import { type Reply } from '../observation.ts';
 import { listOf } from '../wording.ts';
 
 const found = {
@@ -12,7 +12,7 @@ const found = {
 /** Nodes of different releases work together, but lack what only the later one can do. */
 export function releases({ replies }: ClusterState): readonly Finding[] {
   const generations = new Set(replies.map(({ status }) => status.levels?.max));
-  const versions = new Set(replies.flatMap((reply) => checkupOf(reply)?.configuration?.release ?? []));
+  const versions = new Set(replies.flatMap((reply) => reply.checkup?.configuration?.release ?? []));
   if (generations.size < 2 && versions.size < 2) return [];
   const groups = [...new Set(replies.map(releaseOf))].map((release) => {
     const nodeIds = replies.filter((reply) => releaseOf(reply) === release).map(({ status }) => status.nodeId);
@@ -23,4 +23,4 @@ export function releases({ replies }: ClusterState): readonly Finding[] {
 
 /** A node tells its version only to administrators. */
 const releaseOf = (reply: Reply): string =>
-  checkupOf(reply)?.configuration?.release ?? `one with feature level ${reply.status.levels?.max}`;
+  reply.checkup?.configuration?.release ?? `one with feature level ${reply.status.levels?.max}`;

@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { checkupOf, type Reply } from '../observation.ts';
+import { type Reply } from '../observation.ts';
 import { mebibytes, timeSpan } from '../wording.ts';
 
 /** What a node is short of, and the snapshots that it cannot deliver. */
@@ -23,7 +23,7 @@ function disk(reply: Reply): Shortage | undefined {
     const effect = 'is almost full: no new locks through this node';
     return { ...found, message: `the disk of ${nodeId} ${effect}`, brief: `the disk ${effect}` };
   }
-  const space = checkupOf(reply)?.disk;
+  const space = reply.checkup?.disk;
   if (space === undefined || space.freeBytes >= 2 * space.reserveBytes) return undefined;
   const left = `has ${mebibytes(space.freeBytes)} left`;
   const message = `the disk of ${nodeId} ${left}, and below ${mebibytes(space.reserveBytes)} the node refuses new locks`;
@@ -34,7 +34,7 @@ function disk(reply: Reply): Shortage | undefined {
 const freeInodesMin = 500;
 
 function inodes(reply: Reply): Shortage | undefined {
-  const free = checkupOf(reply)?.freeInodes;
+  const free = reply.checkup?.freeInodes;
   if (free === undefined || free >= freeInodesMin) return undefined;
   return {
     check: 'disk',
@@ -45,7 +45,7 @@ function inodes(reply: Reply): Shortage | undefined {
 }
 
 function heap(reply: Reply): Shortage | undefined {
-  const low = checkupOf(reply)?.process?.lowMemory;
+  const low = reply.checkup?.process?.lowMemory;
   if (low === undefined) return undefined;
   const [memory, limit] =
     low.kind === 'heap' ? ['its heap', '--max-old-space-size'] : ['its container', 'the memory limit of the container'];
@@ -60,7 +60,7 @@ function heap(reply: Reply): Shortage | undefined {
 
 /** Like the reserve that connections must leave free: a quarter of the limit, and at most 1,024. */
 function descriptors(reply: Reply): Shortage | undefined {
-  const count = checkupOf(reply)?.process?.descriptors;
+  const count = reply.checkup?.process?.descriptors;
   if (count === undefined || count.limit - count.open > Math.min(count.limit / 4, 1_024)) return undefined;
   const use = `uses ${count.open} of ${count.limit} file descriptors`;
   return {
@@ -72,7 +72,7 @@ function descriptors(reply: Reply): Shortage | undefined {
 }
 
 function eventLoop(reply: Reply): Shortage | undefined {
-  const block = checkupOf(reply)?.process?.loopBlock;
+  const block = reply.checkup?.process?.loopBlock;
   if (block === undefined) return undefined;
   const when = `for at least ${block.ms} ms, ${timeSpan(block.agoMs)} ago`;
   return {
@@ -85,7 +85,7 @@ function eventLoop(reply: Reply): Shortage | undefined {
 }
 
 const snapshots = (leader: Reply): readonly Finding[] =>
-  (checkupOf(leader)?.failedSnapshots ?? []).map(({ nodeId, count, reason }) => ({
+  (leader.checkup?.failedSnapshots ?? []).map(({ nodeId, count, reason }) => ({
     check: 'snapshots',
     severity: 'warning',
     nodeId,
