@@ -1,10 +1,4 @@
-import {
-  type HoldName,
-  type Release,
-  type Sequence,
-  type SessionId,
-  type SessionRequest,
-} from '../commands/index.ts';
+import type { HoldName, Release, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,

@@ -155,8 +155,7 @@ function memberState(
   if (reply?.status.role === 'blank') return { ...known, state: 'blank' };
   if (reply !== undefined && isHalted(reply.status)) return { ...known, state: 'halted' };
   const hasSuccessor = best.members.filter((each) => each.id === id).length > 1;
-  if (!hasSuccessor && source.checkup?.revertedMembers?.includes(id) === true)
-    return { ...known, state: 'reverted' };
+  if (!hasSuccessor && source.checkup?.revertedMembers?.includes(id) === true) return { ...known, state: 'reverted' };
   if (reply === undefined) return { ...known, state: stateWithoutReply(known, best) };
   if (isHeard || !hasLeaderView) return { ...known, state: 'running' };
   return { ...known, state: hasSuccessor ? 'returning' : 'cut-off' };

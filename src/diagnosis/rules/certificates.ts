@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { type Reply, type Silence } from '../observation.ts';
+import type { Reply, Silence } from '../observation.ts';
 import { timeSpan } from '../wording.ts';
 
 /** From this time before the end on, the log of the node warns too. */

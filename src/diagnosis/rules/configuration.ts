@@ -1,7 +1,7 @@
 import type { ConfigurationCheckup } from '../../gateway/index.ts';
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { type Reply } from '../observation.ts';
+import type { Reply } from '../observation.ts';
 
 /** Options that are unsafe in production. */
 export const configuration = ({ replies, clusters }: ClusterState): readonly Finding[] => [

@@ -1,7 +1,7 @@
 import { quotaShortageOf } from '../../gateway/index.ts';
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
-import { type Reply } from '../observation.ts';
+import type { Reply } from '../observation.ts';
 
 /** Quotas that are full, or almost. All nodes of a cluster share them, so the most recent table that is reported counts. */
 export const quotas = ({ clusters }: ClusterState): readonly Finding[] => clusters.flatMap(findingsOf);

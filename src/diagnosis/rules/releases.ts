@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
-import { type Reply } from '../observation.ts';
+import type { Reply } from '../observation.ts';
 import { listOf } from '../wording.ts';
 
 const found = {

@@ -1,6 +1,6 @@
 import type { ClusterState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { type Reply } from '../observation.ts';
+import type { Reply } from '../observation.ts';
 import { mebibytes, timeSpan } from '../wording.ts';
 
 /** What a node is short of, and the snapshots that it cannot deliver. */

@@ -1,4 +1,4 @@
-import type { Core, MemberId } from '../../../raft/index.ts';
+import type { Core } from '../../../raft/index.ts';
 import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
 import type { Driver, RequestSource } from '../driver/driver.ts';
 import type { LeadershipServices } from '../leader/leadership-services.ts';
@@ -46,7 +46,8 @@ export class AdminRoutes implements RequestSource {
     const { role, leader } = core;
     if (role === 'leader') return this.#deps.leader.administer(request, done);
     if (leader === undefined) return this.#fail(done, noLeader);
-    if (request.kind !== 'replace' && members.introductionOf(leader) === undefined) return this.#fail(done, notConnected);
+    if (request.kind !== 'replace' && members.introductionOf(leader) === undefined)
+      return this.#fail(done, notConnected);
     forwarder.sendAdmin(leader, request, unread.has(request.kind) ? done : this.#whenCaughtUp(done));
   }
 

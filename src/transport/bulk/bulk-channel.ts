@@ -9,16 +9,7 @@ import { type FrameSink, Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
 import type { Packet } from '../transport.ts';
 import { decodeCompact, encodeCompact } from './compact-frames.ts';
-import {
-  type CarriedClass,
-  capabilities,
-  type FrameKind,
-  FrameReader,
-  frameOf,
-  headerOf,
-  readsCompactFrames,
-  readsForwardFrames,
-} from './frames.ts';
+import { type CarriedClass, capabilities, type FrameKind, FrameReader, frameOf, headerOf } from './frames.ts';
 import { Liveness, type LivenessTiming } from './liveness.ts';
 import { confirmedBytes, PacedWriter } from './paced-writer.ts';
 
@@ -65,8 +56,7 @@ export class BulkChannel {
   #introducedAt = 0;
   /** Answers that the socket has not taken yet: at most one of each kind, because the other side may not read them. */
   readonly #unwritten = new Set<'alive' | 'arrived'>();
-  #peerReadsCompact = false;
-  #peerReadsForward = false;
+  #isPeerReady = false;
   #isUsed = false;
   #isEnding = false;
   #isClosed = false;
@@ -96,8 +86,8 @@ export class BulkChannel {
   }
 
   /** False until the other side has sent a ping or answered one. */
-  get peerReadsForward(): boolean {
-    return this.#peerReadsForward;
+  get isPeerReady(): boolean {
+    return this.#isPeerReady;
   }
 
   outboxOf(streamClass: CarriedClass): Outbox {
@@ -164,7 +154,7 @@ export class BulkChannel {
   }
 
   #writeCompact(packet: Packet, { peer, self }: Ends): boolean {
-    if (!this.#peerReadsCompact || packet.kind !== 'raft') return false;
+    if (!this.#isPeerReady || packet.kind !== 'raft') return false;
     const { message } = packet;
     // The receiver must be able to see, and to refuse, a message between other members.
     if (message.from !== self || message.to !== peer) return false;
@@ -228,8 +218,7 @@ export class BulkChannel {
     switch (kind) {
       case 'ping':
       case 'alive':
-        this.#peerReadsCompact = readsCompactFrames(body);
-        this.#peerReadsForward = readsForwardFrames(body);
+        this.#isPeerReady = true;
         if (kind === 'ping') this.#answer('alive', capabilities);
         return;
       case 'compact':

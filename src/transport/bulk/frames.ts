@@ -6,15 +6,8 @@ import type { StreamClass } from '../codec/frame-codec.ts';
  */
 export const bulkByte: number = 0;
 
-/** The bits that offer to read these kinds of frames. */
-const offers = { compact: 1, forward: 2 } as const;
-
-/** The body of `ping` and `alive` frames. Earlier versions ignore the bits that they do not know. */
-export const capabilities: Buffer = Buffer.of(offers.compact | offers.forward);
-
-export const readsCompactFrames = (body: Buffer): boolean => ((body[0] ?? 0) & offers.compact) !== 0;
-
-export const readsForwardFrames = (body: Buffer): boolean => ((body[0] ?? 0) & offers.forward) !== 0;
+/** The body of `ping` and `alive` frames. Its bits offer to read `compact` and `forward` frames, as every release does that is let in. */
+export const capabilities: Buffer = Buffer.of(0b11);
 
 /** The classes of messages that move to a bulk connection when it opens. */
 export type BulkClass = Extract<StreamClass, 'append' | 'snapshot'>;

@@ -52,7 +52,7 @@ export class OutboundBulk {
   /** The queue for requests; undefined if they would be lost. */
   outboxOf(streamClass: CarriedClass): Outbox | undefined {
     const channel = this.#channel;
-    if (channel?.isOpen !== true || (streamClass === 'forward' && !channel.peerReadsForward)) return undefined;
+    if (channel?.isOpen !== true || (streamClass === 'forward' && !channel.isPeerReady)) return undefined;
     return channel.outboxOf(streamClass);
   }
 

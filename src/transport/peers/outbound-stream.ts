@@ -4,7 +4,7 @@ import type { LevelRange } from '../../commands/index.ts';
 import type { Timer } from '../../platform/index.ts';
 import { decodeFrame, type Route, type StreamClass } from '../codec/frame-codec.ts';
 import { decodePeerHello, encodePeerHello } from '../codec/handshake.ts';
-import { headersWith, isBulkAnnounced, leaderIn, leaderTermIn, levelsIn } from '../codec/headers.ts';
+import { headersWith, leaderIn, leaderTermIn, levelsIn } from '../codec/headers.ts';
 import { addressingError } from '../codec/sender-check.ts';
 import { cancelSoon, type OutgoingCall, openPeerStream } from '../streams/grpc.ts';
 import { Outbox } from '../streams/outbox.ts';
@@ -32,7 +32,6 @@ export class OutboundStream {
   /** The levels of the peer. Its headers arrive before its introduction. */
   #levels: LevelRange | undefined;
   #leadership: Pick<Refused, 'leader' | 'leaderTerm'> = {};
-  #acceptsBulk = false;
   #isClosed = false;
 
   constructor(client: Client, streamClass: StreamClass, context: StreamContext, events: OutboundStreamEvents) {
@@ -47,7 +46,6 @@ export class OutboundStream {
     this.#call.on('metadata', (headers: Metadata) => {
       this.#levels = levelsIn(headers);
       this.#leadership = { leader: leaderIn(headers), leaderTerm: leaderTermIn(headers) };
-      this.#acceptsBulk = isBulkAnnounced(headers);
     });
     this.#call.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#call.on('end', () => this.#closed(undefined));
@@ -59,11 +57,6 @@ export class OutboundStream {
   /** Whether packets can be sent. */
   get isOpen(): boolean {
     return this.#peer !== undefined && !this.#isClosed;
-  }
-
-  /** Whether the peer accepts a bulk connection. Known when the stream is open. */
-  get acceptsBulk(): boolean {
-    return this.#acceptsBulk;
   }
 
   /** Ends the stream after sending all accepted packets. `closed` is called when the peer has ended it too. */

@@ -162,8 +162,7 @@ export class PeerConnection {
   #opened(streamClass: StreamClass): void {
     if (streamClass === 'control' && this.#hello !== undefined) {
       this.#events.answered();
-      if (this.#streams.get(streamClass)?.acceptsBulk === true) this.#bulk.open(this.#hello);
-      else this.#openBulkStreams();
+      this.#bulk.open(this.#hello);
     }
     this.#reportUp();
   }

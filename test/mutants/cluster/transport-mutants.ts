@@ -178,22 +178,6 @@ export const transportMutants: readonly Mutant[] = [
     killer: bulk,
   },
   {
-    id: 'compact-for-earlier-version',
-    guard: 'only a peer that offers it gets compact frames',
-    in: 'BulkChannel',
-    find: '= readsCompactFrames(body)',
-    plant: '= readsCompactFrames(capabilities)',
-    killer: bulk,
-  },
-  {
-    id: 'forward-for-earlier-version',
-    guard: 'only a peer that offers it gets forwarded requests on a bulk connection',
-    in: 'BulkChannel',
-    find: '= readsForwardFrames(body)',
-    plant: '= true',
-    killer: bulk,
-  },
-  {
     id: 'commands-overtake-on-bulk',
     guard: 'forwarded commands keep their order when the bulk connection opens',
     in: 'PeerConnection',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type SimulatedCluster, simulatedTimings } from '../../../src/testing/index.ts';
 import { grantedTo, openOn } from '../client.ts';
-import { admit, fleetOf, recorded, ttlMax } from '../founded-cluster.ts';
+import { fleetOf, ttlMax } from '../founded-cluster.ts';
 import { ask, membersOf, policy, votersOf } from '../member-cluster.ts';
 
 const { electionTimeoutMs } = simulatedTimings;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { type Clock, systemClock } from '../../../src/platform/index.ts';
 import { capabilities, frameOf } from '../../../src/transport/bulk/frames.ts';
 import { encodeFrames } from '../../../src/transport/codec/frame-codec.ts';
@@ -171,12 +171,9 @@ describe('a bulk connection', () => {
     expect(a.warnings).toMatchObject([{ kind: 'bad-input', peer: c.member }]);
   });
 
-  it.each([
-    ['append', 'an earlier version', []],
-    ['compact', 'this version', [1]],
-  ])('replies with %s frames to the ping of %s', async (expected, _, ping) => {
+  it('replies with compact frames after a ping', async () => {
     const [a, c] = [await start('a'), new TestNode('c')];
-    const bulk = (await accepted(a, c)).say('ping', Uint8Array.from(ping));
+    const bulk = (await accepted(a, c)).say('ping', capabilities);
     await bulk.until(() => bulk.frames.at(-1)?.kind === 'alive');
     bulk.frames.length = 0;
 
@@ -185,7 +182,7 @@ describe('a bulk connection', () => {
     a.transport.send(c.member, [replyOf(a, new TestNode('d'))]);
     await bulk.until(() => bulk.frames.length >= 2);
 
-    expect(bulk.frames.map(({ kind }) => kind)).toEqual([expected, 'append']);
+    expect(bulk.frames.map(({ kind }) => kind)).toEqual(['compact', 'append']);
   });
 
   it('carries the forwarded requests that prefer it, while others use gRPC', async () => {
@@ -236,24 +233,6 @@ describe('a bulk connection', () => {
     expect(forwardedTo(b).slice(3)).toEqual(['third', 'fourth']);
   });
 
-  it('carries no forwarded request to an earlier version, which would close it', async () => {
-    const [a, b] = [await start('a'), await start('b')];
-    const proxy = opened(await TcpProxy.to(b.port));
-    const [offered = 0] = capabilities;
-    // Both nodes are in this process, and send this buffer.
-    capabilities[0] = 1;
-    onTestFinished(() => void capabilities.fill(offered));
-    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
-    await answered(a, b);
-
-    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.hold('up');
-    a.transport.send(b.member, [commands, { kind: 'forward', isReply: false, body: 'beats' }]);
-    await b.until(() => forwardedTo(b).includes('beats'));
-    for (const connection of proxy.connections) connection.heal();
-
-    expect(forwardedTo(b)).toEqual(['commands', 'beats']);
-  });
-
   it('receives a large message in small pieces', async () => {
     const a = await start('a');
     const c = new TestNode('c');
@@ -298,21 +277,6 @@ describe('a bulk connection', () => {
     await b.until(() => b.messages('append').length === 20);
 
     expect(a.warnings).toEqual([]);
-  });
-
-  it('is not opened to a peer that does not announce it', async () => {
-    const [a, b] = [await start('a'), new TestNode('b')];
-    const peer = opened(new RawPeer(b.hello(), []));
-    const kinds: unknown[] = [];
-    const port = Number((await peer.start()).split(':')[1]);
-    const proxy = opened(await TcpProxy.to(port, ({ kind }) => kinds.push(kind)));
-    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
-    await a.until(() => a.ups.length > 0);
-
-    a.transport.send(b.member, [append(a, b, 1, 10)]);
-    await peer.until(() => peer.heard.has('Append'));
-
-    expect(kinds).toEqual(['http2', 'http2']);
   });
 
   it.each([
