@@ -52,7 +52,7 @@ export class Countdown {
     this.#isUptimeWhole &&= uptimeMs % secondMs === 0;
     const byUptime = deadline.uptimeMs - uptimeMs;
     // The monotonic clock is read last, so that a pause between the readings does not look like a suspend.
-    const byWall = (deadline.wallMs ?? 0) - this.#clocks.wallMs();
+    const byWall = deadline.wallMs - this.#clocks.wallMs();
     const byMonotonic = deadline.monotonicMs - this.#clocks.monotonicMs();
     if (!this.#isUptimeWhole) return Math.min(byUptime, byMonotonic);
     return Math.min(refined(byUptime, byWall, byMonotonic), byMonotonic);

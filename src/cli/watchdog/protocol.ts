@@ -7,8 +7,8 @@ export interface Deadline {
   readonly monotonicMs: number;
   /** Milliseconds since boot, including the time for which the host was suspended. */
   readonly uptimeMs: number;
-  /** Milliseconds since 1970. Parents up to release 0.3.0 send none. */
-  readonly wallMs?: number;
+  /** Milliseconds since 1970. */
+  readonly wallMs: number;
 }
 
 /** Messages from the parent to its watchdog. */
