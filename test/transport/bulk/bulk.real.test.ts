@@ -9,7 +9,7 @@ import type { ProxiedConnection } from '../../support/proxied-connection.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { until } from '../../support/waiting.ts';
 import { append, linked, TestNode, type TestNodeOptions } from '../node.ts';
-import { helloTuple, peerPath, RawPeer, RawStream } from '../raw-stream.ts';
+import { helloTuple, peerPath, RawStream } from '../raw-stream.ts';
 import { RawBulkConnection } from './raw-bulk-connection.ts';
 
 const open: { close(): unknown }[] = [];
