@@ -1,15 +1,15 @@
 import type { MemberId } from '../../../raft/index.ts';
-import type { AdminOutcome, AdminRequest } from '../../gateway/index.ts';
+import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 
 interface PendingAdminRequest {
   readonly to: MemberId;
   readonly done: (outcome: AdminOutcome) => void;
-  readonly doneMs: number;
+  readonly isQuestion: boolean;
   timer: Timer;
 }
 
-/** The most requests that wait for the leader's answer. One more fails all of them. */
+/** The most requests that wait for an answer. Questions count apart, so that slow changes do not make a member look silent. */
 const openMax = 64;
 
 /** How long the leader may take to confirm that it has received a request. Lost messages are noticed only by this. */
@@ -17,6 +17,8 @@ const takenMs = 5_000;
 
 /** How long the leader may take to answer after that. A replaced node has to fetch the whole table. */
 const doneMs = 600_000;
+
+const tooMany: Failure = { code: 'CONNECTION', text: 'too many requests to the leader are pending', isUnsent: true };
 
 const seeStatus = 'see "holdfast status" for the outcome';
 
@@ -31,11 +33,14 @@ export class PendingAdminRequests {
     this.#clock = clock;
   }
 
-  add(id: number, to: MemberId, { kind }: AdminRequest, done: (outcome: AdminOutcome) => void): void {
-    if (this.#open.size >= openMax) this.failAll('too many requests to the leader are pending');
+  /** Returns whether the request may be sent. If too many are pending, it fails, and the others go on. */
+  add(id: number, to: MemberId, { kind }: AdminRequest, done: (outcome: AdminOutcome) => void): boolean {
     // A question is answered soon, and asked often. Those whose answers are lost must not pile up.
     const isQuestion = kind === 'can-lead' || kind === 'can-stop';
-    this.#open.set(id, { to, done, doneMs: isQuestion ? takenMs : doneMs, timer: this.#fails(id, takenMs) });
+    const hasRoom = [...this.#open.values()].filter((other) => other.isQuestion === isQuestion).length < openMax;
+    if (hasRoom) this.#open.set(id, { to, done, isQuestion, timer: this.#fails(id, takenMs) });
+    else this.#clock.soon(() => done({ ok: false, failure: tooMany }));
+    return hasRoom;
   }
 
   /** The leader has received the request. */
@@ -43,7 +48,7 @@ export class PendingAdminRequests {
     const pending = this.#open.get(id);
     if (pending === undefined) return;
     pending.timer.cancel();
-    pending.timer = this.#fails(id, pending.doneMs);
+    pending.timer = this.#fails(id, pending.isQuestion ? takenMs : doneMs);
   }
 
   answered(id: number, outcome: AdminOutcome): void {

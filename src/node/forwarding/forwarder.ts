@@ -128,7 +128,7 @@ export class Forwarder {
   /** Only for a leader that announces the level of this message. */
   sendAdmin(to: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     const id = this.#takeId();
-    this.#adminRequests.add(id, to, request, done);
+    if (!this.#adminRequests.add(id, to, request, done)) return;
     this.#send(
       to,
       false,

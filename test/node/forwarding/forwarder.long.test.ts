@@ -54,6 +54,20 @@ it('an admin request that the leader refuses is answered with the code and text 
   expect(malformed).toEqual([]);
 });
 
+it('an admin request beyond 64 pending ones fails alone and is not sent, and a question still is', () => {
+  const time = new VirtualTime();
+  const sent: Packet[] = [];
+  const asks = new Forwarder({ send: (_, packets) => void sent.push(...packets) }, new NodeClock(time), idleHandlers);
+  const answers = new Map<number, AdminOutcome>();
+
+  for (let n = 1; n <= 65; n += 1) asks.sendAdmin(leader, { kind: 'level' }, (outcome) => answers.set(n, outcome));
+  asks.sendAdmin(leader, { kind: 'can-lead', mayAvoid: true }, (outcome) => answers.set(66, outcome));
+  time.advance(1_000);
+
+  expect([...answers]).toMatchObject([[65, { ok: false, failure: { code: 'CONNECTION', isUnsent: true } }]]);
+  expect(sent).toHaveLength(64 + 1);
+});
+
 it('the answer to an admin request from before a restart settles no request of the new process', () => {
   const clock = new NodeClock(new VirtualTime());
   const underWay: ((outcome: AdminOutcome) => void)[] = [];
