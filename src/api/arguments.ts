@@ -1,6 +1,6 @@
 /** Argument checks that several public calls share, and the option `signal`. They throw typed errors. */
 
-import { validateName } from '../commands/index.ts';
+import { levelHold, validateName } from '../commands/index.ts';
 import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
 import {
   isAbortSignal,
@@ -61,10 +61,19 @@ export function checkNotTimestamp(ms: number, what: string): number {
 
 /** Returns a valid name. Throws an `InvalidNameError` that states the broken rule otherwise. */
 export const checkName = (name: string, of = 'lock'): string => {
+  if (name === levelHold.name) throw invalidName(of, 'reserved for the freeze of the feature level');
+  return checkTableName(name, of);
+};
+
+/** Like `checkName`, but accepts the name of the freeze: an administrator must be able to see and end any hold in the lock table. */
+export const checkTableName = (name: string, of = 'lock'): string => {
   const bad = validateName(name);
   if (bad === undefined) return name;
-  throw new InvalidNameError(`invalid name of a ${of}: it is ${bad}`);
+  throw invalidName(of, bad);
 };
+
+const invalidName = (of: string, why: string): InvalidNameError =>
+  new InvalidNameError(`invalid name of a ${of}: it is ${why}`);
 
 /** Options of a call that waits. */
 export interface SignalOptions {

@@ -8,7 +8,7 @@ import {
   operatorRequestOf,
   type SessionPool,
 } from '../../session/index.ts';
-import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
+import { checkKeys, checkName, checkSignal, checkTableName, checkWhole, type SignalOptions } from '../arguments.ts';
 import { type AcquireTarget, awaitGrant, type LockContext, takeHold } from './acquire.ts';
 import type { LockHandle } from './handle.ts';
 import { answerTo } from './immediate-request.ts';
@@ -105,7 +105,7 @@ export interface LockOperations {
 
 /** See `LockOperations.forceRelease`. */
 export async function forceRelease(pool: SessionPool, name: string, options: HoldersOptions): Promise<HoldersMeant> {
-  const body = { kind: 'force-release', name: checkName(name), ...checkHolders(options) } as const;
+  const body = { kind: 'force-release', name: checkTableName(name), ...checkHolders(options) } as const;
   return holdersIn(await operate(pool, body, options), body);
 }
 

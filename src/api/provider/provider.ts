@@ -8,7 +8,15 @@ import { type Host, type HostInbox, type InboxReader, measuredNode } from '../..
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, warnOfSurplus } from '../../platform/index.ts';
 import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
-import { checkKeys, checkName, denyCallback, type SignalOptions, signalIn, warnOfAllButSignal } from '../arguments.ts';
+import {
+  checkKeys,
+  checkName,
+  checkTableName,
+  denyCallback,
+  type SignalOptions,
+  signalIn,
+  warnOfAllButSignal,
+} from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import {
@@ -333,7 +341,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
     const { consistency, signal } = checkQueryOptions(options);
-    const answer = await this.#calls.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
+    const answer = await this.#calls.ask({ kind: 'inspect', name: checkTableName(name), consistency }, signal);
     return readAt(answer, { ...(decodeLock(answer.value) ?? noLock(name)), appliedIndex: answer.appliedIndex });
   }
 
@@ -443,7 +451,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const signal = signalIn(options, 'holdLevel');
     // The change needs a session, and a cluster that is frozen at such a level opens none.
     if (this.#host.gateway.level < servedLevel && isLevelHeld(await this.inspect(levelHold.name, { signal }))) return;
-    await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal });
+    await changeSemaphoreLimit(this.#pool, { name: levelHold.name, limit: levelHold.held }, { signal });
   }
 
   async raiseLevel(options?: SignalOptions): Promise<void> {
@@ -453,7 +461,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     // The freeze does not hold this request back. It ends last, so that a refusal leaves it in place.
     await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
     try {
-      if (isHeld) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
+      if (isHeld) await changeSemaphoreLimit(this.#pool, { name: levelHold.name, limit: levelHold.free }, { signal });
     } catch (error) {
       throw afterEffect(error);
     }

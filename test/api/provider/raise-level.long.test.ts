@@ -1,5 +1,6 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { assertSameLevels } from '../../../src/api/provider/administration.ts';
+import { ClusterCalls } from '../../../src/api/provider/cluster-calls.ts';
 import { isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { TestCluster } from '../../../src/testing/test-cluster.ts';
@@ -70,10 +71,12 @@ describe.each<readonly [string, (cluster: TestCluster) => HoldfastProvider]>([
   it('has an unknown outcome if it is cancelled after the raise, and a second call ends the freeze', async () => {
     const cluster = await frozen([], 'a');
     const [provider, cancel] = [providerOf(cluster), new AbortController()];
-    const change = provider.changeSemaphoreLimit.bind(provider);
-    vi.spyOn(provider, 'changeSemaphoreLimit').mockImplementationOnce((...given) => {
+    const { administer } = ClusterCalls.prototype;
+    const raising = vi.spyOn(ClusterCalls.prototype, 'administer');
+    onTestFinished(() => raising.mockRestore());
+    raising.mockImplementationOnce(async function (this: ClusterCalls, ...given) {
+      await administer.apply(this, given);
       cancel.abort();
-      return change(...given);
     });
 
     const raise = cluster.settle(provider.raiseLevel({ signal: cancel.signal }));

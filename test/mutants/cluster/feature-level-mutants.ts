@@ -109,8 +109,16 @@ export const featureLevelMutants: readonly Mutant[] = [
     in: 'Provider',
     find: '    assertSameLevels(await this.#statusOfLeader(signal));\n',
     plant:
-      '    assertSameLevels(await this.#statusOfLeader(signal));\n    await this.changeSemaphoreLimit(levelHold.name, levelHold.free);\n',
+      '    assertSameLevels(await this.#statusOfLeader(signal));\n    await changeSemaphoreLimit(this.#pool, { name: levelHold.name, limit: levelHold.free });\n',
     killer: raising,
+  },
+  {
+    id: 'freeze-name-accepted',
+    guard: 'no call locks the name of the freeze',
+    in: 'checkName',
+    find: 'name === levelHold.name',
+    plant: 'name === levelHold.name.toUpperCase()',
+    killer: { tests: ['test/api/provider/level-hold.test.ts'] },
   },
   {
     id: 'raise-with-unknown-levels',
@@ -124,8 +132,8 @@ export const featureLevelMutants: readonly Mutant[] = [
     id: 'raise-with-freeze-left-not-applied',
     guard: 'an error after the raise does not claim that nothing has changed',
     in: 'Provider',
-    find: 'levelHold.free, { signal });\n    } catch (error) {\n      throw afterEffect(error);',
-    plant: 'levelHold.free, { signal });\n    } catch (error) {\n      throw error;',
+    find: 'levelHold.free }, { signal });\n    } catch (error) {\n      throw afterEffect(error);',
+    plant: 'levelHold.free }, { signal });\n    } catch (error) {\n      throw error;',
     killer: { tests: ['test/api/provider/raise-level.long.test.ts'] },
   },
   {
