@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 
 /** The first line of a backup. */
 export interface BackupHead {
-  /** The feature level that a reader must know. Nodes up to release 0.5.0 give that of their cluster. */
+  /** The feature level that a reader must know. Backups up to release 0.5.0 have that of their cluster. */
   readonly level: number;
   readonly clusterId: string;
   /** The last log entry that the backup includes. Of two backups, the one with the higher term is newer, then index. */

@@ -32,7 +32,6 @@ export function factsIn(json: string): ClusterFacts | undefined {
   const fleet: FleetFacts = {
     founders: founders.map(String).sort().join(', '),
     firstToken: typeof firstToken === 'number' ? firstToken : undefined,
-    // Release 0.2.0 does not report it.
     ttlMsMax: typeof fleetTtlMs === 'number' ? fleetTtlMs : fleetTtlMsMax,
   };
   return { clusterId, mayAwaitRestore, nonVoters, fleet };

@@ -1,6 +1,6 @@
 /** One page of a backup. It has plain values only, so it can be sent as JSON. */
 export interface BackupPage {
-  /** The feature level that a reader must know. Nodes up to release 0.5.0 give that of their cluster. */
+  /** The feature level that a reader must know. */
   readonly level: number;
   /** The term and index of the log entry that all pages include last. */
   readonly term: number;

@@ -76,7 +76,7 @@ export interface EventsQuery {
   readonly after: EventPosition | undefined;
   /** If more events are waiting than an ordinary page has, the page may go on up to about this size. */
   readonly pageBytes?: number;
-  /** Shortens the wait for an event from `longPollMs` to this many milliseconds. Only for nodes that announce level 6. */
+  /** Shortens the wait for an event from `longPollMs` to this many milliseconds. */
   readonly waitMs?: number;
   /** Whether `after` is the end of a page. It is not sent to nodes, and neither is the cluster of `after`. */
   readonly followsPage?: boolean;

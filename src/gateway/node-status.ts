@@ -45,19 +45,19 @@ export interface NodeStatus {
   }[];
   /** Why the node is quarantined or failed, or what it waits for while it is blank. */
   readonly reason: string | undefined;
-  /** The feature level of the cluster, as this node knows it. Absent before it is a member, and in release 0.1.0. */
+  /** The feature level of the cluster, as this node knows it. Absent before it is a member. */
   readonly level?: number | undefined;
-  /** How the leader chooses voters by itself. Absent in release 0.1.0, and before the node is a member. */
+  /** How the leader chooses voters by itself. Absent before the node is a member. */
   readonly memberPolicy?:
     | { readonly voters: 'auto' | 'manual'; readonly replaceDead: boolean; readonly deadAfter: number }
     | undefined;
   /** Identifies the permissions of clients at this node, which must be equal at all nodes. Absent without any. */
   readonly accessRules?: string | undefined;
-  /** The feature levels that this node knows. Absent if it runs release 0.1.0, which knows level 1. */
+  /** The feature levels that this node knows. */
   readonly levels?: LevelRange | undefined;
   /** The cluster grants nothing until it is restored or unsealed. Absent before the node is a member. */
   readonly isSealed?: boolean | undefined;
-  /** The disk has too little free space, so that this node accepts no new locks. Absent in earlier versions. */
+  /** The disk has too little free space, so that this node accepts no new locks. */
   readonly isDiskLow?: boolean | undefined;
   /** What is wrong with the disk, event loop or links of this node, as readable text. Absent if it is healthy. */
   readonly sickness?: string | undefined;

@@ -43,7 +43,7 @@ export interface Hello {
    * learns that it is a member.
    */
   readonly genesis: readonly (readonly [nodeId: string, incarnation: string, address: string])[];
-  /** The feature levels that the node knows. Sent as a header. Undefined for release 0.1.0, which knows level 1. */
+  /** The feature levels that the node knows. Sent as a header. Undefined if it announces none, and is then refused. */
   readonly levels?: LevelRange | undefined;
 }
 
@@ -66,9 +66,9 @@ export interface Refused {
   readonly code: RefusalCode;
   /** A readable description of what was expected and what was found. */
   readonly text: string;
-  /** Where a node that asks to join must ask, if another member leads. Sent as a header, and not by earlier releases. */
+  /** Where a node that asks to join must ask, if another member leads. Sent as a header. */
   readonly leader?: NamedLeader | undefined;
-  /** The term in which the side that refuses leads, if it does. Sent as a header, and not by earlier releases. */
+  /** The term in which the side that refuses leads, if it does. Sent as a header. */
   readonly leaderTerm?: number | undefined;
   /** The refusal is part of normal operation, and no reason for a warning. Only the side that refuses knows that. */
   readonly isExpected?: boolean | undefined;

@@ -117,7 +117,7 @@ async function claimInProcess(layout: Layout, files: LockFiles): Promise<Descrip
   }
 }
 
-/** Which file other code of this process has open. The lock file counts too, because release 0.1.0 makes no claim. */
+/** Which file other code of this process has open. The lock file counts too, because code that makes no claim can have it open. */
 async function otherUseInProcess(layout: Layout, own: Descriptor): Promise<'lock' | 'claim' | undefined> {
   const lockFile = join(layout.lock, 'LOCK');
   const opened = await openInThisProcess([lockFile, layout.claim]);

@@ -7,7 +7,7 @@ import { exists, isMissing, type Layout, layoutOf, readText, replaceFile, tableN
 const identityFormat = 1;
 /** The format of unreleased builds with another kind of segment files. It must not be reused. */
 const segmentFormat = 2;
-/** Has a feature level. Data of feature level 1 keeps format 1, so that release 0.1.0 can open it. */
+/** Has a feature level. Data of feature level 1 keeps format 1. */
 const levelFormat = 3;
 /** Has a feature level, and names the log that is in force. */
 const namedLogFormat = 4;

@@ -65,6 +65,6 @@ it('the question whether a member serves all sessions travels as a raise of the 
 it.each([
   ['waits for its disk (a write began 1200 ms ago)', 'hanging-disk'],
   ['has slow links (a majority takes 300 ms or more to answer)', 'links'],
-])('the sickness "%s" of release 0.4.0 has the cause %s', (text, cause) => {
+])('the sickness "%s" has the cause %s', (text, cause) => {
   expect(frozen.sicknessCauseIn(text)).toBe(cause);
 });

@@ -172,7 +172,7 @@ export class DistributedSemaphore {
   }
 }
 
-/** Releases up to 0.6.0 ignored this argument, so anything but a wrong `followLimit` only gets a warning. */
+/** Throws only for a wrong `followLimit`. Anything else gets a warning, like the surplus arguments of other calls. */
 function followLimitIn(options: unknown): boolean {
   if (options === undefined || options === null) return false;
   if (typeof options !== 'object' || (!('followLimit' in options) && Object.keys(options).length > 0)) {

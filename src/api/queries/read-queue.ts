@@ -1,7 +1,7 @@
 import { ChurnSet } from '../../commands/index.ts';
 import { type Clock, RecentAmounts, whenAborted } from '../../platform/index.ts';
 
-/** This many reads may always be open. A client at a node of an earlier release needs eight round trips for them. */
+/** This many reads may always be open. */
 const openMin = 256;
 
 /** Leaves most of the queries that a node or client accepts to the application. */

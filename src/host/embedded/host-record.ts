@@ -17,7 +17,7 @@ export interface HostRecord {
   readonly socket?: string | undefined;
   /** The options that decide which cluster it will belong to. Present while it belongs to none. */
   readonly founding?: Founding | undefined;
-  /** Hashes of the options of the node, by name. Releases up to 0.4.0 write none. */
+  /** Hashes of the options of the node, by name. A record that a release up to 0.4.0 has left has none. */
   readonly options?: Readonly<Record<string, string>> | undefined;
 }
 

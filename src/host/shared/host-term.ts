@@ -115,7 +115,7 @@ export class HostTerm implements HostedNode {
     });
   }
 
-  /** Processes of earlier releases try only the path in the record, so it must lead to the socket. Never rejects. */
+  /** The path in the record must lead to the socket, because a process may have no other that is short enough. Never rejects. */
   async #checkLink(): Promise<void> {
     try {
       if (await this.#socket.replaceMovedLink()) this.#tell();

@@ -165,7 +165,7 @@ export class SharedNode extends SwitchingHost {
     const why = `${dataDir} is on ${network}, whose locks may let in two processes at once`;
     const text = `${why}: use a local disk, or set allowNetworkFileSystem if they are reliable`;
     if (network === 'NFS' || network === 'SMB') throw wrongType(`dataDir: ${text}`);
-    // Release 0.2.0 accepted the others, and its programs must keep working.
+    // The locks of the others can be reliable, depending on how they are mounted and used.
     logger.warn({ dataDir }, text);
   }
 

@@ -29,8 +29,8 @@ interface Moment {
 }
 
 /**
- * Release 0.2.0 serves all sessions. Its leaders answer the question with success, and its followers say that they do
- * not lead. A later release that does not serve all sessions answers with another failure.
+ * A leader that serves all sessions and has granted nothing executes the question as a raise of the tokens, and may step down
+ * meanwhile. A member that does not serve all sessions answers with another failure.
  */
 const meansYes = (answer: AdminOutcome): boolean => answer.ok || answer.failure.kind === 'leader-changed';
 
@@ -157,7 +157,7 @@ export class ReturnWait {
   }
 
   #askMembers({ self, configuration }: Status): void {
-    // Until the founders are recorded, a member may run a release that knows no such request.
+    // Until the founders are recorded, a leader serves all sessions without asking.
     if (this.#deps.table().founders === undefined) return;
     const led = this.#led;
     for (const { id } of membersOf(configuration)) {

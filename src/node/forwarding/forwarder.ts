@@ -125,7 +125,6 @@ export class Forwarder {
     }
   }
 
-  /** Only for a leader that announces the level of this message. */
   sendAdmin(to: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     const id = this.#takeId();
     if (!this.#adminRequests.add(id, to, request, done)) return;
@@ -136,14 +135,10 @@ export class Forwarder {
     );
   }
 
-  /**
-   * Sent as a message of its own, because a leader of an older version drops any message that contains an unknown kind.
-   */
   sendAddress(to: MemberId, { member, run, address }: ProcessAddress): void {
     this.#send(to, false, ['address', member, run, address]);
   }
 
-  /** Only for a member that announces the level of this message. */
   sendOverdue(to: MemberId, index: number): void {
     this.#send(to, false, ['overdue', index]);
   }
@@ -239,7 +234,7 @@ export class Forwarder {
     this.#handlers.administer(request, (outcome) => this.#answer(from, id, outcome));
   }
 
-  /** The answer to every admin request is called `replaced`, after the only one that release 0.1.0 had. */
+  /** The answer to every admin request is called `replaced`, whatever its kind. */
   #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
     const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
     this.#send(to, true, ['replaced', id, outcome.ok, text, code, ...(outcome.ok ? [] : kindCells(outcome.failure))]);

@@ -75,7 +75,7 @@ export function commandsMessageOf(id: number, requests: readonly PendingRequest[
   return [...message, requests.flatMap(({ carries }, at) => (carries ? [[at, commandTuple(carries)]] : []))];
 }
 
-/** `no-space` travels as `slow-down` with a further value, which releases up to 0.3.0 ignore. */
+/** `no-space` travels as `slow-down` with a further value. */
 export function receiptOf(id: number, receipt: Receipt): Value {
   if (receipt === 'no-space') return ['receipt', id, receipts.indexOf('slow-down'), receipt];
   return ['receipt', id, receipts.indexOf(receipt)];

@@ -4,7 +4,7 @@ import type { AdminOutcome, Delay, LeadQuestion } from '../../gateway/index.ts';
 /** What a voter must be like to become leader. */
 export type SuccessorCriteria = Pick<LeadQuestion, 'mayAvoid' | 'delayMax'>;
 
-/** What a member asks another, in any role. All travel as `can-lead`, which earlier releases answer too. */
+/** What a member asks another, in any role. All travel as `can-lead`. */
 export type Question =
   /** Only the time until the answer matters. */
   | { readonly kind: 'ping' }

@@ -3,7 +3,7 @@ import { firstLevel, type LevelRange } from '../../commands/index.ts';
 import type { MemberBelow } from '../../gateway/index.ts';
 import type { Hello, Refused } from '../../transport/index.ts';
 
-/** What a node announces that does not know of levels: release 0.1.0. */
+/** What counts for a node that announces no levels. The handshake refuses it. */
 const unannounced: LevelRange = { min: firstLevel, max: firstLevel };
 
 /** The levels of the node that introduced itself. */

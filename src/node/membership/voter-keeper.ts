@@ -164,7 +164,7 @@ export class VoterKeeper implements Duty {
     yield { change: setVoters(chosen), reason: `the voters are ${namesOf(chosen)} now: only founders vote` };
   }
 
-  /** A leader of release 0.2.0 can have given too many votes to other members. As many voters stay as possible. */
+  /** A configuration that release 0.2.0 has stored can give too many votes to other members. As many voters stay as possible. */
   *#majorityForFounders(view: View, standbys: readonly Member[]): Generator<Plan> {
     const founders = this.#deps.founders();
     const { voters } = view.configuration;

@@ -457,7 +457,7 @@ export class PendingRequests {
     const now = this.#clock.now();
     pending.due = now + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
-    // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
+    // The leader logs no command above the level of the cluster, so this one waits for the raise.
     if ((pending.level ?? levelToSend(pending.command)) > this.#level()) return;
     // The table would take this process for an outdated one, and refuse its session.
     if (isHomeOpening(pending.command) && !this.#hasStarted) return;

@@ -18,7 +18,7 @@ const pauseMs = 5;
 const slicesPerQueryMax = 3;
 
 /**
- * That number doubles while a query lasts, because clients wait only 10 s for a list, and up to release 0.6.0 also for a backup. With long
+ * That number doubles while a query lasts, because clients wait only 10 s for a list. With long
  * turns from early on, a leader that is short of CPU time would count as sick.
  */
 const lateQuery = { doublesAfterMs: 2_000, doublingsMax: 4 };

@@ -79,7 +79,7 @@ export class SnapshotSender {
     });
     const level = this.#deps.level();
     const start = ['start', id, term, headTuple(reader.head)];
-    // Release 0.1.0 sends no level. It is a member only at the first one.
+    // The receiver takes a missing level for the first.
     this.#send(to, level === firstLevel ? start : [...start, level]);
   }
 

@@ -23,7 +23,7 @@ export interface Origin {
 
 export type SearchOutcome =
   | { readonly kind: 'found'; readonly target: ReachedAddress }
-  /** Another process answers there, or one of an earlier release, which does not know the question. */
+  /** Another process answers there, or a server that does not know the question. */
   | { readonly kind: 'other' }
   | { readonly kind: 'unanswered' };
 

@@ -99,7 +99,7 @@ export const oneLine = (name: string | undefined): string => (name ?? '').split(
 const isRoot = ({ certificate, text }: PemCertificate): boolean =>
   certificate.subject === certificate.issuer || text.startsWith('-----BEGIN TRUSTED');
 
-/** A single root is trusted for all purposes, whatever its `TRUSTED CERTIFICATE` says, as it was in release 0.2.0. */
+/** A single root is trusted for all purposes, whatever its `TRUSTED CERTIFICATE` says. */
 const textsOf = (inCa: readonly PemCertificate[]): string[] =>
   inCa.map(({ certificate, text }) =>
     inCa.length === 1 && certificate.subject === certificate.issuer ? String(certificate) : text,

@@ -326,7 +326,7 @@ export const fleetMutants: readonly Mutant[] = [
   },
   {
     id: 'blank-member-denies-break',
-    guard: 'a follower of this release is not taken for one of 0.2.0',
+    guard: 'a member that does not lead is not taken for one that serves all sessions',
     in: 'notLeader',
     find: 'this node is not the leader: try again',
     plant: 'the leader changed: try again',
