@@ -63,7 +63,8 @@ describe('a peer that does not read (S118)', () => {
       await new Promise((resolve) => setImmediate(resolve));
     }
 
-    expect(a.warnings).toMatchObject([{ kind: 'queue-full', peer: deaf.member }]);
+    // This peer takes no bulk connection, which has a line of its own.
+    expect(a.warnings.filter(({ kind }) => kind !== 'bulk')).toMatchObject([{ kind: 'queue-full', peer: deaf.member }]);
     expect(a.downs).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { grantedTo, openOn } from '../../node/client.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
 
 const { name } = levelHold;
-const why = { reason: 'a test' };
+const why = { actor: 'anna' };
 
 const calls: Readonly<Record<string, (provider: HoldfastProvider) => unknown>> = {
   createLock: (provider) => provider.createLock(name),
