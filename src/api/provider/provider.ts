@@ -489,10 +489,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return inspected(this, this.shown, depth, options);
   }
 
-  /**
-   * Whether a request for a lock, or another one with a session, has no answer yet.
-   * @internal
-   */
+  /** Whether a request for a lock, or another one with a session, has no answer yet. @internal */
   get isWaiting(): boolean {
     return this.#pool.openRequests > 0;
   }

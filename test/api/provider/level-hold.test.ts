@@ -5,7 +5,7 @@ import { grantedTo, openOn } from '../../node/client.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
 
 const { name } = levelHold;
-const why = { actor: 'anna' };
+const why = { actor: 'anna', reason: 'a test' };
 
 const calls: Readonly<Record<string, (provider: HoldfastProvider) => unknown>> = {
   createLock: (provider) => provider.createLock(name),
