@@ -1,12 +1,4 @@
-import {
-  firstLevel,
-  type HoldName,
-  levelToSend,
-  type Release,
-  type Sequence,
-  type SessionId,
-  type SessionRequest,
-} from '../commands/index.ts';
+import type { HoldName, Release, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
@@ -549,9 +541,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
-    // A node of an earlier version would end the stream. The request then waits until another node serves this client.
-    const isKnown = (this.#connection.levels?.max ?? firstLevel) >= levelToSend(request);
-    if (isKnown) this.#queries.sendChange({ kind: 'submit', request });
+    this.#queries.sendChange({ kind: 'submit', request });
   }
 
   #sendEnd(session: RemoteSession): void {

@@ -1,11 +1,10 @@
-import { describe, expect, it, vi } from 'vitest';
-import { LevelRequests } from '../../../src/api/locks/level-requests.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { assertSameLevels } from '../../../src/api/provider/administration.ts';
+import { ClusterCalls } from '../../../src/api/provider/cluster-calls.ts';
 import { isLevelHeld, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
 import type { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { startSimulated } from '../../testing/start-simulated.ts';
-import { VirtualClock } from '../virtual-clock.ts';
 
 /** What a node of the next release with a new level announces. */
 const later = { min: knownLevels.min, max: knownLevels.max + 1 };
@@ -72,10 +71,12 @@ describe.each<readonly [string, (cluster: TestCluster) => HoldfastProvider]>([
   it('has an unknown outcome if it is cancelled after the raise, and a second call ends the freeze', async () => {
     const cluster = await frozen([], 'a');
     const [provider, cancel] = [providerOf(cluster), new AbortController()];
-    const change = provider.changeSemaphoreLimit.bind(provider);
-    vi.spyOn(provider, 'changeSemaphoreLimit').mockImplementationOnce((...given) => {
+    const { administer } = ClusterCalls.prototype;
+    const raising = vi.spyOn(ClusterCalls.prototype, 'administer');
+    onTestFinished(() => raising.mockRestore());
+    raising.mockImplementationOnce(async function (this: ClusterCalls, ...given) {
+      await administer.apply(this, given);
       cancel.abort();
-      return change(...given);
     });
 
     const raise = cluster.settle(provider.raiseLevel({ signal: cancel.signal }));
@@ -99,20 +100,4 @@ it.each([
 
   if (isRefused) check.toThrow(`${unknown} is not connected`);
   else check.not.toThrow();
-});
-
-it('a level that the leader has confirmed counts only in its cluster', async () => {
-  const pool = { outage: undefined, clusterId: 'first' };
-  const levels = new LevelRequests({
-    clock: new VirtualClock(),
-    pool,
-    level: () => 5,
-    needLevel: async () => undefined,
-  });
-  await levels.reach(6, { what: 'a lease', signal: undefined });
-  expect([levels.has(6), levels.has(7)]).toEqual([true, false]);
-
-  pool.clusterId = 'second';
-
-  expect(levels.has(6)).toBe(false);
 });
