@@ -3,12 +3,6 @@
  * upgrade step in the changelog. The list starts empty after each release.
  */
 export const announced: Readonly<Record<'api' | 'output', readonly string[]>> = {
-  api: [
-    '. does not export outOfRange',
-    '. does not export wrongType',
-    'TestClusterOptions.level has lost number',
-    'the type typeof outOfRange is gone',
-    'the type typeof wrongType is gone',
-  ],
+  api: [],
   output: [],
 };

@@ -20,6 +20,7 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.7.0': '25df8b50',
   '0.8.0': '61d910ed',
   '0.9.0': '0daae859',
+  '0.10.0': '50897609',
 };
 
 /** The URL of the main entry of a build, by default that of this repository. */

@@ -3,9 +3,21 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LockInspection, LockSummary, RegisterEntry, SessionView } from '../../src/index.ts';
+import type { TimeMark } from '../../storage/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 
-export const releases = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'] as const;
+export const releases = [
+  '0.1.0',
+  '0.2.0',
+  '0.3.0',
+  '0.4.0',
+  '0.5.0',
+  '0.6.0',
+  '0.7.0',
+  '0.8.0',
+  '0.9.0',
+  '0.10.0',
+] as const;
 
 export type Release = (typeof releases)[number];
 
@@ -20,6 +32,7 @@ export const levelOf: Readonly<Record<Release, number>> = {
   '0.7.0': 6,
   '0.8.0': 7,
   '0.9.0': 7,
+  '0.10.0': 7,
 };
 
 const fileOf = (release: Release, name: string): string =>
@@ -57,6 +70,8 @@ export const fleetDirectories: readonly Directories[] = [
   { release: '0.8.0', name: 'fleet-stopped' },
   { release: '0.9.0', name: 'fleet-killed' },
   { release: '0.9.0', name: 'fleet-stopped' },
+  { release: '0.10.0', name: 'fleet-killed' },
+  { release: '0.10.0', name: 'fleet-stopped' },
 ];
 
 /** What the release knew of a data directory that it had written. */
@@ -81,6 +96,8 @@ export interface Recorded {
   /** What the nodes were opened with in place of `members`. */
   readonly options?: { readonly founders?: Readonly<Record<string, string>> };
   readonly state: Readonly<Record<string, StateOfNode>>;
+  /** Of a single node, since 0.10.0. */
+  readonly timeMark?: TimeMark;
   readonly answers: {
     readonly locks: readonly LockSummary[];
     readonly inspections: Readonly<Record<string, Omit<LockInspection, 'appliedIndex'>>>;
@@ -150,6 +167,8 @@ export const logs: readonly Log[] = [
   { release: '0.8.0', file: 'fleet-log.jsonl' },
   { release: '0.9.0', file: 'log.jsonl' },
   { release: '0.9.0', file: 'fleet-log.jsonl' },
+  { release: '0.10.0', file: 'log.jsonl' },
+  { release: '0.10.0', file: 'fleet-log.jsonl' },
 ];
 
 export const loggedEntries = ({ release, file }: Log): readonly LoggedEntry[] =>

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Command } from '../../src/commands/index.ts';
 import type { AdminRequest } from '../../src/gateway/index.ts';
 import { Forwarder, type ForwardHandlers } from '../../src/node/forwarding/forwarder.ts';
 import type { ProcessAddress } from '../../src/node/peers/peer-addresses.ts';
 import { type PresenceMessage, presencePacket } from '../../src/node/presence/messages.ts';
+import type { CommandBatch } from '../../src/node/requests/pending-request.ts';
 import { IncomingSnapshot } from '../../src/node/snapshots/receiver.ts';
 import { SnapshotSender } from '../../src/node/snapshots/sender.ts';
 import { systemClock } from '../../src/platform/index.ts';
@@ -44,7 +44,7 @@ class Sent implements PeerTransport {
 }
 
 it('reads the forwarded requests of the last release, and forwards and replies in the same format', () => {
-  const heard: { commands: readonly Command[] } = { commands: [] };
+  const batches: CommandBatch[] = [];
   const adminRequests: AdminRequest[] = [];
   const addresses: ProcessAddress[] = [];
   const overdueIndexes: number[] = [];
@@ -55,8 +55,8 @@ it('reads the forwarded requests of the last release, and forwards and replies i
   const handlers: ForwardHandlers = {
     ...idleHandlers,
     proposals: {
-      take: ({ commands }, receipt) => {
-        heard.commands = commands;
+      take: (batch, receipt) => {
+        batches.push(batch);
         receipt('try-there');
         receipt('slow-down');
         receipt('no-space');
@@ -88,10 +88,12 @@ it('reads the forwarded requests of the last release, and forwards and replies i
 
   const asked = new Sent();
   const follower = new Forwarder(asked, systemClock, handlers);
-  follower.sendCommands(
-    'b/2',
-    heard.commands.map((command) => ({ command, number: 0, due: 0, attempts: 0 })),
-  );
+  for (const { commands, carried } of batches) {
+    follower.sendCommands(
+      'b/2',
+      commands.map((command) => ({ command, carries: carried?.get(command), number: 0, due: 0, attempts: 0 })),
+    );
+  }
   follower.sendBeats('b/2', [
     { session: 1, counter: 7 },
     { session: 300, counter: 70_000 },

@@ -3,7 +3,14 @@ import { defaultTableLimits, knownLevels } from '../../src/commands/index.ts';
 import { decodeBatch } from '../../src/node/state/batch-codec.ts';
 import { TableLoader } from '../../src/node/state/table-loader.ts';
 import type { Table } from '../../src/table/index.ts';
-import { type Callback, chainOf, type Identity, LevelDbStore, type Opened } from '../../storage/index.ts';
+import {
+  type Callback,
+  chainOf,
+  type Identity,
+  LevelDbStore,
+  type Opened,
+  type TimeMark,
+} from '../../storage/index.ts';
 
 /** The outcome of a call of the store as a promise. */
 export const settled = <T>(start: (done: Callback<T>) => void): Promise<T> =>
@@ -17,6 +24,7 @@ export interface StoredState {
   /** With all entries of the log. */
   readonly table: Table;
   readonly rowLetters: string;
+  readonly timeMark: TimeMark | undefined;
 }
 
 /** Opens the data directory of a member, and closes it again. */
@@ -38,7 +46,13 @@ export async function readState(dataDir: string, nodeId: string): Promise<Stored
   for (const entry of restored.entries) {
     if (entry.index > restored.checkpoint.position.index) applyEntry(finished.value, entry);
   }
-  return { identity, restored, table: finished.value, rowLetters: [...letters].sort().join('') };
+  return {
+    identity,
+    restored,
+    table: finished.value,
+    rowLetters: [...letters].sort().join(''),
+    timeMark: store.timeMark,
+  };
 }
 
 /** Records a feature level in the data directory of a member. */

@@ -35,7 +35,7 @@ export async function run(build: Build, situation: Situation, seed: number): Pro
   const prepare = (simulated: SimulatedCluster): void => {
     simulated.writeMs = (nodeId) => diskMsOf(nodeId);
   };
-  // Release 0.9.0 must be told the level.
+  // Releases up to 0.9.0 must be told the level.
   const settings = {
     level: servedLevel,
     nodeIds,

@@ -1,6 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
+import { lastRelease } from '../../formats/last-release.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { pollMsMax } from '../../support/waiting.ts';
 import { isLinux } from '../../systems.ts';
@@ -40,6 +41,18 @@ const inTimeNamespace = ['unshare', '--map-root-user', '--time', '--boottime=100
 const hasTimeNamespaces = isLinux && spawnSync('unshare', [...inTimeNamespace.slice(1), 'true']).status === 0;
 
 describe.runIf(isLinux).concurrent('scripts that open their own node', () => {
+  it('see a lease of the last release end between their runs', async (context) => {
+    const built = await builtRelease(commitOf[lastRelease]);
+    if ('missing' in built) return context.skip(built.missing);
+    const { path, remove } = temporaryDirectory();
+    context.onTestFinished(remove);
+    await script(path, `[await takes('short', ${limitMs}), await takes('long', 600_000)]`, built);
+    await outlastLimit();
+
+    expect(await script(path, `[await takes('short', 1000), await takes('long', 1000)]`)).toEqual([true, false]);
+  }, 60_000);
+
+  // Release 0.9.0 writes no time marks.
   it('see a lease end between their runs, but no younger one that release 0.9.0 has taken', async (context) => {
     const built = await builtRelease(commitOf['0.9.0']);
     if ('missing' in built) return context.skip(built.missing);

@@ -76,8 +76,10 @@ export async function keepDirectories({ name, addresses, limits, options, replac
       rmSync(join(copies, id), { recursive: true });
       cpSync(join(folder, id), join(copies, id), { recursive: true });
     }
+    // A copy has no valid time mark, so this reads the original.
+    const timeMark = await release.timeMarkOf?.(join(folder, ids[0]), state[ids[0]].incarnation);
     const opened = await Promise.all(ids.map((id) => Holdfast.open(optionsOf(id, copies))));
-    const said = { addresses, limits, options, state, answers: await answersOf(opened[0]) };
+    const said = { addresses, limits, options, state, timeMark, answers: await answersOf(opened[0]) };
     if (backup !== undefined && how === 'stopped') await writeFile(join(target, backup), withLineEnds(opened[0].backup()));
     for (const node of opened) await node.close();
     writeFileSync(join(target, `${kept}.json`), `${JSON.stringify(said, null, 1)}\n`);

@@ -69,6 +69,14 @@ export async function tellAtLevel7(client) {
   await tellAtLevel6(client);
 }
 
+/** Two long names differ only in a leading byte-order mark. The commands come first, so that a checkpoint has their rows. */
+export async function tellWithByteOrderMarks(client) {
+  const hal = await client.open(hour, 'hal');
+  const name = 'long/'.padEnd(80, 'x');
+  for (const text of [name, `\ufeff${name}`]) await hal.ask('granted', all([part(text)], { options: { metadata: text } }));
+  await tellAtLevel7(client);
+}
+
 async function extensions(eve) {
   const extend = (name, { token }, ms) => ({ kind: 'extend', name, token, ms });
   const options = { holdMsMax: 100 * hour, secret: secret(3), sticky: true };

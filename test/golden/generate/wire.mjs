@@ -56,6 +56,7 @@ const handlers = {
 const outbox = [];
 const asking = release.forwarder({ send: (_to, packets) => outbox.push(...packets) }, handlers);
 asking.sendCommands('b/2', [...forwarded, ...further.forwarded].map((command) => ({ command })));
+if (further.carrying !== undefined) asking.sendCommands('b/2', further.carrying);
 asking.sendBeats('b/2', [{ session: 1, counter: 7 }, { session: 300, counter: 70_000 }]);
 asking.sendReplace('b/2', 'c', nothing);
 asking.sendReplace('b/2', 'x', nothing);
