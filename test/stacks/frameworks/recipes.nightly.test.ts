@@ -202,3 +202,31 @@ it.skipIf(redisServer.missing)(
     expect(await jobs.nextLine()).toBe('1,1,1');
   },
 );
+
+/** Closes Holdfast before the worker, and then asks who has the lock. */
+const earlyClose = `process.once('SIGUSR2', async () => {
+  const closed = holdfast.close().then(() => 'has closed');
+  const holders = holdfast.inspect('orders/7').then(({ holders }) => holders.length + ' holder');
+  console.log('closing: ' + (await Promise.race([closed, holders.catch(String)])));
+  console.log(await closed);
+});`;
+
+it.skipIf(redisServer.missing)('close() keeps the lock of a job of BullMQ until that job has ended', async () => {
+  await using redis = await redisServer.start();
+  const { node, address } = await cluster();
+  const recipe = filesOf(document('docs/bullmq.md'));
+  const files = { 'worker.ts': `${recipe['worker.ts']}\n${earlyClose}`, 'producer.ts': producer };
+  const cwd = application(project.path, files, { '127.0.0.1:7400': address, 6379: `${redis.port}` });
+  await compile(cwd);
+  await using worker = new Subprocess(['worker.js'], { cwd, env });
+  await using _jobs = new Subprocess(['producer.js', '7'], { cwd, env });
+  await printed(worker, 'begins order 7');
+
+  worker.signal('SIGUSR2');
+
+  await expect.poll(() => worker.out.find((line) => line.startsWith('closing'))).toBeDefined();
+  expect(worker.out).toEqual(['begins order 7', 'closing: 1 holder']);
+  worker.write('order 7\n');
+  await printed(worker, 'has closed');
+  expect((await node.inspect('orders/7')).holders).toEqual([]);
+});
