@@ -322,7 +322,8 @@ def _fence_mysql(cursor: Cursor, name: bytes, token: int, parts: list[str]) -> i
         # This locks the row without changing it, which would update the snapshot.
         cursor.execute(
             f"INSERT INTO {table} (id, name, token, version) "
-            f"VALUES ('{key}', X'{name.hex()}', 0, 0) ON DUPLICATE KEY UPDATE id = id"
+            f"VALUES ('{key}', {_mysql_name(name)}, 0, 0) "
+            "ON DUPLICATE KEY UPDATE id = id"
         )
         # FOR UPDATE reads the newest version, and the subquery reads the snapshot.
         version, version_in_snapshot, other_engines = _ask(
@@ -353,6 +354,18 @@ def _fence_mysql(cursor: Cursor, name: bytes, token: int, parts: list[str]) -> i
     if stored == token and version_in_snapshot != version:
         raise OutdatedSnapshotError(outdated)
     return stored
+
+
+def _mysql_name(name: bytes) -> str:
+    """MySQL refuses a character that the column lacks, so that gets percent escapes."""
+    escaped = re.sub(rb"[^\w ./:-]", lambda found: b"%%%02X" % found[0][0], name)
+    whole = f"_utf8mb4 X'{name.hex()}'"
+    if escaped == name:
+        return whole
+    # The older utf8mb3, also called utf8, ends at U+FFFF.
+    older = ", 'utf8mb3', 'utf8'" if max(name.decode()) <= "\uffff" else ""
+    fits = f"CHARSET(name) IN ('utf8mb4'{older})"
+    return f"IF({fits}, {whole}, _utf8mb4 X'{escaped.hex()}')"
 
 
 def _fence_sqlite(cursor: Any, name: bytes, token: int, parts: list[str]) -> int:

@@ -51,7 +51,7 @@ function* mysqlSteps(row: FenceRow): Steps {
   const fromRow = `FROM ${table} WHERE id = ${id}`;
   yield 'SAVEPOINT holdfast_fence';
   // This locks the row without changing it. After a change of our own, the snapshot would show the newest version.
-  yield `INSERT INTO ${table} (id, name, token, version) VALUES (${id}, X'${hex}', 0, 0) ON DUPLICATE KEY UPDATE id = id`;
+  yield `INSERT INTO ${table} (id, name, token, version) VALUES (${id}, ${mysqlNameOf(row)}, 0, 0) ON DUPLICATE KEY UPDATE id = id`;
   // `FOR UPDATE` reads the newest version, and a subquery without it reads the transaction's snapshot.
   const snapshotVersion = `COALESCE((SELECT version ${fromRow}), -1)`;
   const [version, versionInSnapshot, otherEngines] = yield* ask(
@@ -73,6 +73,21 @@ function* mysqlSteps(row: FenceRow): Steps {
   checkStored(stored, row);
   if (versionInSnapshot !== version) throw outdatedSnapshot(row);
 }
+
+/**
+ * MySQL refuses a character that the column lacks. Only people read the name, so such a column gets it with percent escapes,
+ * in characters that every character set has.
+ */
+function mysqlNameOf({ resource, hex }: FenceRow): string {
+  const escaped = resource.replace(/[^\w ./:-]+/g, (text) => hexOf(text).toUpperCase().replace(/../g, '%$&'));
+  const whole = `_utf8mb4 X'${hex}'`;
+  if (escaped === resource) return whole;
+  // The older `utf8mb3`, also called `utf8`, ends at U+FFFF.
+  const fitting = /[\u{10000}-\u{10ffff}]/u.test(resource) ? "'utf8mb4'" : "'utf8mb4', 'utf8mb3', 'utf8'";
+  return `IF(CHARSET(name) IN (${fitting}), ${whole}, _utf8mb4 X'${hexOf(escaped)}')`;
+}
+
+const hexOf = (text: string): string => Buffer.from(text).toString('hex');
 
 /** With `innodb_snapshot_isolation`, MariaDB itself refuses an outdated snapshot, at any of the statements. */
 function* withSnapshotError(steps: Steps, row: FenceRow): Steps {

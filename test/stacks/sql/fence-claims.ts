@@ -4,6 +4,7 @@ import { assertAdmitted, fenceTransaction, guardedUpdate } from '../../../src/fe
 import { expectStoredFences } from '../../formats/fences.ts';
 import { mariadbServer, type Server, type ServerKind } from '../../support/servers.ts';
 import { until } from '../../support/waiting.ts';
+import { expectAnyCharacterSet } from './character-sets.ts';
 import { type Connection, connectTo, createTables } from './connections.ts';
 import { blockNamed, run } from './installed.ts';
 import { committed, expectSharedRows, printedFence } from './printed-fence.ts';
@@ -216,7 +217,7 @@ function claimsOfFormat(connect: Connect): void {
 }
 
 function claimsOfPostgresql(server: () => Server): void {
-  it.each(['LATIN1', 'SQL_ASCII'])('take any name in a database of the encoding %s', async (encoding) => {
+  it.each(['LATIN1', 'SQL_ASCII', 'EUC_JP'])('take any name in a database of the encoding %s', async (encoding) => {
     await using admin = await connectTo(server());
     await admin.query(`CREATE DATABASE "${encoding}" ENCODING '${encoding}' LOCALE 'C' TEMPLATE template0`);
     await using tx = await connectTo({ ...server(), url: server().url.replace(/postgres$/, encoding) });
@@ -238,14 +239,10 @@ function claimsOfMariadb(server: () => Server): void {
 }
 
 function claimsOfMysql(connect: Connect): void {
-  it('take any name in a table of latin1', async () => {
+  it('take any name in a table of any character set', async () => {
     await using tx = await connect();
-    await tx.query(
-      blockNamed('table of fences in MySQL').replace('holdfast_fences', 'latin').replace('utf8mb4', 'latin1'),
-    );
-    await commit(tx, 'Łukasz', 9, 'latin');
 
-    await expect(commit(tx, 'Łukasz', 8, 'latin')).rejects.toMatchObject({ code: 'FENCED' });
+    await expectAnyCharacterSet(tx, (resource, token, table) => commit(tx, resource, token, table));
   });
 
   it.each([

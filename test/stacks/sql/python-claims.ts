@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pythonMissing } from '../../support/conda-forge.ts';
-import type { Server, ServerKind } from '../../support/servers.ts';
+import { postgresServer, type Server, type ServerKind } from '../../support/servers.ts';
+import { expectAnyCharacterSet } from './character-sets.ts';
 import { type AnyConnection, connectTo, createTables } from './connections.ts';
 import { blockNamed, project } from './installed.ts';
 import { MixedBank, startPython } from './mixed-bank.ts';
@@ -46,6 +47,15 @@ export function describePython(kind: ServerKind): void {
       }
     });
 
+    if (kind !== postgresServer) {
+      it('takes any name in a table of any character set', inTurn, async () => {
+        await using tx = await connectTo(server);
+        await using python = await pythonFences(tx, server.url);
+
+        await expectAnyCharacterSet(tx, (resource, token, table) => python.commit({ resource, token, table }));
+      });
+    }
+
     it('and Node.js lose no update of one row while holders of both are paused and killed', inTurn, async () => {
       await using bank = await MixedBank.open(server, 1, 'fenced');
       await bank.depositTogether();
@@ -72,10 +82,17 @@ export function describePython(kind: ServerKind): void {
 
 async function pythonFences({ dialect }: AnyConnection, url: string) {
   const python = await startPython([join(project.path, 'fences.py'), dialect, url], project.path);
+  function outcomeOf(call: object): Promise<string> {
+    python.write(`${JSON.stringify(call)}\n`);
+    return python.nextLine();
+  }
   return {
-    outcomeOf(call: object): Promise<string> {
-      python.write(`${JSON.stringify(call)}\n`);
-      return python.nextLine();
+    outcomeOf,
+    /** Rejects with the code `FENCED`, like `fenceTransaction`. */
+    async commit(call: object): Promise<void> {
+      const outcome = await outcomeOf(call);
+      if (outcome === 'admitted') return;
+      throw Object.assign(new Error(outcome), { code: outcome.startsWith('FencedError') ? 'FENCED' : outcome });
     },
     [Symbol.asyncDispose]: () => python[Symbol.asyncDispose](),
   };
@@ -84,11 +101,7 @@ async function pythonFences({ dialect }: AnyConnection, url: string) {
 /** What `fence_transaction` must do in every database. */
 export async function expectPythonFence(tx: AnyConnection, url: string): Promise<void> {
   await using python = await pythonFences(tx, url);
-  await expectSharedRows(tx, async (resource, token) => {
-    const outcome = await python.outcomeOf({ resource, token, mappings: token % 2 === 0 });
-    if (outcome === 'admitted') return;
-    throw Object.assign(new Error(outcome), { code: outcome.startsWith('FencedError') ? 'FENCED' : outcome });
-  });
+  await expectSharedRows(tx, (resource, token) => python.commit({ resource, token, mappings: token % 2 === 0 }));
 
   const call = { resource: 'outside', token: 8, autocommit: true };
   expect(await python.outcomeOf(call)).toMatch(/^FenceUsageError.* outside a transaction/);
