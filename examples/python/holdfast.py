@@ -357,15 +357,12 @@ def _fence_mysql(cursor: Cursor, name: bytes, token: int, parts: list[str]) -> i
 
 
 def _mysql_name(name: bytes) -> str:
-    """MySQL refuses a character that the column lacks, so that gets percent escapes."""
+    """A column that lacks part of Unicode would refuse some names, and gets escapes."""
     escaped = re.sub(rb"[^\w ./:-]", lambda found: b"%%%02X" % found[0][0], name)
-    whole = f"_utf8mb4 X'{name.hex()}'"
-    if escaped == name:
-        return whole
-    # The older utf8mb3, also called utf8, ends at U+FFFF.
-    older = ", 'utf8mb3', 'utf8'" if max(name.decode()) <= "\uffff" else ""
-    fits = f"CHARSET(name) IN ('utf8mb4'{older})"
-    return f"IF({fits}, {whole}, _utf8mb4 X'{escaped.hex()}')"
+    return (
+        "IF(CHARSET(name) = 'utf8mb4', "
+        f"_utf8mb4 X'{name.hex()}', _utf8mb4 X'{escaped.hex()}')"
+    )
 
 
 def _fence_sqlite(cursor: Any, name: bytes, token: int, parts: list[str]) -> int:

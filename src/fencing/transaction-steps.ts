@@ -75,16 +75,12 @@ function* mysqlSteps(row: FenceRow): Steps {
 }
 
 /**
- * MySQL refuses a character that the column lacks. Only people read the name, so such a column gets it with percent escapes,
- * in characters that every character set has.
+ * MySQL refuses a character that the column lacks. Only people read the name, so unless the column has all of Unicode, it gets
+ * percent escapes, in characters that every character set has.
  */
 function mysqlNameOf({ resource, hex }: FenceRow): string {
   const escaped = resource.replace(/[^\w ./:-]+/g, (text) => hexOf(text).toUpperCase().replace(/../g, '%$&'));
-  const whole = `_utf8mb4 X'${hex}'`;
-  if (escaped === resource) return whole;
-  // The older `utf8mb3`, also called `utf8`, ends at U+FFFF.
-  const fitting = /[\u{10000}-\u{10ffff}]/u.test(resource) ? "'utf8mb4'" : "'utf8mb4', 'utf8mb3', 'utf8'";
-  return `IF(CHARSET(name) IN (${fitting}), ${whole}, _utf8mb4 X'${hexOf(escaped)}')`;
+  return `IF(CHARSET(name) = 'utf8mb4', _utf8mb4 X'${hex}', _utf8mb4 X'${hexOf(escaped)}')`;
 }
 
 const hexOf = (text: string): string => Buffer.from(text).toString('hex');

@@ -182,7 +182,7 @@ describe('a fenced transaction', () => {
     const sentFor = (dialect: TransactionFence['dialect'], resource: string): string => {
       const { sent, query } = script(admitting[dialect]);
       expect(fenceTransaction(query, { ...fence, dialect, resource })).toBeUndefined();
-      return sent.join('\n').replaceAll(`'${Buffer.from(resource).toString('hex')}'`, 'NAME');
+      return sent.join('\n').replaceAll(/'[0-9a-f]+'/g, 'NAME');
     };
     const resources = fc.string({ unit: 'binary', minLength: 1 }).filter((name) => !name.includes('\0'));
 

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { AnyConnection } from './connections.ts';
 import { blockNamed } from './installed.ts';
 
-/** Names, and how a table without UTF-8 shows them. The character set swe7 lacks even some of ASCII. */
+/** Names, and how a table without utf8mb4 shows them. The character set swe7 lacks even some of ASCII. */
 const escaped: Readonly<Record<string, string>> = {
   'order/7: a_b-c.d': 'order/7: a_b-c.d',
   'a@[~]%\\': 'a%40%5B%7E%5D%25%5C',
@@ -10,11 +10,6 @@ const escaped: Readonly<Record<string, string>> = {
   'tag/😀': 'tag/%F0%9F%98%80',
   ['ä'.repeat(2_048)]: '%C3%A4'.repeat(2_048),
 };
-
-function shownIn(characterSet: string, name: string): string | undefined {
-  const isKept = characterSet === 'utf8mb4' || (characterSet === 'utf8mb3' && !name.includes('😀'));
-  return isKept ? name : escaped[name];
-}
 
 /** Expects that `commit` fences each name in each character set that a server of MySQL or MariaDB has. */
 export async function expectAnyCharacterSet(
@@ -39,6 +34,6 @@ export async function expectAnyCharacterSet(
     expect(
       rows.map(({ name }) => String(name)),
       characterSet,
-    ).toEqual(names.map((name) => shownIn(characterSet, name)));
+    ).toEqual(characterSet === 'utf8mb4' ? names : Object.values(escaped));
   }
 }
