@@ -322,7 +322,8 @@ def _fence_mysql(cursor: Cursor, name: bytes, token: int, parts: list[str]) -> i
         # This locks the row without changing it, which would update the snapshot.
         cursor.execute(
             f"INSERT INTO {table} (id, name, token, version) "
-            f"VALUES ('{key}', X'{name.hex()}', 0, 0) ON DUPLICATE KEY UPDATE id = id"
+            f"VALUES ('{key}', {_mysql_name(name)}, 0, 0) "
+            "ON DUPLICATE KEY UPDATE id = id"
         )
         # FOR UPDATE reads the newest version, and the subquery reads the snapshot.
         version, version_in_snapshot, other_engines = _ask(
@@ -353,6 +354,15 @@ def _fence_mysql(cursor: Cursor, name: bytes, token: int, parts: list[str]) -> i
     if stored == token and version_in_snapshot != version:
         raise OutdatedSnapshotError(outdated)
     return stored
+
+
+def _mysql_name(name: bytes) -> str:
+    """A column that lacks part of Unicode would refuse some names, and gets escapes."""
+    escaped = re.sub(rb"[^\w ./:-]", lambda found: b"%%%02X" % found[0][0], name)
+    return (
+        "IF(CHARSET(name) = 'utf8mb4', "
+        f"_utf8mb4 X'{name.hex()}', _utf8mb4 X'{escaped.hex()}')"
+    )
 
 
 def _fence_sqlite(cursor: Any, name: bytes, token: int, parts: list[str]) -> int:
