@@ -32,7 +32,7 @@ class FencedError(Exception):
     def __str__(self) -> str:
         return (
             f"{self.resource!r} refuses token {self.token}: "
-            f"{self.highest_seen} was here already"
+            "a higher one was here already"
         )
 
 

@@ -182,7 +182,7 @@ function firstCellOf(result: unknown, depthMax: number): unknown {
 function checkStored(stored: bigint | undefined, { resource, token, table }: FenceRow): void {
   if (stored === BigInt(token)) return;
   if (stored !== undefined && stored > token) {
-    const text = `${JSON.stringify(resource)} refuses token ${token}: ${stored} was here already`;
+    const text = `${JSON.stringify(resource)} refuses token ${token}: a higher one was here already`;
     throw new FencedError(text, { token, highestSeen: Number(stored) });
   }
   // Without its strict mode, MySQL silently stores the highest number that fits.

@@ -56,7 +56,7 @@ export async function memberPolicy({ voters, replaceDead, deadAfter, ...flags }:
     await client.setMemberPolicy({ voters, replaceDead: replaceDead && replaceDead === 'on', deadAfter });
   }
   const { memberPolicy: policy } = await client.status();
-  if (policy === undefined) throw usageFailure('the node that was asked runs an earlier version, which has no policy');
+  if (policy === undefined) throw usageFailure('the node that was asked is not a member, so it has no policy');
   if (flags.json === true) return printJson(policy);
   print(
     `voters: ${policy.voters}\nreplace dead voters: ${policy.replaceDead ? 'on' : 'off'}, after ${policy.deadAfter / 1_000} s`,
