@@ -1,5 +1,5 @@
+import { type Codec, checked, counted, record, repeated } from './codec.ts';
 import * as field from './fields.ts';
-import { FieldError, type RowCell } from './fields.ts';
 
 /** A call of an administrator that changes the members, their policy or the leader. */
 export interface AdminChange {
@@ -31,25 +31,20 @@ export interface CompleteChange {
 const namesMax = 32;
 const requestBytesMax = 1_024;
 
-export const changeCells = ({ id, request, subjects, members }: AdminChange): readonly RowCell[] => [
-  id,
-  request,
-  subjects.length,
-  ...subjects,
-  ...members,
-];
+const request: field.Field<string> = (value, what) => {
+  if (typeof value === 'string' && value.length <= requestBytesMax && /^[ -~]*$/.test(value)) return value;
+  throw new field.FieldError(
+    `${what} is ${field.shown(value)}, expected at most ${requestBytesMax} characters of ASCII`,
+  );
+};
 
-/** The inverse of `changeCells`. Throws a `FieldError` for any other input. */
-export function changeField([id, request, count, ...cells]: readonly unknown[]): AdminChange {
-  const subjects = field.nonNegative(count, 'its number of subjects');
-  if (subjects > cells.length || cells.length > namesMax) {
-    throw new FieldError(`it has ${cells.length} subjects and members, expected ${subjects} to ${namesMax}`);
-  }
-  if (typeof request !== 'string' || request.length > requestBytesMax || !/^[ -~]*$/.test(request)) {
-    throw new FieldError(
-      `its request is ${field.shown(request)}, expected at most ${requestBytesMax} characters of ASCII`,
-    );
-  }
-  const names = Array.from(cells, (cell) => field.label(cell, 'one of its subjects and members'));
-  return { id: field.nonce(id, 'its id'), request, subjects: names.slice(0, subjects), members: names.slice(subjects) };
-}
+const names = repeated(field.label, 0, namesMax);
+
+/** A change in a command or a row. */
+export const changeCodec: Codec<AdminChange> = checked(
+  record<AdminChange>({ id: field.nonce, request, subjects: counted(names), members: names }),
+  ({ subjects, members }) => {
+    const count = subjects.length + members.length;
+    return count > namesMax ? `it has ${count} subjects and members, expected at most ${namesMax}` : undefined;
+  },
+);

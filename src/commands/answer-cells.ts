@@ -9,10 +9,11 @@ import {
   byAnswerKind,
 } from './answer-formats.ts';
 import type { Answer } from './answers.ts';
+import { type Codec, nullable, record, repeated } from './codec.ts';
 import type { CycleStep, HoldTerms } from './command.ts';
 import * as field from './fields.ts';
 import { FieldError, type RowCell } from './fields.ts';
-import { optionCells, optionsField } from './hold-options.ts';
+import { optionsCodec } from './hold-options.ts';
 import { cycleStepsMax, reportedTokensMax } from './limits.ts';
 import { kindField, modeField } from './modes.ts';
 
@@ -42,40 +43,19 @@ export const answerField: field.Field<Answer> = (value, what) => {
   return decode(cells, what);
 };
 
-/** Encodes the terms of a hold that was taken over. The inverse is `termsField`. */
-export const termsCells = ({ mode, permits, owner, options }: HoldTerms): readonly RowCell[] => [
-  mode,
-  permits,
-  owner ?? null,
-  ...optionCells(options),
-];
+/** The terms of a hold that was taken over. */
+export const termsCodec: Codec<HoldTerms> = record<HoldTerms>({
+  mode: modeField,
+  permits: field.permits,
+  owner: nullable(field.owner),
+  options: optionsCodec,
+});
 
-export const termsField: field.Field<HoldTerms> = (value, what) => {
-  const [mode, permits, owner, ...options] = field.tuple(value, what);
-  return {
-    mode: modeField(mode, 'its mode'),
-    permits: field.permits(permits, 'its permits'),
-    owner: owner === null ? undefined : field.owner(owner, 'its owner'),
-    options: optionsField(options, 'its options'),
-  };
-};
-
-const whyField: field.Field<AnswerValues['why']> = (why, what) => {
-  if (why !== 'unknown' && why !== 'own') throw new FieldError(`${what} is ${field.shown(why)}`);
-  return why;
-};
-
-const cycleField: field.Field<readonly CycleStep[]> = (value, what) => {
-  const cells = field.tuple(value, what);
-  const steps = cells.length / 2;
-  if (!Number.isInteger(steps) || steps < 1 || steps > cycleStepsMax) {
-    throw new FieldError(`${what} has ${cells.length} values, expected 2 for each of 1 to ${cycleStepsMax} steps`);
-  }
-  return Array.from({ length: steps }, (_, at) => {
-    const [owner, lock] = [cells[2 * at], cells[2 * at + 1]];
-    return { owner: owner === null ? null : field.owner(owner, 'an owner'), lock: field.lockName(lock, 'a lock') };
-  });
-};
+const cycleCodec = repeated(
+  record<CycleStep>({ owner: field.orNull(field.owner), lock: field.lockName }),
+  1,
+  cycleStepsMax,
+);
 
 /** `count` is the number of all holds, of which only the first have their token in the answer. */
 function tokensField(tokens: readonly unknown[], what: string, count: number): readonly number[] {
@@ -94,6 +74,11 @@ type CellType<Value> =
       readonly spread: (value: NonNullable<Value>) => readonly RowCell[];
     };
 
+const spreadOf = <Value>(codec: Codec<Value>): CellType<Value> => ({
+  read: (rest: readonly unknown[], what: string) => codec.parse(rest, what),
+  spread: (value) => codec.flatCells(value),
+});
+
 const types: { readonly [Type in AnswerFieldType]: CellType<AnswerValues[Type]> } = {
   positive: { read: field.positive },
   nonNegative: { read: field.nonNegative },
@@ -103,10 +88,10 @@ const types: { readonly [Type in AnswerFieldType]: CellType<AnswerValues[Type]> 
   text: { read: field.label },
   mode: { read: modeField },
   lockKind: { read: kindField },
-  why: { read: whyField },
+  why: { read: field.oneOf('unknown', 'own') },
   tokens: { read: (rest, what, count) => tokensField(rest, what, Number(count)), spread: (tokens) => tokens },
-  cycle: { read: cycleField, spread: (cycle) => cycle.flatMap(({ owner, lock }) => [owner, lock]) },
-  terms: { read: termsField, spread: termsCells },
+  cycle: spreadOf(cycleCodec),
+  terms: spreadOf(termsCodec),
 };
 
 const encodings = byAnswerKind(({ number, longNumber, fields }) => ({

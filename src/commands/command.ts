@@ -411,8 +411,8 @@ export interface Confirm extends SessionCommand {
 export type SessionRequest = PlainRequest | Guarded | Confirm;
 
 /**
- * Raises the feature level of the cluster. Ignored if the cluster is at this level or above. Release 0.1.0 does not know
- * this command, so it is only proposed when every member has announced the level.
+ * Raises the feature level of the cluster. Ignored if the cluster is at this level or above. It is only proposed when
+ * every member has announced the level.
  */
 export interface RaiseLevel {
   readonly kind: 'raise-level';

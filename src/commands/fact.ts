@@ -1,6 +1,6 @@
 import * as field from './fields.ts';
 import { FieldError } from './fields.ts';
-import { type HoldOptions, optionCells, optionsField } from './hold-options.ts';
+import { type HoldOptions, optionCells, optionNames, optionsField } from './hold-options.ts';
 import type { Mode } from './lock-mode.ts';
 import { kindOf, modeField } from './modes.ts';
 
@@ -82,85 +82,21 @@ export const factText = (fact: Fact): string => JSON.stringify(fact);
 /** Reads a fact from its line of JSON. Every key must be known, so nothing of a newer version is dropped unnoticed. */
 export const factField: field.Field<Fact> = (value, what) => {
   if (typeof value !== 'string') throw new FieldError(`${what} is ${field.shown(value)}, expected a text`);
-  const keys = new Keys(parsed(value, what), what);
-  const fact = factIn(keys, what);
-  keys.end();
+  const given = objectField(parsed(value, what), what);
+  const { kind } = given;
+  if (!isFactKind(kind)) {
+    throw new FieldError(`${what} is of the kind ${field.shown(kind)}, which this version does not know`);
+  }
+  refuseOtherKeys(given, ['kind', ...Object.keys(formats[kind])], what);
+  const read: Record<string, unknown> = { kind };
+  for (const [key, readKey] of Object.entries<field.Field<unknown>>(formats[kind])) {
+    if (Object.hasOwn(given, key)) read[key] = readKey(given[key], `its ${key}`);
+    else if (kind !== 'hold' || key !== 'limitMs') throw new FieldError(`${what} has no ${field.shown(key)}`);
+  }
+  const fact = read as unknown as Fact;
+  if (fact.kind === 'hold') checkHold(fact);
   return fact;
 };
-
-function factIn(keys: Keys, what: string): Fact {
-  const kind = keys.take('kind');
-  switch (kind) {
-    case 'counters': {
-      const tokens = field.nonNegative(keys.take('tokens'), 'its token counter');
-      const versions = field.nonNegative(keys.take('versions'), 'its counter of versions');
-      return { kind, tokens, versions, succeeds: clusterIdsField(keys.take('succeeds'), 'its predecessors') };
-    }
-    case 'policy': {
-      const hasAutoVoters = field.flag(keys.take('hasAutoVoters'), 'its choice of voters');
-      const replacesDead = field.flag(keys.take('replacesDead'), 'its replacement of dead voters');
-      return { kind, hasAutoVoters, replacesDead, deadAfterMs: field.positive(keys.take('deadAfterMs'), 'its time') };
-    }
-    case 'limit': {
-      const name = field.lockName(keys.take('name'), 'its name');
-      return { kind, name, limit: field.permits(keys.take('limit'), 'its limit') };
-    }
-    case 'register': {
-      const name = field.lockName(keys.take('name'), 'its name');
-      const text = field.registerValue(keys.take('value'), 'its value');
-      const version = field.positive(keys.take('version'), 'its version');
-      return { kind, name, value: text, version, token: field.positive(keys.take('token'), 'its token') };
-    }
-    case 'hold':
-      return holdIn(keys);
-    case 'lease': {
-      const name = field.lockName(keys.take('name'), 'its name');
-      const token = field.positive(keys.take('token'), 'its token');
-      const id = field.owner(keys.take('id'), 'its id');
-      return { kind, name, token, id, limitMs: field.positive(keys.take('limitMs'), 'its time') };
-    }
-    default:
-      throw new FieldError(`${what} is of the kind ${field.shown(kind)}, which this version does not know`);
-  }
-}
-
-function holdIn(keys: Keys): HoldFact {
-  const name = field.lockName(keys.take('name'), 'its name');
-  const token = field.positive(keys.take('token'), 'its token');
-  const mode = modeField(keys.take('mode'), 'its mode');
-  const permits = field.permits(keys.take('permits'), 'its permits');
-  const limit = field.nonNegative(keys.take('limit'), 'its limit');
-  const owner = keys.take('owner');
-  const options = holdOptionsIn(keys.take('options'));
-  const hasBegun = field.flag(keys.take('hasBegun'), 'its start');
-  const isSemaphore = kindOf(mode) === 'semaphore';
-  if (isSemaphore ? permits > limit : permits !== 1 || limit !== 0) {
-    throw new FieldError(`it has ${permits} of ${limit} permits, which its mode ${mode} does not allow`);
-  }
-  if (options.sticky !== true) throw new FieldError('its hold is not sticky, so it ended with its session');
-  if (hasBegun && options.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
-  const by = owner === null ? null : field.owner(owner, 'its owner');
-  const hold: HoldFact = { kind: 'hold', name, token, mode, permits, limit, owner: by, options, hasBegun };
-  const limitMs = keys.takeIfThere('limitMs');
-  if (limitMs === undefined) return hold;
-  if (!hasBegun) throw new FieldError('it was extended, but has not begun');
-  return { ...hold, limitMs: field.holdMs(limitMs, 'its time') };
-}
-
-function holdOptionsIn(value: unknown): HoldOptions {
-  const keys = new Keys(value, 'the options of its hold');
-  const given = {
-    metadata: keys.takeIfThere('metadata'),
-    queueLengthMax: keys.takeIfThere('queueLengthMax'),
-    holdMsMax: keys.takeIfThere('holdMsMax'),
-    delayMs: keys.takeIfThere('delayMs'),
-    secret: keys.takeIfThere('secret'),
-    sticky: keys.takeIfThere('sticky'),
-  };
-  keys.end();
-  // The values are checked below, as those of any command.
-  return optionsField(optionCells(given as HoldOptions), 'its options');
-}
 
 /** Ids of clusters, the latest first. */
 export const clusterIdsField: field.Field<readonly string[]> = (value, what) => {
@@ -168,6 +104,48 @@ export const clusterIdsField: field.Field<readonly string[]> = (value, what) => 
   if (ids.length <= predecessorsMax) return ids;
   throw new FieldError(`${what} are ${ids.length} clusters, expected at most ${predecessorsMax}`);
 };
+
+type Fields<Of> = { readonly [Key in Exclude<keyof Of, 'kind'>]: field.Field<Of[Key]> };
+
+const lock = { name: field.lockName };
+
+/** The keys of each kind. All are required, except for the `limitMs` of a hold. */
+const formats: { readonly [Of in Fact as Of['kind']]: Fields<Of> } = {
+  counters: { tokens: field.nonNegative, versions: field.nonNegative, succeeds: clusterIdsField },
+  policy: { hasAutoVoters: field.flag, replacesDead: field.flag, deadAfterMs: field.positive },
+  limit: { ...lock, limit: field.permits },
+  register: { ...lock, value: field.registerValue, version: field.positive, token: field.positive },
+  hold: {
+    ...lock,
+    token: field.positive,
+    mode: modeField,
+    permits: field.permits,
+    limit: field.nonNegative,
+    owner: field.orNull(field.owner),
+    options: holdOptionsField,
+    hasBegun: field.flag,
+    limitMs: field.holdMs,
+  },
+  lease: { ...lock, token: field.positive, id: field.owner, limitMs: field.positive },
+};
+
+const isFactKind = (kind: unknown): kind is Fact['kind'] => typeof kind === 'string' && Object.hasOwn(formats, kind);
+
+function checkHold({ mode, permits, limit, options, hasBegun, limitMs }: HoldFact): void {
+  if (kindOf(mode) === 'semaphore' ? permits > limit : permits !== 1 || limit !== 0) {
+    throw new FieldError(`it has ${permits} of ${limit} permits, which its mode ${mode} does not allow`);
+  }
+  if (options.sticky !== true) throw new FieldError('its hold is not sticky, so it ended with its session');
+  if (hasBegun && options.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
+  if (limitMs !== undefined && !hasBegun) throw new FieldError('it was extended, but has not begun');
+}
+
+function holdOptionsField(value: unknown, what: string): HoldOptions {
+  const given = objectField(value, 'the options of its hold');
+  refuseOtherKeys(given, optionNames, 'the options of its hold');
+  // The values are checked as those of any command.
+  return optionsField(optionCells(given), what);
+}
 
 function parsed(text: string, what: string): unknown {
   try {
@@ -177,33 +155,12 @@ function parsed(text: string, what: string): unknown {
   }
 }
 
-/** The keys of an object of JSON. All must be taken. */
-class Keys {
-  readonly #left: Map<string, unknown>;
-  readonly #what: string;
+function objectField(value: unknown, what: string): Readonly<Record<string, unknown>> {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
+  throw new FieldError(`${what} is ${field.shown(value)}, expected an object`);
+}
 
-  constructor(value: unknown, what: string) {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      throw new FieldError(`${what} is ${field.shown(value)}, expected an object`);
-    }
-    this.#left = new Map(Object.entries(value));
-    this.#what = what;
-  }
-
-  take(key: string): unknown {
-    if (!this.#left.has(key)) throw new FieldError(`${this.#what} has no ${field.shown(key)}`);
-    return this.takeIfThere(key);
-  }
-
-  takeIfThere(key: string): unknown {
-    const value = this.#left.get(key);
-    this.#left.delete(key);
-    return value;
-  }
-
-  end(): void {
-    const [key] = this.#left.keys();
-    if (key !== undefined)
-      throw new FieldError(`${this.#what} has ${field.shown(key)}, which this version does not know`);
-  }
+function refuseOtherKeys(given: object, known: readonly string[], what: string): void {
+  const other = Object.keys(given).find((key) => !known.includes(key));
+  if (other !== undefined) throw new FieldError(`${what} has ${field.shown(other)}, which this version does not know`);
 }

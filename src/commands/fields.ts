@@ -29,53 +29,48 @@ export const nonNegative: Field<number> = (value, what) => integer(value, what, 
 
 export const positive: Field<number> = (value, what) => integer(value, what, 1);
 
-export const ttlMs: Field<number> = (value, what) => {
-  const read = positive(value, what);
-  if (read < ttlMsMin || read > ttlMsMax) {
-    throw new FieldError(`${what} is ${read} ms, expected ${ttlMsMin} to ${ttlMsMax}`);
-  }
-  return read;
-};
+/** A safe integer from `min` to `max`. */
+export const between =
+  (min: number, max: number): Field<number> =>
+  (value, what) => {
+    const read = integer(value, what, min);
+    if (read > max) throw new FieldError(`${what} is ${read}, expected at most ${max}`);
+    return read;
+  };
+
+export const ttlMs: Field<number> = between(ttlMsMin, ttlMsMax);
 
 /** A value to which the counter of tokens can be raised. */
-export const raisedToken: Field<number> = (value, what) => {
-  const read = positive(value, what);
-  if (read > raisedTokenMax) throw new FieldError(`${what} is ${read}, expected at most ${raisedTokenMax}`);
-  return read;
-};
+export const raisedToken: Field<number> = between(1, raisedTokenMax);
 
 /** The maximum duration of a hold. */
-export const holdMs: Field<number> = (value, what) => {
-  const read = positive(value, what);
-  if (read < holdMsMin) throw new FieldError(`${what} is ${read} ms, expected at least ${holdMsMin}`);
-  return read;
-};
+export const holdMs: Field<number> = (value, what) => integer(value, what, holdMsMin);
 
 /** The duration of a lock delay. */
-export const delayMs: Field<number> = (value, what) => {
-  const read = positive(value, what);
-  if (read > delayMsMax) throw new FieldError(`${what} is ${read} ms, expected at most ${delayMsMax}`);
-  return read;
-};
+export const delayMs: Field<number> = between(1, delayMsMax);
 
 /** The time for which a result is kept. */
-export const keepMs: Field<number> = (value, what) => {
-  const read = nonNegative(value, what);
-  if (read > keepMsMax) throw new FieldError(`${what} is ${read} ms, expected at most ${keepMsMax}`);
-  return read;
-};
+export const keepMs: Field<number> = between(0, keepMsMax);
 
 /** A number of permits, or the limit of a semaphore. */
-export const permits: Field<number> = (value, what) => {
-  const read = positive(value, what);
-  if (read > permitsMax) throw new FieldError(`${what} is ${read}, expected at most ${permitsMax}`);
-  return read;
-};
+export const permits: Field<number> = between(1, permitsMax);
 
 export const flag: Field<boolean> = (value, what) => {
   if (typeof value !== 'boolean') throw new FieldError(`${what} is ${shown(value)}, expected a boolean`);
   return value;
 };
+
+export const oneOf =
+  <const T extends string | boolean>(...known: readonly T[]): Field<T> =>
+  (value, what) => {
+    if (known.includes(value as T)) return value as T;
+    throw new FieldError(`${what} is ${shown(value)}, expected ${known.map(shown).join(' or ')}`);
+  };
+
+export const orNull =
+  <T>(read: Field<T>): Field<T | null> =>
+  (value, what) =>
+    value === null ? null : read(value, what);
 
 /** A string that `validate` accepts. That returns what is wrong with a value, as words that follow "it is". */
 const validated =

@@ -1,5 +1,5 @@
+import { type Codec, record, repeated } from './codec.ts';
 import * as field from './fields.ts';
-import { isNodeId } from './node-id.ts';
 
 /**
  * The node ids that can found a cluster of this fleet, and the longest session TTL.
@@ -36,25 +36,9 @@ export const fleetTtlMsMax = 10_000;
 /** The most nodes that can found a cluster. */
 export const foundersMax = 9;
 
-/** The founders, encoded for a command or a row. */
-export const foundersCells = ({ above, nodeIds, ttlMax }: RecordedFounders): readonly (string | number)[] => [
-  above,
-  ttlMax,
-  ...nodeIds,
-];
-
-/** The inverse of `foundersCells`. */
-export const foundersField: field.Field<RecordedFounders> = (value, what) => {
-  const [above, ttlMax, ...nodeIds] = field.tuple(value, what);
-  if (nodeIds.length === 0 || nodeIds.length > foundersMax) {
-    throw new field.FieldError(`${what} has ${nodeIds.length} founders, expected 1 to ${foundersMax}`);
-  }
-  return {
-    above: field.nonNegative(above, 'its first token'),
-    ttlMax: field.ttlMs(ttlMax, 'its longest TTL'),
-    nodeIds: nodeIds.map((nodeId) => {
-      if (isNodeId(nodeId)) return nodeId;
-      throw new field.FieldError(`a founder is ${field.shown(nodeId)}, expected a node id`);
-    }),
-  };
-};
+/** The founders in a command or a row. */
+export const foundersCodec: Codec<RecordedFounders> = record<RecordedFounders>({
+  above: field.nonNegative,
+  ttlMax: field.ttlMs,
+  nodeIds: repeated(field.nodeId, 1, foundersMax),
+});

@@ -1,3 +1,4 @@
+import { type Codec, remaining } from './codec.ts';
 import * as field from './fields.ts';
 import { FieldError, type RowCell } from './fields.ts';
 
@@ -29,68 +30,50 @@ export interface HoldOptions {
   readonly sticky?: true | undefined;
 }
 
-type Draft = { -readonly [K in keyof HoldOptions]: HoldOptions[K] };
+/** The number of each option, in ascending order. The numbers are stored in logs and checkpoints and must not change. */
+const formats: { readonly [Name in keyof HoldOptions & string]: readonly [number, field.Field<HoldOptions[Name]>] } = {
+  metadata: [1, field.metadata],
+  queueLengthMax: [2, field.nonNegative],
+  holdMsMax: [3, field.holdMs],
+  delayMs: [4, field.delayMs],
+  secret: [5, field.nonce],
+  sticky: [6, field.oneOf(true)],
+};
 
-/** The numbers of options. They are stored in logs and checkpoints and must not change. */
-const numberOf = { metadata: 1, queueLengthMax: 2, holdMsMax: 3, delayMs: 4, secret: 5, sticky: 6 } as const;
+export const optionNames: readonly (keyof HoldOptions)[] = Object.keys(formats) as readonly (keyof HoldOptions)[];
+
+const known = optionNames.map((name) => ({ name, number: formats[name][0], read: formats[name][1] }));
 
 /** The number and value of each defined option, in ascending order. Equal options have equal cells. */
 export function optionCells(options: HoldOptions): RowCell[] {
-  const { metadata, queueLengthMax, holdMsMax, delayMs, secret, sticky } = options;
   const cells: RowCell[] = [];
-  if (metadata !== undefined) cells.push(numberOf.metadata, metadata);
-  if (queueLengthMax !== undefined) cells.push(numberOf.queueLengthMax, queueLengthMax);
-  if (holdMsMax !== undefined) cells.push(numberOf.holdMsMax, holdMsMax);
-  if (delayMs !== undefined) cells.push(numberOf.delayMs, delayMs);
-  if (secret !== undefined) cells.push(numberOf.secret, secret);
-  if (sticky === true) cells.push(numberOf.sticky, true);
+  for (const { name, number } of known) {
+    const value = options[name];
+    if (value !== undefined) cells.push(number, value);
+  }
   return cells;
 }
 
 /** The inverse of `optionCells`. It requires at least one option and refuses unknown options. */
 export const optionsField: field.Field<HoldOptions> = (value, what) => {
   const cells = field.tuple(value, what);
-  if (cells.length === 0 || cells.length % 2 > 0) {
-    throw new FieldError(`${what} have ${cells.length} values, expected 2 for each of at least one option`);
+  if (cells.length === 0) throw new FieldError(`${what} are empty, expected at least one option`);
+  const options: Record<string, unknown> = {};
+  let at = 0;
+  for (const { name, number, read } of known) {
+    if (cells[at] !== number) continue;
+    options[name] = read(cells[at + 1], `its ${name}`);
+    at += 2;
   }
-  const options: Draft = {};
-  let last = 0;
-  for (let at = 0; at < cells.length; at += 2) {
-    const number = field.positive(cells[at], 'the number of an option');
-    if (number <= last) throw new FieldError(`option ${number} comes after option ${last}, expected rising numbers`);
-    last = number;
-    readOption(options, number, cells[at + 1]);
+  if (at < cells.length) {
+    throw new FieldError(`option ${field.shown(cells[at])} is out of place, expected known numbers in rising order`);
   }
-  if (options.sticky === true && options.secret === undefined)
+  if (options['sticky'] === true && options['secret'] === undefined)
     throw new FieldError(`${what} are sticky without a secret`);
   return options;
 };
 
-function readOption(options: Draft, number: number, cell: unknown): void {
-  switch (number) {
-    case numberOf.metadata:
-      options.metadata = field.metadata(cell, 'its metadata');
-      break;
-    case numberOf.queueLengthMax:
-      options.queueLengthMax = field.nonNegative(cell, 'its longest queue');
-      break;
-    case numberOf.holdMsMax:
-      options.holdMsMax = field.holdMs(cell, 'its longest hold');
-      break;
-    case numberOf.delayMs:
-      options.delayMs = field.delayMs(cell, 'its delay');
-      break;
-    case numberOf.secret:
-      options.secret = field.nonce(cell, 'its secret');
-      break;
-    case numberOf.sticky:
-      if (cell !== true) throw new FieldError(`its stickiness is ${field.shown(cell)}, expected true`);
-      options.sticky = cell;
-      break;
-    default:
-      throw new FieldError(`option ${number} is not known, expected 1 to 6`);
-  }
-}
+export const optionsCodec: Codec<HoldOptions> = remaining(optionsField, optionCells);
 
 export const areSameOptions = (one: HoldOptions | undefined, other: HoldOptions | undefined): boolean =>
   one === undefined || other === undefined ? one === other : field.areSameCells(optionCells(one), optionCells(other));

@@ -38,7 +38,6 @@ const answersOf = (level: number): readonly string[] =>
  * The same is true if an existing command gets another effect: old nodes would compute another table.
  */
 export const formatsByLevel: Readonly<Record<number, Formats>> = {
-  // Release 0.1.0. It also accepts the message `address`, which it drops.
   1: {
     commands: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 20, 21, 22, 23, 30, 40, 41],
     rows: 'mnpqstuvwx',
@@ -218,8 +217,8 @@ export function levelToSend(command: Command): number {
 export const knownLevels: LevelRange = { min: 1, max: Object.keys(formatsByLevel).length };
 
 /**
- * A semaphore whose limit says whether the feature level is held. So the hold is in the lock table of every level, also of
- * release 0.1.0, and survives changes of leader.
+ * A semaphore whose limit says whether the feature level is held. So the hold is in the lock table of every level, and
+ * survives changes of leader.
  */
 export const levelHold = { name: 'holdfast/level-hold', held: 1, free: 2 } as const;
 

@@ -1,5 +1,5 @@
+import { type Codec, record, repeated } from './codec.ts';
 import * as field from './fields.ts';
-import { isNodeId } from './node-id.ts';
 
 /** How the leader changes the voters by itself. */
 export interface MemberSettings {
@@ -30,19 +30,10 @@ export const automaticMemberSettings: MemberSettings = {
   observers: [],
 };
 
-/** The settings for members, encoded for a command or a row. */
-export const memberSettingsField: field.Field<MemberSettings> = (value, what) => {
-  if (!Array.isArray(value) || value.length < 3) throw new field.FieldError(`${what} has no settings for members`);
-  const [hasAutoVoters, replacesDead, deadAfterMs, ...observers]: readonly unknown[] = value;
-  return {
-    hasAutoVoters: field.flag(hasAutoVoters, 'its choice of voters'),
-    replacesDead: field.flag(replacesDead, 'its replacement of dead voters'),
-    deadAfterMs: field.positive(deadAfterMs, 'its time until a voter is dead'),
-    observers: observers.map((nodeId) => nodeName(nodeId, 'an observer')),
-  };
-};
-
-const nodeName: field.Field<string> = (value, what) => {
-  if (isNodeId(value)) return value;
-  throw new field.FieldError(`${what} is ${field.shown(value)}, expected a node id`);
-};
+/** The settings for members in a command or a row. */
+export const memberSettingsCodec: Codec<MemberSettings> = record<MemberSettings>({
+  hasAutoVoters: field.flag,
+  replacesDead: field.flag,
+  deadAfterMs: field.positive,
+  observers: repeated(field.nodeId),
+});

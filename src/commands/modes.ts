@@ -1,4 +1,4 @@
-import { type Field, FieldError, shown } from './fields.ts';
+import { type Field, oneOf } from './fields.ts';
 import type { LockKind, Mode } from './lock-mode.ts';
 
 const kinds: Readonly<Record<Mode, LockKind>> = {
@@ -12,34 +12,8 @@ const kinds: Readonly<Record<Mode, LockKind>> = {
 /** The kind of lock to which a mode belongs. */
 export const kindOf = (mode: Mode): LockKind => kinds[mode];
 
-const modes: ReadonlyMap<unknown, Mode> = new Map([
-  ['X', 'X'],
-  ['R', 'R'],
-  ['U', 'U'],
-  ['W', 'W'],
-  ['S', 'S'],
-]);
+export const modeField: Field<Mode> = oneOf('X', 'R', 'U', 'W', 'S');
 
-export const modeField: Field<Mode> = (value, what) => {
-  const mode = modes.get(value);
-  if (mode === undefined) throw new FieldError(`${what} is ${shown(value)}, expected "X", "R", "U", "W" or "S"`);
-  return mode;
-};
+export const exclusiveField: Field<'X'> = oneOf('X');
 
-export const exclusiveField: Field<'X'> = (value, what) => {
-  if (value !== 'X') throw new FieldError(`${what} is ${shown(value)}, expected "X"`);
-  return value;
-};
-
-/** The modes to which a hold can be downgraded. */
-export const weakerField: Field<'U' | 'R'> = (value, what) => {
-  if (value !== 'U' && value !== 'R') throw new FieldError(`${what} is ${shown(value)}, expected "U" or "R"`);
-  return value;
-};
-
-export const kindField: Field<LockKind> = (value, what) => {
-  if (value !== 'exclusive' && value !== 'reader-writer' && value !== 'semaphore') {
-    throw new FieldError(`${what} is ${shown(value)}, expected a kind of lock`);
-  }
-  return value;
-};
+export const kindField: Field<LockKind> = oneOf('exclusive', 'reader-writer', 'semaphore');

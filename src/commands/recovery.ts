@@ -1,6 +1,6 @@
+import { type Codec, cell, checked, record, repeated } from './codec.ts';
 import { type Fact, factField, factText } from './fact.ts';
 import * as field from './fields.ts';
-import { FieldError } from './fields.ts';
 
 /**
  * Seals a cluster that has never had a session: no session opens until `Unseal`. Both the counter of tokens and that of
@@ -34,28 +34,23 @@ export interface RestorePart {
   readonly facts: readonly Fact[];
 }
 
-/** The cells of a part: its numbers, and each fact as a text. */
-export const partCells = ({ restore, part, parts, facts }: Omit<RestorePart, 'kind'>): readonly (string | number)[] => [
-  restore,
-  part,
-  parts,
-  ...facts.map(factText),
-];
+type PartContent = Omit<RestorePart, 'kind'>;
 
-/** The inverse of `partCells`. */
-export function partField(cells: readonly unknown[]): RestorePart {
-  const [restore, part, parts, ...texts] = cells;
-  const read: RestorePart = {
-    kind: 'restore',
-    restore: field.nonce(restore, 'the id of the restore'),
-    part: field.nonNegative(part, 'the number of the part'),
-    parts: field.positive(parts, 'the number of all parts'),
-    facts: texts.map((text) => factField(text, 'a fact')),
-  };
-  if (read.part >= read.parts) throw new FieldError(`it is part ${read.part} of ${read.parts}, counted from 0`);
-  const wrong = read.facts.findIndex(({ kind }, at) => (kind === 'counters') !== (read.part === 0 && at === 0));
-  if (wrong >= 0 || (read.part === 0 && read.facts.length === 0)) {
-    throw new FieldError('the counters are not the first fact of the first part alone');
-  }
-  return read;
+/** A part in a command or in the request of an administrator. Each fact is a text. */
+export const restorePartCodec: Codec<PartContent> = checked(
+  record<PartContent>({
+    restore: field.nonce,
+    part: field.nonNegative,
+    parts: field.positive,
+    facts: repeated(cell(factField, factText)),
+  }),
+  faultOfPart,
+);
+
+function faultOfPart({ part, parts, facts }: PartContent): string | undefined {
+  if (part >= parts) return `it is part ${part} of ${parts}, counted from 0`;
+  const isMisplaced = facts.some(({ kind }, at) => (kind === 'counters') !== (part === 0 && at === 0));
+  return isMisplaced || (part === 0 && facts.length === 0)
+    ? 'the counters are not the first fact of the first part alone'
+    : undefined;
 }

@@ -1,8 +1,8 @@
 /**
  * Begins the nonce of a session that lapses: in a cluster with founders, its process ends it after the longest session TTL
- * without an acknowledged heartbeat, even if it holds nothing. Releases before 0.3.0 do not.
+ * without an acknowledged heartbeat, even if it holds nothing. A stored session without this mark makes no such promise.
  *
- * The nonce carries this promise because nodes of every release store it with the session, so each later leader knows it.
+ * The nonce carries this promise because nodes store it with the session, so each later leader knows it.
  */
 const lapsingMark = '1a95ed00';
 

@@ -9,7 +9,7 @@ export const tokensPerSecond: number = 2 ** 20;
 /**
  * The token after which a cluster begins that is founded at this time, in milliseconds since 1970. So its tokens are above
  * all that clusters founded earlier can have granted until then. It rises in every millisecond, because a cluster can be
- * founded, lost and replaced within a second. Releases up to 0.3.0 round the time down to seconds, so theirs is never higher.
+ * founded, lost and replaced within a second.
  */
 export function tokenFloor(wallMs: number): number {
   const tokens = Math.floor(((wallMs - originMs) * tokensPerSecond) / 1_000);

@@ -5,7 +5,7 @@ import type { LockKind, Mode } from './lock-mode.ts';
 export interface HolderView {
   /** 0 for a sticky hold whose session has ended and which was not taken over yet, and for a lease. */
   readonly session: SessionId;
-  /** The session with which the same node or client began, if that is another one. Nodes up to release 0.6.0 leave it out. */
+  /** The session with which the same node or client began, if that is another one. */
   readonly firstSession?: SessionId;
   /** The node id, or the label of a client. */
   readonly label: string;
@@ -27,10 +27,10 @@ export interface HolderView {
   readonly lease?: true;
   /**
    * Milliseconds until the cluster ends a lease or a running `maxHold`. It is the estimate of the answering node: use
-   * it for a `Retry-After` header, but never rely on it for safety. Nodes up to release 0.5.0 leave it out.
+   * it for a `Retry-After` header, but never rely on it for safety.
    */
   readonly expiresIn?: number;
-  /** The `lockDelay` of this hold in milliseconds, if it has one. Nodes up to release 0.9.0 leave it out. */
+  /** The `lockDelay` of this hold in milliseconds, if it has one. */
   readonly lockDelay?: number;
   /** The number of reentrant acquires that are not yet released; 1 for an ordinary hold. */
   readonly entries: number;
@@ -44,7 +44,7 @@ export interface WaiterView {
   readonly position: number;
   /** The number of its session. */
   readonly session: SessionId;
-  /** The session with which the same node or client began, if that is another one. Nodes up to release 0.6.0 leave it out. */
+  /** The session with which the same node or client began, if that is another one. */
   readonly firstSession?: SessionId;
   /** The node id, or the label of a client. */
   readonly label: string;

@@ -1,4 +1,5 @@
-import { FieldError, isNodeId, partCells, partField, type RestorePart, raisedTokenMax } from '../commands/index.ts';
+import { type Cell, namedUnion, nested, nullable, omitted, optional, remaining, repeated } from '../commands/codec.ts';
+import { FieldError, field, isNodeId, type RestorePart, restorePartCodec } from '../commands/index.ts';
 
 /** The limits for the time after which a silent voter counts as dead: a minute, and a month. */
 export const deadAfterMsMin = 60_000;
@@ -20,7 +21,7 @@ export function evenVotersWarning(voters: number): string | undefined {
  */
 export type AdminRequest = ReplaceRequest | GeneralAdminRequest;
 
-/** Is the same in all requests of one call. Releases up to 0.7.0 neither send nor read it. */
+/** Is the same in all requests of one call. */
 export interface CallIdentity {
   /** 128 random bits in hex. */
   readonly id: string;
@@ -32,13 +33,13 @@ interface Identified {
   readonly call?: CallIdentity | undefined;
 }
 
-/** The requests that travel in the message `admin`, which came with feature level 2. */
+/** The requests that travel in the message `admin`. */
 export type GeneralAdminRequest =
   RaiseRequest | SealRequest | MemberRequest | JoinRequest | TransferRequest | StopQuestion | LeadQuestion;
 
 /**
  * Replaces a lost or quarantined node by the blank node with the same id that has asked to join. It travels in a message of
- * its own, which release 0.1.0 knows too.
+ * its own.
  */
 export interface ReplaceRequest {
   readonly kind: 'replace';
@@ -53,7 +54,7 @@ export interface TransferRequest extends Identified {
   readonly kind: 'transfer';
   readonly term: number;
   readonly to: string | undefined;
-  /** Set if it is no administrator that asks, but this member. Release 0.3.0 ignores it. */
+  /** Set if it is no administrator that asks, but this member. */
   readonly cutOff?: CutOffMember;
 }
 
@@ -61,7 +62,7 @@ export interface TransferRequest extends Identified {
 export interface CutOffMember {
   readonly nodeId: string;
   readonly ms: number;
-  /** Its term when it asked. The voter that passes the request on adds it, from release 0.8.0 on. */
+  /** Its term when it asked. The voter that passes the request on adds it. */
   readonly term?: number;
 }
 
@@ -78,13 +79,10 @@ export interface LeadQuestion {
   readonly mayAvoid: boolean;
   /**
    * How slow the voter may be. `healthy`: it does not count as slow. `steady`: nor was it a slow leader lately. Absent: any
-   * delay will do. Release 0.3.0 ignores this.
+   * delay will do.
    */
   readonly delayMax?: Delay | 'healthy' | 'steady';
-  /**
-   * In place of `delayMax`: the voter only has to stay, and to reach a majority without the node of this id. Releases up to
-   * 0.4.0 ignore this.
-   */
+  /** In place of `delayMax`: the voter only has to stay, and to reach a majority without the node of this id. */
   readonly without?: string;
 }
 
@@ -121,8 +119,8 @@ export type RaiseRequest =
   | { readonly kind: 'tokens'; readonly above: number; readonly asksIfServesAll?: true };
 
 /**
- * Asks a member whether it serves all sessions. It travels as a raise of the tokens above 1, which release 0.2.0 knows
- * too, and which changes nothing after the first grant.
+ * Asks a member whether it serves all sessions. It travels as a raise of the tokens above 1, which changes nothing
+ * after the first grant.
  */
 export const servesAllQuestion: RaiseRequest = { kind: 'tokens', above: 1, asksIfServesAll: true };
 
@@ -161,46 +159,41 @@ type Change =
       readonly deadAfterMs: number | undefined;
     };
 
-type Cell = string | number | boolean | null | readonly (string | number)[];
+const nodeIds = nested(repeated(field.nodeId, 1, membersMax));
 
-/** The last values of the messages that carry the request. The identity of a call comes last, where earlier releases ignore it. */
+/** `call` is omitted here, because it is always the last cell. See `adminCells`. */
+const requests = namedUnion<GeneralAdminRequest>({
+  level: {},
+  'need-level': { level: field.positive },
+  tokens: { above: field.raisedToken, asksIfServesAll: omitted() },
+  unseal: { restore: optional(nullable(field.nonce)) },
+  restore: restorePartCodec,
+  add: { nodeIds, role: field.oneOf(...memberRoles), call: omitted() },
+  remove: { nodeIds, force: field.flag, call: omitted() },
+  resize: { voters: field.between(1, membersMax), call: omitted() },
+  policy: {
+    hasAutoVoters: nullable(field.flag),
+    replacesDead: nullable(field.flag),
+    deadAfterMs: nullable(field.between(deadAfterMsMin, deadAfterMsMax)),
+    call: omitted(),
+  },
+  leave: { nodeId: field.nodeId },
+  'can-stop': { nodeId: field.nodeId },
+  join: { nodeId: field.nodeId },
+  transfer: {
+    term: field.positive,
+    to: nullable(field.nodeId),
+    cutOff: optional(remaining(cutOffIn, cutOffCells)),
+    call: omitted(),
+  },
+  'can-lead': remaining(leadQuestionIn, leadQuestionCells),
+});
+
+/** The last values of the messages that carry the request. */
 export function adminCells(request: GeneralAdminRequest): readonly Cell[] {
   const call = 'call' in request ? request.call : undefined;
-  return call === undefined ? ownCells(request) : [...ownCells(request), [call.id, call.since]];
+  return call === undefined ? requests.cells(request) : [...requests.cells(request), [call.id, call.since]];
 }
-
-const ownCells = (request: GeneralAdminRequest): readonly Cell[] => {
-  switch (request.kind) {
-    case 'level':
-      return [request.kind];
-    case 'need-level':
-      return [request.kind, request.level];
-    case 'tokens':
-      return [request.kind, request.above];
-    case 'unseal':
-      return [request.kind, request.restore ?? null];
-    case 'restore':
-      return [request.kind, ...partCells(request)];
-    case 'add':
-      return [request.kind, request.nodeIds, request.role];
-    case 'remove':
-      return [request.kind, request.nodeIds, request.force];
-    case 'resize':
-      return [request.kind, request.voters];
-    case 'policy':
-      return [request.kind, request.hasAutoVoters ?? null, request.replacesDead ?? null, request.deadAfterMs ?? null];
-    case 'leave':
-    case 'can-stop':
-    case 'join':
-      return [request.kind, request.nodeId];
-    case 'transfer':
-      return [request.kind, request.term, request.to ?? null, ...cutOffCells(request)];
-    case 'can-lead':
-      return [request.kind, request.mayAvoid, ...criteriaCells(request)];
-    default:
-      return request satisfies never;
-  }
-};
 
 /** Like `adminRequestOf`, for the request of another member. */
 export function peerRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
@@ -208,7 +201,7 @@ export function peerRequestOf(cells: readonly unknown[]): GeneralAdminRequest | 
   return request?.kind === 'tokens' && request.above === 1 ? servesAllQuestion : request;
 }
 
-/** The inverse of `adminCells`; undefined for anything else. */
+/** The inverse of `adminCells`; undefined for anything else. Values after the known ones are ignored. */
 export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
   const request = ownRequestOf(cells);
   const call = callIn(cells.at(-1));
@@ -218,93 +211,44 @@ export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest |
 
 function callIn(cell: unknown): CallIdentity | undefined {
   const [id, since]: readonly unknown[] = Array.isArray(cell) ? cell : [];
-  return isRandomId(id) && (since === 0 || isWhole(since, Number.MAX_SAFE_INTEGER)) ? { id, since } : undefined;
+  return isRandomId(id) && (since === 0 || isPositive(since)) ? { id, since } : undefined;
 }
 
 function ownRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
-  const [kind, first, second, third, fourth, fifth] = cells;
-  switch (kind) {
-    case 'level':
-      return { kind };
-    case 'need-level':
-      return isWhole(first, Number.MAX_SAFE_INTEGER) ? { kind, level: first } : undefined;
-    case 'tokens':
-      return isWhole(first, raisedTokenMax) ? { kind, above: first } : undefined;
-    case 'unseal':
-      if (first === null) return { kind };
-      return isRandomId(first) ? { kind, restore: first } : undefined;
-    case 'restore':
-      return partIn(cells.slice(1));
-    case 'add':
-      return areNodeIds(first) && isRole(second) ? { kind, nodeIds: first, role: second } : undefined;
-    case 'remove':
-      return areNodeIds(first) && typeof second === 'boolean' ? { kind, nodeIds: first, force: second } : undefined;
-    case 'resize':
-      return isWhole(first, membersMax) ? { kind, voters: first } : undefined;
-    case 'policy': {
-      const areFlags = isFlagOrNull(first) && isFlagOrNull(second);
-      if (!areFlags || (third !== null && !(isWhole(third, deadAfterMsMax) && third >= deadAfterMsMin)))
-        return undefined;
-      return {
-        kind,
-        hasAutoVoters: first ?? undefined,
-        replacesDead: second ?? undefined,
-        deadAfterMs: third ?? undefined,
-      };
-    }
-    case 'leave':
-    case 'can-stop':
-    case 'join':
-      return isNodeId(first) ? { kind, nodeId: first } : undefined;
-    case 'transfer':
-      if (!isWhole(first, Number.MAX_SAFE_INTEGER) || (second !== null && !isNodeId(second))) return undefined;
-      return { kind, term: first, to: second ?? undefined, ...cutOffIn(third, fourth, fifth) };
-    case 'can-lead':
-      return typeof first === 'boolean' ? { kind, mayAvoid: first, ...criteriaIn(second, third) } : undefined;
-    default:
-      return undefined;
-  }
-}
-
-const cutOffCells = ({ cutOff }: TransferRequest): readonly Cell[] =>
-  cutOff === undefined ? [] : [cutOff.nodeId, cutOff.ms, ...(cutOff.term === undefined ? [] : [cutOff.term])];
-
-function cutOffIn(nodeId: unknown, ms: unknown, term: unknown): Pick<TransferRequest, 'cutOff'> {
-  if (!isNodeId(nodeId) || !isWhole(ms, Number.MAX_SAFE_INTEGER)) return {};
-  return { cutOff: isWhole(term, Number.MAX_SAFE_INTEGER) ? { nodeId, ms, term } : { nodeId, ms } };
-}
-
-function criteriaCells({ delayMax, without }: LeadQuestion): readonly Cell[] {
-  if (without !== undefined) return ['without', without];
-  if (delayMax === undefined) return [];
-  return typeof delayMax === 'string' ? [delayMax] : [delayMax.cause, delayMax.ms];
-}
-
-/** A cause that only a later version knows is ignored. */
-function criteriaIn(name: unknown, value: unknown): Pick<LeadQuestion, 'delayMax' | 'without'> {
-  if (name === 'without' && isNodeId(value)) return { without: value };
-  if (name === 'healthy' || name === 'steady') return { delayMax: name };
-  const cause = delayCauses.find((each) => each === name);
-  return cause !== undefined && isWhole(value, Number.MAX_SAFE_INTEGER) ? { delayMax: { cause, ms: value } } : {};
-}
-
-function partIn(cells: readonly unknown[]): RestorePart | undefined {
   try {
-    return partField(cells);
+    return requests.read({ cells, at: 0 }, 'the request');
   } catch (error) {
     if (error instanceof FieldError) return undefined;
     throw error;
   }
 }
 
-const isWhole = (value: unknown, max: number): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value > 0 && value <= max;
+function cutOffCells(cutOff: CutOffMember | undefined): readonly Cell[] {
+  return cutOff === undefined ? [] : [cutOff.nodeId, cutOff.ms, ...(cutOff.term === undefined ? [] : [cutOff.term])];
+}
+
+/** Other values in this place are ignored, such as the identity of a call. */
+function cutOffIn([nodeId, ms, term]: readonly unknown[]): CutOffMember | undefined {
+  if (!isNodeId(nodeId) || !isPositive(ms)) return undefined;
+  return isPositive(term) ? { nodeId, ms, term } : { nodeId, ms };
+}
+
+function leadQuestionCells({ mayAvoid, delayMax, without }: Omit<LeadQuestion, 'kind'>): readonly Cell[] {
+  if (without !== undefined) return [mayAvoid, 'without', without];
+  if (delayMax === undefined) return [mayAvoid];
+  return typeof delayMax === 'string' ? [mayAvoid, delayMax] : [mayAvoid, delayMax.cause, delayMax.ms];
+}
+
+/** A cause that only a later version knows is ignored. */
+function leadQuestionIn([first, name, value]: readonly unknown[]): Omit<LeadQuestion, 'kind'> {
+  const mayAvoid = field.flag(first, 'its mayAvoid');
+  if (name === 'without' && isNodeId(value)) return { mayAvoid, without: value };
+  if (name === 'healthy' || name === 'steady') return { mayAvoid, delayMax: name };
+  const cause = delayCauses.find((each) => each === name);
+  return cause !== undefined && isPositive(value) ? { mayAvoid, delayMax: { cause, ms: value } } : { mayAvoid };
+}
+
+const isPositive = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
 
 const isRandomId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
-
-const isFlagOrNull = (value: unknown): value is boolean | null => value === null || typeof value === 'boolean';
-
-const isRole = (value: unknown): value is MemberRole => memberRoles.some((role) => role === value);
-
-const areNodeIds = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.length > 0 && value.length <= membersMax && value.every(isNodeId);

@@ -1,111 +1,59 @@
 /** Answers in messages to clients: the name of the kind, and then one value for each field of `answerFormats`. */
 
+import { type Cell, type Codec, nested, type Part, record, repeated, trailing } from '../commands/codec.ts';
 import {
   type Answer,
-  type AnswerFields,
   type AnswerFieldType,
   type AnswerValues,
   answerFormats,
   byAnswerKind,
   type CycleStep,
   cycleStepsMax,
-  FieldError,
-  type HoldTerms,
+  field,
+  kindField,
+  modeField,
   reportedTokensMax,
-  termsCells,
-  termsField,
+  termsCodec,
 } from '../commands/index.ts';
-import { MessageReader, refuse } from '../transport/codec/message-reader.ts';
-import type { Value } from '../transport/index.ts';
+import { count, finite, oneOf, shortText, text, tuples } from '../transport/codec/message-fields.ts';
 
 /** The inverse is `readAnswer`. */
-export function answerTuple(answer: Answer): readonly Value[] {
+export function answerTuple(answer: Answer): readonly Cell[] {
   const { kind } = answer;
   // Each acquire comes here, and reading fields by name would take several times as long.
   if (kind === 'granted' && answer.terms === undefined) return [kind, answer.token, answer.grantedAt];
-  const { bare, steps } = formats[kind];
-  if (steps.length === 0) return bare;
-  const tuple: Value[] = [kind];
-  for (const { name, write } of steps) {
-    const value = (answer as unknown as AnswerFields)[name];
-    if (value !== undefined) tuple.push(write === undefined ? value : write(value));
-  }
-  return tuple;
+  const { constant, bare, codec } = formats[kind];
+  return constant === undefined ? [kind, ...codec.cells(answer)] : bare;
 }
 
-/** Call it within `reading`, which reports an invalid answer. */
-export function readAnswer(value: Value): Answer {
-  const fields = new MessageReader(value, 'answer');
-  const kind = fields.oneOf('kind', kinds);
-  const { constant, steps } = formats[kind];
-  // Values after the known fields are ignored, except in an answer without fields.
-  if (constant !== undefined) {
-    fields.end();
-    return constant;
-  }
-  const answer: Record<string, unknown> = { kind };
-  for (const { name, read } of steps) {
-    const value = read(fields, name);
-    if (value !== undefined) answer[name] = value;
-  }
-  return answer as Answer;
-}
+/** Values after the known fields are ignored, except in an answer without fields. */
+export const readAnswer: field.Field<Answer> = (value, what) => {
+  const cells = field.tuple(value, what);
+  const { constant, codec } = formats[answerKind(cells[0], 'the kind of its answer')];
+  if (constant === undefined) return codec.read({ cells, at: 1 }, what);
+  field.tupleOf(cells, what, 1);
+  return constant;
+};
 
-const nameCharsMax = 600;
-const modes = ['X', 'R', 'U', 'W', 'S'] as const;
-const lockKinds = ['exclusive', 'reader-writer', 'semaphore'] as const;
-
-interface ValueType<T> {
-  readonly read: (fields: MessageReader, name: string) => T;
-  /** Without it, the value is sent as it is. */
-  readonly write?: (value: NonNullable<T>) => Value;
-}
-
-const count: ValueType<number> = { read: (fields, name) => fields.count(name) };
-const shortText: ValueType<string> = { read: (fields, name) => fields.text(name, nameCharsMax) };
-
-const types: { readonly [Type in AnswerFieldType]: ValueType<AnswerValues[Type]> } = {
+const types: { readonly [Type in AnswerFieldType]: Part<AnswerValues[Type]> } = {
   positive: count,
   nonNegative: count,
-  time: { read: (fields, name) => fields.number(name) },
+  time: finite,
   label: shortText,
   lockName: shortText,
-  text: { read: (fields, name) => fields.text(name) },
-  mode: { read: (fields, name) => fields.oneOf(name, modes) },
-  lockKind: { read: (fields, name) => fields.oneOf(name, lockKinds) },
-  why: { read: (fields, name) => fields.oneOf(name, ['unknown', 'own'] as const) },
-  tokens: { read: (fields, name) => fields.list(name, reportedTokensMax).map(readToken) },
-  cycle: {
-    read: (fields, name) => fields.list(name, cycleStepsMax).map(readStep),
-    write: (cycle) => cycle.map(({ owner, lock }) => [owner, lock]),
-  },
-  terms: { read: (fields) => (fields.hasMore ? readTerms(fields.any()) : undefined), write: termsCells },
+  text: text(),
+  mode: modeField,
+  lockKind: kindField,
+  why: oneOf(['unknown', 'own']),
+  tokens: nested(repeated(count, 0, reportedTokensMax)),
+  cycle: tuples(record<CycleStep>({ owner: field.orNull(shortText), lock: shortText }), cycleStepsMax),
+  terms: trailing(nested(termsCodec)),
 };
 
-const kinds = answerFormats.map(({ kind }) => kind);
+const answerKind = oneOf(answerFormats.map(({ kind }) => kind));
 
-const formats = byAnswerKind(({ kind, fields, constant }) => ({
-  bare: [kind],
-  constant,
-  steps: fields.map(({ name, type }) => ({ name, read: types[type].read, write: types[type].write })),
-}));
-
-/** Uses the same format as the stored rows of the lock table. */
-const readTerms = (value: Value): HoldTerms => {
-  try {
-    return termsField(value, 'the terms of a hold');
-  } catch (error) {
-    if (error instanceof FieldError) return refuse(error.message);
-    throw error;
-  }
-};
-
-const readToken = (value: Value): number => new MessageReader([value], 'tokens').count('token');
-
-const readStep = (value: Value): CycleStep => {
-  const fields = new MessageReader(value, 'step');
-  const owner = fields.optionalText('owner', nameCharsMax);
-  const lock = fields.text('lock', nameCharsMax);
-  fields.end();
-  return { owner: owner ?? null, lock };
-};
+const formats = byAnswerKind(({ kind, fields, constant }) => {
+  // The type of `answerFormats` ensures that these are the fields of the kind.
+  const parts = Object.fromEntries(fields.map(({ name, type }) => [name, types[type]]));
+  return { constant, bare: [kind], codec: record<object>(parts, kind) as Codec<Answer> };
+});

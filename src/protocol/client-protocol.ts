@@ -1,25 +1,14 @@
-import {
-  type Answer,
-  commandTuple,
-  type HoldName,
-  type OperatorAction,
-  type RevokedHold,
-  type Sequence,
-  type SessionEnd,
-  type SessionId,
-  type SessionRequest,
+import type {
+  Answer,
+  HoldName,
+  OperatorAction,
+  RevokedHold,
+  Sequence,
+  SessionEnd,
+  SessionId,
+  SessionRequest,
 } from '../commands/index.ts';
-import {
-  adminCells,
-  type Failure,
-  type GeneralAdminRequest,
-  kindCells,
-  type NodeStatus,
-  type Query,
-} from '../gateway/index.ts';
-import type { Value } from '../transport/index.ts';
-import { answerTuple } from './answer-tuple.ts';
-import { lossesTuple } from './losses-tuple.ts';
+import type { Failure, GeneralAdminRequest, NodeStatus, Query } from '../gateway/index.ts';
 
 /** The messages of a client after the handshake. The client chooses each `id`, and the answer repeats it. */
 export type ClientMessage =
@@ -37,15 +26,12 @@ export type ClientMessage =
   | { readonly kind: 'forget'; readonly session: SessionId; readonly sequence: Sequence }
   | { readonly kind: 'beat'; readonly session: SessionId; readonly counter: number }
   | { readonly kind: 'end'; readonly session: SessionId }
-  /** Like `end`, but the holds leave their lock delays. Only for nodes that announce level 4. */
+  /** Like `end`, but the holds leave their lock delays. */
   | { readonly kind: 'abandon'; readonly session: SessionId }
-  /**
-   * An answer above `answerBytesMax` fails with `LIMIT_EXCEEDED`. For events it is their `pageBytes` instead. That field is only
-   * for nodes that announce level 6.
-   */
+  /** An answer above `answerBytesMax` fails with `LIMIT_EXCEEDED`. For events it is their `pageBytes` instead. */
   | { readonly kind: 'query'; readonly id: number; readonly query: Query; readonly answerBytesMax?: number }
   | { readonly kind: 'replace'; readonly id: number; readonly nodeId: string }
-  /** Answered with `replaced` or `failed`, like `replace`. Only for nodes that announce level 2. */
+  /** Answered with `replaced` or `failed`, like `replace`. */
   | { readonly kind: 'admin'; readonly id: number; readonly request: GeneralAdminRequest }
   | { readonly kind: 'ping'; readonly id: number }
   /** Starts or stops notifications about waiters for the lock of this hold. */
@@ -59,10 +45,7 @@ export type ServerMessage =
   | { readonly kind: 'blocked'; readonly failure: Failure }
   | { readonly kind: 'attached'; readonly session: SessionId }
   | { readonly kind: 'answer'; readonly session: SessionId; readonly sequence: Sequence; readonly answer: Answer }
-  /**
-   * The node is overloaded. The client should send the request again a little later, or within `retryAfterMs`. That is sent
-   * only to clients that announce level 5.
-   */
+  /** The node is overloaded. The client should send the request again a little later, or within `retryAfterMs`. */
   | {
       readonly kind: 'later';
       readonly session: SessionId;
@@ -88,9 +71,6 @@ export type ServerMessage =
   | { readonly kind: 'pong'; readonly id: number }
   | { readonly kind: 'cluster'; readonly view: ClusterView };
 
-/** `blocked` travels as a `failed` with this id. Clients before 0.4.0 ignore it, as they await no such id. */
-export const blockedId: number = Number.MAX_SAFE_INTEGER - 1;
-
 /** The state of the cluster. A node sends it at first and after a change, at the latest ahead of its next message. */
 export interface ClusterView {
   readonly nodeId: string;
@@ -103,16 +83,13 @@ export interface ClusterView {
   /** The node id of the leader. */
   readonly leader: string | undefined;
   readonly members: readonly { readonly id: string; readonly address: string }[];
-  /** The feature level of the cluster. Sent only by nodes that know level 4, and only to clients that announce it. */
+  /** The feature level of the cluster. */
   readonly level?: number | undefined;
   /** Sent only with `level`, and only while the cluster is sealed or with `spreadMs`. */
   readonly isSealed?: boolean | undefined;
-  /**
-   * Clients should spread connections that can wait over this many milliseconds. It grows with their number. Sent only by
-   * nodes that know level 5, and only to clients that announce it.
-   */
+  /** Clients should spread connections that can wait over this many milliseconds. It grows with their number. */
   readonly spreadMs?: number | undefined;
-  /** See `Gateway`. Sent only with `spreadMs`, after the first such change, and to clients that announce level 7. */
+  /** See `Gateway`. Sent only with `spreadMs`, after the first such change. */
   readonly lastChangeIndex?: number | undefined;
 }
 
@@ -134,144 +111,3 @@ export function hasLongAnswer(query: Query): boolean {
     query.kind === 'losses' || query.kind === 'sessions' || query.kind === 'session-page' || query.kind === 'backup'
   );
 }
-
-/** The inverse is `parseClientMessage`. */
-export const clientTuple = (message: ClientMessage): Value => {
-  switch (message.kind) {
-    case 'open':
-      return [message.kind, message.id, message.nonce, message.ttlMs, message.label];
-    case 'attach':
-      return [message.kind, message.session, message.nonce];
-    case 'submit':
-      return message.carriedBy === undefined
-        ? [message.kind, commandTuple(message.request)]
-        : [message.kind, commandTuple(message.request), message.carriedBy];
-    case 'forget':
-      return [message.kind, message.session, message.sequence];
-    case 'beat':
-      return [message.kind, message.session, message.counter];
-    case 'end':
-    case 'abandon':
-      return [message.kind, message.session];
-    case 'query':
-      return [message.kind, message.id, queryTuple(message.query), ...optionalCell(message.answerBytesMax)];
-    case 'replace':
-      return [message.kind, message.id, message.nodeId];
-    case 'admin':
-      return [message.kind, message.id, adminCells(message.request)];
-    case 'ping':
-      return [message.kind, message.id];
-    case 'watch-hold':
-    case 'unwatch-hold':
-      return [message.kind, message.session, message.hold.name, message.hold.token];
-    default:
-      return message satisfies never;
-  }
-};
-
-/** The inverse is `parseServerMessage`. */
-export const serverTuple = (message: ServerMessage): Value => {
-  switch (message.kind) {
-    case 'opened':
-      return [message.kind, message.id, message.session];
-    case 'failed': {
-      const { code, text } = message.failure;
-      return [message.kind, message.id, code, text, ...kindCells(message.failure)];
-    }
-    case 'blocked':
-      return serverTuple({ kind: 'failed', id: blockedId, failure: message.failure });
-    case 'attached':
-      return [message.kind, message.session];
-    case 'answer':
-      return [message.kind, message.session, message.sequence, answerTuple(message.answer)];
-    case 'later': {
-      const cells = [message.kind, message.session, message.sequence];
-      return message.retryAfterMs === undefined ? cells : [...cells, message.retryAfterMs];
-    }
-    case 'beat':
-      return [message.kind, message.session, message.counter];
-    case 'taken': {
-      const { name, token, by, isHandedOver } = message.taken;
-      const cells = [message.kind, message.session, name, token, ...operatorActionCells(by)];
-      return isHandedOver === true ? [...cells, true] : cells;
-    }
-    case 'revoke': {
-      const { name, token, by } = message.taken;
-      return [message.kind, message.session, name, token, ...operatorActionCells(by)];
-    }
-    case 'contended':
-      return [message.kind, message.session, message.hold.name, message.hold.token];
-    case 'ended':
-      return [message.kind, message.session, message.end, ...(message.by ? operatorActionCells(message.by) : [])];
-    case 'result':
-      return [message.kind, message.id, message.json, message.appliedIndex];
-    case 'replaced':
-    case 'pong':
-      return [message.kind, message.id];
-    case 'cluster':
-      return [message.kind, ...viewTuple(message.view)];
-    default:
-      return message satisfies never;
-  }
-};
-
-const operatorActionCells = ({ session, actor, reason }: OperatorAction): readonly Value[] => [session, actor, reason];
-
-const queryTuple = (query: Query): readonly Value[] => {
-  switch (query.kind) {
-    case 'inspect':
-    case 'register':
-      return [query.kind, query.name, query.consistency];
-    case 'result':
-      return [query.kind, query.name, query.consistency, ...(query.isUrgent === true ? [true] : [])];
-    case 'list':
-      return [query.kind, query.prefix, query.limit, query.after ?? null, query.consistency];
-    case 'losses':
-      return lossesTuple(query);
-    case 'events':
-      return [
-        query.kind,
-        query.prefix,
-        query.after?.index ?? null,
-        query.after?.place ?? 0,
-        ...optionalCell(query.waitMs),
-      ];
-    case 'sessions':
-      return [query.kind, query.consistency];
-    case 'session-page':
-      return [query.kind, query.after, query.consistency];
-    case 'verify':
-      return [query.kind, query.name, query.token, query.consistency];
-    case 'position':
-      return [query.kind, query.session, query.sequence, query.consistency];
-    case 'status':
-      return [query.kind];
-    case 'backup':
-      return [query.kind, query.backup, query.from, query.consistency];
-    default:
-      return query satisfies never;
-  }
-};
-
-const viewTuple = ({ nodeId, role, isReady, isDiskLow, leader, members, ...newer }: ClusterView): readonly Value[] => [
-  nodeId,
-  role,
-  isReady,
-  isDiskLow,
-  leader ?? null,
-  members.map(({ id, address }) => [id, address]),
-  ...newerCells(newer),
-];
-
-function newerCells({
-  level,
-  isSealed,
-  spreadMs,
-  lastChangeIndex,
-}: Pick<ClusterView, 'level' | 'isSealed' | 'spreadMs' | 'lastChangeIndex'>): readonly Value[] {
-  if (level === undefined) return [];
-  if (spreadMs !== undefined) return [level, isSealed === true, spreadMs, ...optionalCell(lastChangeIndex)];
-  return isSealed === true ? [level, true] : [level];
-}
-
-const optionalCell = (value: Value | undefined): readonly Value[] => (value === undefined ? [] : [value]);

@@ -1,4 +1,10 @@
-import { firstLevel, foundersCells, type MemberSettings, type RecordedFounders } from '../commands/index.ts';
+import {
+  firstLevel,
+  foundersCodec,
+  type MemberSettings,
+  memberSettingsCodec,
+  type RecordedFounders,
+} from '../commands/index.ts';
 import { sealRow } from './cluster/seal.ts';
 import type { RequestRecord } from './records.ts';
 import { registerRows } from './register-rows.ts';
@@ -32,12 +38,12 @@ export const levelRow = (level: number): RowTuple => ({ key: rowLetters.level, v
 
 export const memberSettingsRow = (settings: MemberSettings): RowTuple => ({
   key: rowLetters.memberSettings,
-  value: [settings.hasAutoVoters, settings.replacesDead, settings.deadAfterMs, ...settings.observers],
+  value: memberSettingsCodec.flatCells(settings),
 });
 
 export const foundersRow = (founders: RecordedFounders): RowTuple => ({
   key: rowLetters.founders,
-  value: [...foundersCells(founders)],
+  value: foundersCodec.flatCells(founders),
 });
 
 /**

@@ -6,14 +6,14 @@ import {
   FieldError,
   field,
   firstLevel,
-  foundersField,
+  foundersCodec,
+  homeCodec,
   kindOf,
   type Mode,
-  memberSettingsField,
+  memberSettingsCodec,
   modeField,
   optionsField,
   type Part,
-  parseHome,
   type RequestBody,
   type TableLimits,
   type WriteBody,
@@ -140,10 +140,10 @@ export class TableRestorer {
         break;
       case rowLetters.memberSettings:
         if (key === adminChangesKey) this.#state.adminChanges.restore(value);
-        else this.#state.memberSettings = memberSettingsField(value, 'it');
+        else this.#state.memberSettings = memberSettingsCodec.parse(value, 'it');
         break;
       case rowLetters.founders:
-        this.#state.founders = foundersField(value, 'it');
+        this.#state.founders = foundersCodec.parse(value, 'it');
         break;
       case rowLetters.result:
         this.#result(key, value);
@@ -197,7 +197,7 @@ export class TableRestorer {
       nonce: field.nonce(nonce, 'its nonce'),
       ttlMs: field.ttlMs(ttlMs, 'its TTL'),
       label: field.label(label, 'its label'),
-      home: parseHome(field.tupleOf(home, 'its home', 3)),
+      home: homeCodec.parse(home, 'its home'),
       openedAt: field.nonNegative(openedAt, 'its time'),
     });
     session.version = field.positive(version, 'its version');
@@ -212,7 +212,7 @@ export class TableRestorer {
   }
 
   #presence(session: Session, [presence, host]: readonly unknown[]): void {
-    session.host = parseHome(field.tupleOf(host, 'its host', 3));
+    session.host = homeCodec.parse(host, 'its host');
     if (presence === 'present' && session.host !== undefined) return;
     if (presence !== 'disconnected' && presence !== 'absent') {
       throw new FieldError(`its presence is ${field.shown(presence)}, expected "disconnected" or "absent"`);

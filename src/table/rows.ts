@@ -2,7 +2,7 @@ import {
   answerCells,
   bodyCells,
   field,
-  homeTuple,
+  homeCodec,
   type LockKind,
   type Mode,
   optionCells,
@@ -52,12 +52,12 @@ export const sessionForm: RowForm<Session> = {
     nonce,
     ttlMs,
     label,
-    homeTuple(home),
+    homeCodec.flatCells(home),
     openedAt,
     version,
     mark,
     // Only commands of level 6 add these cells.
-    ...(presence === 'present' && host === undefined ? [] : [presence, homeTuple(host)]),
+    ...(presence === 'present' && host === undefined ? [] : [presence, homeCodec.flatCells(host)]),
   ],
 };
 
@@ -118,7 +118,7 @@ export const requestForm: RowForm<RequestRecord> = {
   value: (request) => [askedCells(request.asked), answerCells(request.answer)],
 };
 
-/** Identifies a withdrawn request. The other numbers are those of `requestLayout`. */
+/** Identifies a withdrawn request. The other numbers are those of `bodyCells`. */
 const withdrawnLayout = 0;
 
 /** The content of a request, as it is stored with its answer. */

@@ -21,6 +21,27 @@ function constantsIn(path: string, name: string): readonly string[] {
   return found;
 }
 
+/** The numbers that begin the formats in the tables of a file. */
+function formatNumbersIn(path: string): readonly string[] {
+  const constants = new Map<string, string>();
+  const found: string[] = [];
+  visit(treeOf(path), (node) => {
+    if (ts.isVariableDeclaration(node) && node.initializer !== undefined && ts.isNumericLiteral(node.initializer)) {
+      constants.set(node.name.getText(), node.initializer.text);
+    }
+  });
+  visit(treeOf(path), (node) => {
+    if (!ts.isPropertyAssignment(node) || !ts.isArrayLiteralExpression(node.initializer)) return;
+    const several = node.initializer.elements.filter(ts.isArrayLiteralExpression);
+    for (const format of several.length > 0 ? several : [node.initializer]) {
+      const first = format.elements[0]?.getText() ?? '';
+      found.push(constants.get(first) ?? first);
+    }
+  });
+  if (found.length === 0) throw new Error(`${path} has no formats: tell this test where their numbers are`);
+  return found;
+}
+
 /** The texts in the constant `name`, which must be there. */
 function textsIn(path: string, name: string): readonly string[] {
   const found: string[] = [];
@@ -74,8 +95,8 @@ const isCompared = (node: ts.Node): boolean =>
 
 /** Everything that this version writes to the log, to the disk or to the network, read from its sources. */
 export const knownFormats = {
-  command: constantsIn('src/commands/command-tuple.ts', 'layout'),
-  request: constantsIn('src/commands/request-body.ts', 'requestLayout'),
+  command: formatNumbersIn('src/commands/command-tuple.ts'),
+  request: formatNumbersIn('src/commands/request-body.ts'),
   row: constantsIn('src/table/rows.ts', 'rowLetters'),
   'message of Raft': kindsIn('raft/message.ts'),
   // `blocked` is no format of its own: it travels as `failed`.

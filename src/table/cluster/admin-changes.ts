@@ -2,8 +2,7 @@ import {
   type AdminChange,
   type BeginChange,
   type CompleteChange,
-  changeCells,
-  changeField,
+  changeCodec,
   FieldError,
   field,
 } from '../../commands/index.ts';
@@ -52,7 +51,11 @@ export class AdminChanges {
   /** One row, or none before the first change. */
   get rows(): readonly RowTuple[] {
     if (this.#byId.size === 0) return [];
-    const changes = Array.from(this.#byId.values(), (change) => [change.index, change.state, ...changeCells(change)]);
+    const changes = Array.from(this.#byId.values(), (change) => [
+      change.index,
+      change.state,
+      ...changeCodec.flatCells(change),
+    ]);
     return [{ key: adminChangesKey, value: [this.#forgottenUpTo, ...changes] }];
   }
 
@@ -75,7 +78,7 @@ export class AdminChanges {
       const [index, named, ...cells] = field.tuple(change, 'a change');
       const state = states.find((each) => each === named);
       if (state === undefined) throw new FieldError(`the state of a change is ${field.shown(named)}, which is unknown`);
-      const read = changeField(cells);
+      const read = changeCodec.parse(cells, 'a change');
       this.#lastIndex = field.positive(index, 'the index of a change');
       this.#byId.set(read.id, { ...read, index: this.#lastIndex, state });
     }

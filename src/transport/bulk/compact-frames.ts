@@ -5,7 +5,7 @@
 
 import type { Append, AppendReply, Entry, Message } from '../../../raft/index.ts';
 import { pooledCopy } from '../../platform/index.ts';
-import { type Decoded, reading, refuse } from '../codec/message-reader.ts';
+import { type Decoded, reading, refuse } from '../codec/message-fields.ts';
 import type { Ends } from '../codec/sender-check.ts';
 import { allocateFrame, headerBytes } from './frames.ts';
 

@@ -1,6 +1,6 @@
 import type { Message } from '../../../raft/index.ts';
 import type { Packet, Value } from '../transport.ts';
-import { isList } from './message-reader.ts';
+import { isList } from './message-fields.ts';
 import { type CodecBounds, type Decoded, decodeValue, encodeValue } from './msgpack.ts';
 import { messageToValue, valueToMessage } from './raft-messages.ts';
 

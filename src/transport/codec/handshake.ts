@@ -1,7 +1,9 @@
+import { type Codec, nested, nullable, omitted, record, repeated } from '../../commands/codec.ts';
+import { field } from '../../commands/index.ts';
 import { isAddress } from '../../platform/index.ts';
 import { printable } from '../rate-limited-log.ts';
 import type { ClientHello, Hello, NamedLeader, RefusalCode, Refused, ServerHello, Value } from '../transport.ts';
-import { MessageReader, reading, refuse } from './message-reader.ts';
+import { count, flag, reading, refuse, text } from './message-fields.ts';
 import { type CodecBounds, decodeValue, encodeValue } from './msgpack.ts';
 
 /** Incremented when older nodes could misinterpret the messages of newer ones. */
@@ -26,27 +28,11 @@ const textCharsMax = 512;
 const genesisMembersMax = 128;
 const labelBytesMax = 128;
 
-export const encodePeerHello = (hello: Hello): Buffer =>
-  encodeValue([
-    'hello',
-    protocolVersion,
-    'peer',
-    hello.clusterId ?? null,
-    hello.nodeId,
-    hello.incarnation,
-    hello.run,
-    hello.boot,
-    hello.configIndex,
-    hello.membersHash,
-    hello.address,
-    hello.genesis,
-  ]);
+export const encodePeerHello = (hello: Hello): Buffer => encode('peer', peerHello, hello);
 
-export const encodeClientHello = (hello: ClientHello): Buffer =>
-  encodeValue(['hello', protocolVersion, 'client', hello.clusterId ?? null, hello.label, hello.requireLeader]);
+export const encodeClientHello = (hello: ClientHello): Buffer => encode('client', clientHello, hello);
 
-export const encodeServerHello = (hello: ServerHello): Buffer =>
-  encodeValue(['hello', protocolVersion, 'server', hello.clusterId ?? null, hello.nodeId]);
+export const encodeServerHello = (hello: ServerHello): Buffer => encode('server', serverHello, hello);
 
 export const encodeRefusal = (refused: Refused): Buffer =>
   encodeValue(['refused', refused.code, refused.text.slice(0, textCharsMax)]);
@@ -58,101 +44,107 @@ export function decodeLeader(bytes: Uint8Array): NamedLeader | undefined {
   const decoded = decodeValue(bytes, bounds);
   if (!decoded.ok) return undefined;
   const leader = reading(() => {
-    const fields = new MessageReader(decoded.value, 'leader');
-    return { nodeId: readId(fields, 'node id'), address: readAddress(fields) };
+    const cells = field.tuple(decoded.value, 'the leader');
+    return { nodeId: printableId(cells[0], 'its node id'), address: address(cells[1], 'its address') };
   });
   return leader.ok && leader.value.address !== '' ? leader.value : undefined;
 }
 
-export const decodePeerHello = (bytes: Uint8Array): HandshakeMessage<Hello> => decode(bytes, 'peer', readPeerHello);
+export const decodePeerHello = (bytes: Uint8Array): HandshakeMessage<Hello> => decode(bytes, 'peer', peerHello);
 
 export const decodeClientHello = (bytes: Uint8Array): HandshakeMessage<ClientHello> =>
-  decode(bytes, 'client', readClientHello);
+  decode(bytes, 'client', clientHello);
 
 export const decodeServerHello = (bytes: Uint8Array): HandshakeMessage<ServerHello> =>
-  decode(bytes, 'server', readServerHello);
+  decode(bytes, 'server', serverHello);
 
 type Role = 'peer' | 'client' | 'server';
 
-function decode<T>(bytes: Uint8Array, role: Role, read: (fields: MessageReader) => T): HandshakeMessage<T> {
+const encode = <T>(role: Role, codec: Codec<T>, hello: T): Buffer =>
+  encodeValue(['hello', protocolVersion, role, ...codec.cells(hello)]);
+
+function decode<T>(bytes: Uint8Array, role: Role, codec: Codec<T>): HandshakeMessage<T> {
   const decoded = decodeValue(bytes, bounds);
   if (!decoded.ok) return { kind: 'bad', bad: decoded.bad };
-  const greeting = reading(() => readGreeting(decoded.value, role, read));
+  const greeting = reading(() => readGreeting(decoded.value, role, codec));
   return greeting.ok ? greeting.value : { kind: 'bad', bad: greeting.bad };
 }
 
-function readGreeting<T>(value: Value, role: Role, read: (fields: MessageReader) => T): HandshakeMessage<T> {
-  const fields = new MessageReader(value, 'greeting');
-  const tag = fields.id('tag', nameCharsMax);
-  if (tag === 'refused') return { kind: 'refused', refused: readRefusal(fields), byUs: false };
+function readGreeting<T>(value: Value, role: Role, codec: Codec<T>): HandshakeMessage<T> {
+  const [tag, ...cells] = field.tuple(value, 'the greeting');
+  if (tag === 'refused') return { kind: 'refused', refused: readRefusal(cells), byUs: false };
   if (tag !== 'hello') refuse('greeting: neither a hello nor a refusal');
-  const version = fields.count('protocol');
+  const version = count(cells[0], 'its protocol');
   // The rest is not read, because its meaning depends on the version.
   if (version !== protocolVersion) {
     const text = `this node speaks protocol ${protocolVersion}, the other one ${version}`;
     return { kind: 'refused', refused: { code: 'PROTOCOL', text }, byUs: true };
   }
-  const came = fields.id('role', nameCharsMax);
+  const came = id(cells[1], 'its role');
   if (came !== role) refuse(`greeting: expected a ${role}, came a ${printable(came)}`);
-  const hello = read(fields);
-  fields.end();
-  return { kind: 'hello', hello };
+  return { kind: 'hello', hello: codec.parse(cells.slice(2), 'the hello') };
 }
 
-function readPeerHello(fields: MessageReader): Hello {
-  return {
-    clusterId: fields.optionalId('cluster id', nameCharsMax),
-    nodeId: readId(fields, 'node id'),
-    incarnation: readIncarnation(fields),
-    run: fields.count('run'),
-    boot: fields.id('boot', nameCharsMax),
-    configIndex: fields.count('configuration index'),
-    membersHash: fields.text('hash of members', nameCharsMax),
-    address: readAddress(fields),
-    genesis: fields.list('genesis', genesisMembersMax).map(readGenesisMember),
-  };
-}
+const id = text(nameCharsMax, 1);
 
-function readGenesisMember(value: Value): readonly [nodeId: string, incarnation: string, address: string] {
-  const fields = new MessageReader(value, 'genesis member');
-  const nodeId = readId(fields, 'node id');
-  const incarnation = readIncarnation(fields);
-  const address = readAddress(fields);
-  fields.end();
-  return [nodeId, incarnation, address];
-}
+/** These ids appear in logs as they are. */
+const printableId: field.Field<string> = (value, what) => {
+  const read = id(value, what);
+  return read === printable(read) ? read : refuse(`${what} contains control characters`);
+};
+
+/** The last `@` of a member id separates the node id from the incarnation, so an incarnation must not contain one. */
+const incarnation: field.Field<string> = (value, what) => {
+  const read = printableId(value, what);
+  return read.includes('@') ? refuse('incarnation contains @') : read;
+};
 
 /**
  * The address is empty if the node does not listen. Other addresses must be valid, because all members and their
  * clients will connect to them.
  */
-function readAddress(fields: MessageReader): string {
-  const address = fields.text('address', addressCharsMax);
-  return address === '' || isAddress(address) ? address : refuse('invalid address: expected host:port or [ipv6]:port');
-}
+const address: field.Field<string> = (value, what) => {
+  const read = text(addressCharsMax)(value, what);
+  return read === '' || isAddress(read) ? read : refuse('invalid address: expected host:port or [ipv6]:port');
+};
 
-/** Ids appear in logs as they are. */
-function readId(fields: MessageReader, name: string): string {
-  const id = fields.id(name, nameCharsMax);
-  return id === printable(id) ? id : refuse(`${name} contains control characters`);
-}
+const label: field.Field<string> = (value, what) => {
+  const read = text(labelBytesMax)(value, what);
+  return Buffer.byteLength(read) > labelBytesMax ? refuse(`label exceeds ${labelBytesMax} bytes`) : read;
+};
 
-/** The last `@` of a member id separates the node id from the incarnation, so an incarnation must not contain one. */
-function readIncarnation(fields: MessageReader): string {
-  const incarnation = readId(fields, 'incarnation');
-  return incarnation.includes('@') ? refuse('incarnation contains @') : incarnation;
-}
+const genesisMember: field.Field<Hello['genesis'][number]> = (value, what) => {
+  const cells = field.tupleOf(value, what, 3);
+  return [printableId(cells[0], 'a node id'), incarnation(cells[1], 'an incarnation'), address(cells[2], 'an address')];
+};
 
-function readClientHello(fields: MessageReader): ClientHello {
-  const clusterId = fields.optionalId('cluster id', nameCharsMax);
-  const label = fields.text('label', labelBytesMax);
-  if (Buffer.byteLength(label) > labelBytesMax) refuse(`label exceeds ${labelBytesMax} bytes`);
-  return { clusterId, label, requireLeader: fields.flag('need of a leader') };
-}
+/** What a hello omits travels in headers, or is known from the connection. */
+const peerHello = record<Hello>({
+  clusterId: nullable(id),
+  nodeId: printableId,
+  incarnation,
+  run: count,
+  boot: id,
+  configIndex: count,
+  membersHash: text(nameCharsMax),
+  address,
+  genesis: nested(repeated(genesisMember, 0, genesisMembersMax)),
+  levels: omitted(),
+});
 
-const readServerHello = (fields: MessageReader): ServerHello => ({
-  clusterId: fields.optionalId('cluster id', nameCharsMax),
-  nodeId: fields.id('node id', nameCharsMax),
+const clientHello = record<ClientHello>({
+  clusterId: nullable(id),
+  label,
+  requireLeader: flag,
+  levels: omitted(),
+  proof: omitted(),
+});
+
+const serverHello = record<ServerHello>({
+  clusterId: nullable(id),
+  nodeId: id,
+  levels: omitted(),
+  carriesReleases: omitted(),
 });
 
 export const refusalCodes: Readonly<Record<RefusalCode, RefusalCode>> = {
@@ -170,10 +162,10 @@ export const refusalCodes: Readonly<Record<RefusalCode, RefusalCode>> = {
   SHUTTING_DOWN: 'SHUTTING_DOWN',
 };
 
-function readRefusal(fields: MessageReader): Refused {
-  const code = fields.id('code', nameCharsMax);
-  const text = printable(fields.text('text', textCharsMax));
+function readRefusal(cells: readonly unknown[]): Refused {
+  const code = id(cells[0], 'its code');
+  const why = printable(text(textCharsMax)(cells[1], 'its text'));
   const known = Object.values(refusalCodes).find((candidate) => candidate === code);
   // A newer node may use codes that this version does not know. Its text is still reported.
-  return known === undefined ? { code: 'PROTOCOL', text: `${printable(code)}: ${text}` } : { code: known, text };
+  return known === undefined ? { code: 'PROTOCOL', text: `${printable(code)}: ${why}` } : { code: known, text: why };
 }

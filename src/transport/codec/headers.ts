@@ -1,6 +1,6 @@
 /**
- * The gRPC headers of streams. An earlier release ends a stream whose introduction or refusal has a further field, but it
- * ignores unknown headers. So whatever was added later is announced here.
+ * The gRPC headers of streams. A node ends a stream whose introduction has a further field, but it ignores unknown
+ * headers. So new facts are announced here.
  */
 
 import { Metadata } from '@grpc/grpc-js';
@@ -15,7 +15,7 @@ export function headersWith(levels: LevelRange | undefined): Metadata {
   return headers;
 }
 
-/** The levels that the other side announces. Undefined if it announces none, as release 0.1.0, or nothing valid. */
+/** The levels that the other side announces. Undefined if it announces none, or nothing valid. */
 export function levelsIn(headers: Metadata): LevelRange | undefined {
   const [value] = headers.get(names.levels);
   return levelsOfText(String(value));

@@ -2,7 +2,7 @@ import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import { messageOf, readMsgpack } from '../../platform/index.ts';
 import { defaultTransportLimits, type TransportLimits } from '../limits.ts';
 import type { Value } from '../transport.ts';
-import type { Decoded } from './message-reader.ts';
+import type { Decoded } from './message-fields.ts';
 
 export type { Decoded };
 

@@ -1,186 +1,97 @@
-import type { Append, AppendReply, Entry, EntryKind, Message } from '../../../raft/index.ts';
+import type { Entry, EntryKind, Message } from '../../../raft/index.ts';
+import { Codec, type Content, cell, checked, nullable, record, union } from '../../commands/codec.ts';
+import { field } from '../../commands/index.ts';
 import type { Value } from '../transport.ts';
-import { MessageReader, reading, refuse } from './message-reader.ts';
-import type { Decoded } from './msgpack.ts';
+import { bytes, count, type Decoded, flag, reading, refuse, text, tuples } from './message-fields.ts';
 
-/** A member id is `<node id>@<incarnation>`. The handshake limits both parts. */
-const memberCharsMax = 512;
-const entriesMax = 65_536;
-
-const kindCodes: Readonly<Record<Message['kind'], number>> = {
-  'pre-vote': 0,
-  'pre-vote-reply': 1,
-  vote: 2,
-  'vote-reply': 3,
-  append: 4,
-  'append-reply': 5,
-  heartbeat: 6,
-  'heartbeat-reply': 7,
-  'timeout-now': 8,
-  'read-request': 9,
-  'read-reply': 10,
-};
-
-const entryKindCodes: Readonly<Record<EntryKind, number>> = { noop: 0, configuration: 1, commands: 2 };
-const entryKinds: readonly EntryKind[] = ['noop', 'configuration', 'commands'];
-
-/** Encodes a Raft message as `[kind, from, to, term, ...fields]`, with the fields in the order of `raft/message.ts`. */
-export function messageToValue(message: Message): Value {
-  return [kindCodes[message.kind], message.from, message.to, message.term, ...bodyOf(message)];
-}
-
-function bodyOf(message: Message): readonly Value[] {
-  switch (message.kind) {
-    case 'pre-vote':
-      return [message.lastIndex, message.lastTerm, message.configIndex];
-    case 'vote':
-      return [message.lastIndex, message.lastTerm, message.configIndex, message.transfer];
-    case 'pre-vote-reply':
-    case 'vote-reply':
-      return [message.granted];
-    case 'append':
-      return [message.request, message.prevIndex, message.prevTerm, message.commit, message.entries.map(entryToValue)];
-    case 'append-reply':
-      return message.accepted
-        ? [true, message.request, message.match]
-        : [false, message.request, message.prevIndex, message.hintIndex, message.hintTerm, message.lastIndex];
-    case 'heartbeat':
-      return [message.commit, message.round];
-    case 'heartbeat-reply':
-      return [message.round];
-    case 'timeout-now':
-      return [];
-    case 'read-request':
-      return [message.read];
-    case 'read-reply':
-      return [message.read, message.index ?? null];
-    default:
-      return message satisfies never;
-  }
-}
-
-const entryToValue = (entry: Entry): Value => [
-  entry.index,
-  entry.term,
-  entryKindCodes[entry.kind],
-  entry.payload,
-  entry.chain,
-];
+/** Encodes a Raft message as `[kind, from, to, term, ...fields]`. */
+export const messageToValue = (message: Message): Value => messages.cells(message);
 
 /**
  * Validates a message as far as possible without other knowledge. Counters are safe integers, 0 or greater. Entries are
  * contiguous from `prevIndex + 1`, and their terms neither fall nor exceed the message's term. The Raft core checks the
  * rest.
  */
-export const valueToMessage = (value: Value): Decoded<Message> => reading(() => readMessage(value));
+export const valueToMessage = (value: Value): Decoded<Message> => reading(() => messages.parse(value, 'the message'));
 
-type Envelope = Pick<Message, 'from' | 'to' | 'term'>;
+/** A member id is `<node id>@<incarnation>`. The handshake limits both parts. */
+const member = text(512, 1);
+const entriesMax = 65_536;
 
-function readMessage(value: Value): Message {
-  const fields = new MessageReader(value, 'message');
-  const code = fields.count('kind');
-  const read = readers[code] ?? refuse(`message: kind ${code} is not known`);
-  const from = fields.id('from', memberCharsMax);
-  const to = fields.id('to', memberCharsMax);
-  const term = fields.count('term');
-  const message = read({ from, to, term }, fields);
-  fields.end();
-  return message;
-}
+const envelope = { from: member, to: member, term: count };
+const candidacy = { ...envelope, lastIndex: count, lastTerm: count, configIndex: count };
 
-/** By the code of the message kind. */
-const readers: readonly ((envelope: Envelope, fields: MessageReader) => Message)[] = [
-  (envelope, fields) => ({ kind: 'pre-vote', ...envelope, ...readCandidacy(fields) }),
-  (envelope, fields) => ({ kind: 'pre-vote-reply', ...envelope, granted: fields.flag('granted') }),
-  (envelope, fields) => ({
-    kind: 'vote',
-    ...envelope,
-    ...readCandidacy(fields),
-    transfer: fields.flag('transfer'),
-  }),
-  (envelope, fields) => ({ kind: 'vote-reply', ...envelope, granted: fields.flag('granted') }),
-  readAppend,
-  readAppendReply,
-  (envelope, fields) => ({
-    kind: 'heartbeat',
-    ...envelope,
-    commit: fields.count('commit'),
-    round: fields.count('round'),
-  }),
-  (envelope, fields) => ({ kind: 'heartbeat-reply', ...envelope, round: fields.count('round') }),
-  (envelope) => ({ kind: 'timeout-now', ...envelope }),
-  (envelope, fields) => ({ kind: 'read-request', ...envelope, read: fields.count('read') }),
-  (envelope, fields) => ({
-    kind: 'read-reply',
-    ...envelope,
-    read: fields.count('read'),
-    index: fields.optionalCount('index'),
-  }),
-];
+/** By their codes. */
+const entryKinds: readonly EntryKind[] = ['noop', 'configuration', 'commands'];
 
-const readCandidacy = (
-  fields: MessageReader,
-): { readonly lastIndex: number; readonly lastTerm: number; readonly configIndex: number } => ({
-  lastIndex: fields.count('lastIndex'),
-  lastTerm: fields.count('lastTerm'),
-  configIndex: fields.count('configIndex'),
+const entryKind = cell<EntryKind>(
+  (code, what) => entryKinds[count(code, what)] ?? refuse(`entry: kind ${code} is not known`),
+  (kind) => entryKinds.indexOf(kind),
+);
+
+const entry = record<Entry>({ index: count, term: count, kind: entryKind, payload: bytes, chain: count });
+
+type Append = Content<Message, 'append'>;
+
+const append = record<Append>({
+  ...envelope,
+  request: count,
+  prevIndex: count,
+  prevTerm: count,
+  commit: count,
+  entries: tuples(entry, entriesMax),
 });
 
-function readAppend(envelope: Envelope, fields: MessageReader): Append {
-  const request = fields.count('request');
-  const prevIndex = fields.count('prevIndex');
-  const prevTerm = fields.count('prevTerm');
-  const commit = fields.count('commit');
-  const entries = fields.list('entries', entriesMax).map(readEntry);
-  if (prevIndex === 0 && prevTerm !== 0) refuse(`append: nothing at index 0 has term ${prevTerm}`);
+type Reply = Content<Message, 'append-reply'>;
+
+const acceptance = record<Reply & { readonly accepted: true }>({
+  ...envelope,
+  accepted: field.oneOf(true),
+  request: count,
+  match: count,
+});
+
+const rejection = record<Reply & { readonly accepted: false }>({
+  ...envelope,
+  accepted: field.oneOf(false),
+  request: count,
+  prevIndex: count,
+  hintIndex: count,
+  hintTerm: count,
+  lastIndex: count,
+});
+
+const envelopeWidth = Object.keys(envelope).length;
+
+/** The cell after the envelope decides between the two formats. */
+const reply = new Codec<Reply>(
+  (from, what) => (from.cells[from.at + envelopeWidth] === true ? acceptance : rejection).read(from, what),
+  (value, into) => (value.accepted ? acceptance.write(value, into) : rejection.write(value, into)),
+);
+
+const messages = union<Message>({
+  'pre-vote': [0, candidacy],
+  'pre-vote-reply': [1, { ...envelope, granted: flag }],
+  vote: [2, { ...candidacy, transfer: flag }],
+  'vote-reply': [3, { ...envelope, granted: flag }],
+  append: [4, checked(append, faultOfAppend)],
+  'append-reply': [5, reply],
+  heartbeat: [6, { ...envelope, commit: count, round: count }],
+  'heartbeat-reply': [7, { ...envelope, round: count }],
+  'timeout-now': [8, envelope],
+  'read-request': [9, { ...envelope, read: count }],
+  'read-reply': [10, { ...envelope, read: count, index: nullable(count) }],
+});
+
+function faultOfAppend({ term: leaderTerm, prevIndex, prevTerm, entries }: Append): string | undefined {
+  if (prevIndex === 0 && prevTerm !== 0) return `append: nothing at index 0 has term ${prevTerm}`;
   let index = prevIndex;
   let term = prevTerm;
   for (const entry of entries) {
-    if (entry.index !== index + 1) refuse(`append: entry ${entry.index} follows ${index}`);
-    if (entry.term < term) refuse(`append: term ${entry.term} of entry ${entry.index} follows term ${term}`);
+    if (entry.index !== index + 1) return `append: entry ${entry.index} follows ${index}`;
+    if (entry.term < term) return `append: term ${entry.term} of entry ${entry.index} follows term ${term}`;
     index = entry.index;
     term = entry.term;
   }
-  if (term > envelope.term) refuse(`append: an entry of term ${term} from a leader of term ${envelope.term}`);
-  return {
-    kind: 'append',
-    from: envelope.from,
-    to: envelope.to,
-    term: envelope.term,
-    request,
-    prevIndex,
-    prevTerm,
-    entries,
-    commit,
-  };
-}
-
-function readEntry(value: Value): Entry {
-  const fields = new MessageReader(value, 'entry');
-  const index = fields.count('index');
-  const term = fields.count('term');
-  const code = fields.count('kind');
-  const kind = entryKinds[code] ?? refuse(`entry: kind ${code} is not known`);
-  const payload = fields.bytes('payload');
-  const chain = fields.count('chain');
-  fields.end();
-  return { index, term, kind, payload, chain };
-}
-
-function readAppendReply({ from, to, term }: Envelope, fields: MessageReader): AppendReply {
-  const accepted = fields.flag('accepted');
-  const request = fields.count('request');
-  if (accepted) return { kind: 'append-reply', from, to, term, accepted, request, match: fields.count('match') };
-  return {
-    kind: 'append-reply',
-    from,
-    to,
-    term,
-    accepted,
-    request,
-    prevIndex: fields.count('prevIndex'),
-    hintIndex: fields.count('hintIndex'),
-    hintTerm: fields.count('hintTerm'),
-    lastIndex: fields.count('lastIndex'),
-  };
+  return term > leaderTerm ? `append: an entry of term ${term} from a leader of term ${leaderTerm}` : undefined;
 }

@@ -27,7 +27,7 @@ function acceptsRequest(value: Value): boolean {
 /** What clients and nodes send each other. */
 export const client: Target = {
   isAsync: false,
-  files: /protocol\/(parse-message|answer-tuple)|commands\/(request-body|fields|hold-options)|admin-request\./,
+  files: /protocol\/(message|query|answer)-tuple|commands\/(codec|request-body|fields|hold-options)|admin-request\./,
   parsers: {
     'messages of clients': framesOf('client', acceptsRequest),
     'messages to clients': framesOf('server', (value) => parseServerMessage(value).kind !== 'bad'),

@@ -115,7 +115,8 @@ function tableHead(): Uint8Array {
 /** The log and the checkpoints, from their records down to the execution of commands. */
 export const log: Target = {
   isAsync: true,
-  files: /format\/chunk|log-change|segment-replay|head-record|batch-codec|load-rows|command-tuple|request-body/,
+  files:
+    /format\/chunk|log-change|segment-replay|head-record|batch-codec|load-rows|commands\/codec|command-tuple|request-body/,
   parsers: {
     'entry records': {
       seeds: () => someEntries().map((entry) => encodeEntry(tag, { ...entry, index: 1 })),

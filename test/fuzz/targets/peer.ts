@@ -56,7 +56,7 @@ function acceptsSnapshot(bytes: Buffer): boolean {
 /** What nodes send each other. */
 export const peer: Target = {
   isAsync: false,
-  files: /codec\/(handshake|raft-messages|message-reader)|config-codec|command-tuple|snapshots\/receiver/,
+  files: /codec\/(handshake|raft-messages|message-fields)|config-codec|command-tuple|snapshots\/receiver/,
   parsers: {
     greetings: {
       seeds: () => wireSeeds('peer-hello', 'refusal'),

@@ -39,9 +39,9 @@ const proclaiming: readonly Mutant[] = [
   {
     id: 'proclaim-unbounded',
     guard: 'a value that is too long or not a string is refused before it enters the log',
-    in: 'parseHoldBody',
-    find: "metadata: field.metadata(metadata, 'its metadata')",
-    plant: 'metadata: String(metadata)',
+    in: 'plainFormats',
+    find: 'metadata: field.metadata',
+    plant: 'metadata: String',
     killer: table,
   },
   {

@@ -25,9 +25,9 @@ const asked: readonly Mutant[] = [
   {
     id: 'option-of-a-later-version-ignored',
     guard: 'a node that does not know an option must not act as if it had not been given',
-    in: 'readOption',
-    find: '    default:\n',
-    plant: '    case -1:\n',
+    in: 'optionsField',
+    find: 'if (at < cells.length) {',
+    plant: 'if (at < 0) {',
     killer: table,
   },
   {
@@ -187,8 +187,8 @@ const bounded: readonly Mutant[] = [
     id: 'bound-said-by-a-client',
     guard: 'only the leader declares a hold overdue',
     in: 'readRequest',
-    find: "    case 'overdue':\n    case 'delay-over':\n",
-    plant: "    case 'delay-over':\n",
+    find: 'return isSessionRequest(command) ?',
+    plant: "return isSessionRequest(command) || command.kind === 'overdue' ?",
     killer: { tests: ['test/server/family-protocol.test.ts'] },
   },
 ];

@@ -186,9 +186,9 @@ export const holdTransferMutants: readonly Mutant[] = [
   {
     id: 'hand-over-not-on-the-wire',
     guard: 'a remote client is notified that a hold was handed over',
-    in: 'serverTuple',
-    find: 'return isHandedOver === true ? [...cells, true] : cells;',
-    plant: 'return cells;',
+    in: 'sentMessages',
+    find: '{ ...revoked, isHandedOver }',
+    plant: '{ ...revoked, isHandedOver: omitted() }',
     killer: protocol,
   },
   {

@@ -41,9 +41,9 @@ export const guardedRequestMutants: readonly Mutant[] = [
   {
     id: 'guard-nested',
     guard: 'a guard applies to a request of a session, not to another guard',
-    in: 'parseGuardedBody',
-    find: ': parsePlainBody(request),',
-    plant: ': (parseBody(request) as PlainBody),',
+    in: 'behindGuard',
+    find: '  write: [41,',
+    plant: '  guarded: [40, { guard: record(holdParts), request: union(plainFormats) }],\n  write: [41,',
     killer: table,
   },
   {

@@ -89,8 +89,8 @@ export const lockDelayMutants: readonly Mutant[] = [
     id: 'delay-not-told-apart-by-requests',
     guard: 'the same sequence with another delay is another request',
     in: 'optionCells',
-    find: '  if (delayMs !== undefined) cells.push(numberOf.delayMs, delayMs);\n',
-    plant: '',
+    find: 'if (value !== undefined) cells',
+    plant: "if (value !== undefined && name !== 'delayMs') cells",
     killer: ofTable,
   },
   {
@@ -113,8 +113,8 @@ export const lockDelayMutants: readonly Mutant[] = [
     id: 'delay-said-by-a-client',
     guard: 'only the leader ends a lock delay',
     in: 'readRequest',
-    find: "    case 'delay-over':\n",
-    plant: '',
+    find: 'return isSessionRequest(command) ?',
+    plant: "return isSessionRequest(command) || command.kind === 'delay-over' ?",
     killer: { tests: ['test/server/family-protocol.test.ts'] },
   },
 ];

@@ -184,7 +184,7 @@ describe('the codec’s bounds', () => {
     expect(decodeValue(new Uint8Array(101), bounds)).toEqual({ ok: false, bad: '101 bytes, at most 100 are allowed' });
     expect(decodeMessage(encodeValue([6, 'a', 'b', 1.5, 0, 0]))).toEqual({
       ok: false,
-      bad: 'message: term must be an integer from 0 to 2^53 - 1, came 1.5',
+      bad: 'its term must be an integer from 0 to 2^53 - 1, came 1.5',
     });
   });
 });
