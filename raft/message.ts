@@ -108,7 +108,7 @@ export interface Heartbeat extends Envelope {
 
 /**
  * Each term has its own range of rounds, which begins after this number. So a leader knows a reply to a heartbeat of an earlier
- * term even if it repeats the round, as in release 0.9.0, whose rounds begin at 1. A range lasts for three years at 10,000 rounds
+ * term even if the follower only echoes the round. A range lasts for three years at 10,000 rounds
  * a second. It is used again after 4,096 terms, so that rounds stay safe integers.
  */
 export const roundsBefore = (term: Term): number => (1 + (term % 4096)) * 2 ** 40;

@@ -18,7 +18,7 @@ interface LevelWaitDeps extends Pick<Gateway, 'administer'> {
 /** The pause between two requests. The view tells at once if the level rises in another way. */
 const pauses = { minMs: 1_000, maxMs: 8_000 };
 
-/** Asks a cluster below `servedLevel` to raise it. Its nodes may all run release 0.9.0, and then none of them would. */
+/** Asks a cluster below `servedLevel` to raise it. Not every node that may connect does that by itself. */
 export class LevelWait {
   readonly #options: LevelWaitOptions;
   readonly #deps: LevelWaitDeps;

@@ -6,7 +6,7 @@ export const wholeSession: Sequence = 0;
 
 /**
  * Asks whether the cluster still has a session. The answer is true if it has, and null if not. It is a `position` query, because
- * nodes of all releases accept that from every client. Nodes before 0.9.0 always answer null.
+ * nodes accept that from every client.
  */
 export const sessionQuery = (session: SessionId): Query => ({
   kind: 'position',

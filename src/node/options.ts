@@ -135,7 +135,7 @@ export interface RuntimeOptions {
   readonly logger: Logger;
   /** The feature levels that this node knows. Default: those of this version. Simulations run older and newer nodes. */
   readonly levels?: LevelRange | undefined;
-  /** Default: `servedLevel`. With 1, a simulated node behaves like release 0.9.0, which leaves the level where it is. */
+  /** Default: `servedLevel`. With 1, a simulated node leaves the level where it is. */
   readonly servedLevel?: number | undefined;
   /**
    * The node has stopped for good, because of a storage error, a violated invariant, or a second process on a copy of

@@ -362,7 +362,7 @@ export class Runtime implements Gateway {
     if (isHome && identity === undefined) return this.#soon(() => done({ ok: false, failure: notYet }));
     const hasRow = this.#replica?.views.canRecordStartOf(this.#options.nodeId) !== false;
     const home = isHome && hasRow && identity !== undefined ? homeOf(identity) : undefined;
-    // A client waits for the level by itself, unless it runs release 0.9.0, which needs none.
+    // A client that needs the level waits for it by itself.
     const level = isHome ? (this.#options.servedLevel ?? servedLevel) : undefined;
     this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done, level);
     this.#replica?.driver.wake();

@@ -198,7 +198,7 @@ export interface ServerHello {
   readonly nodeId: string;
   /** As in `Hello`. */
   readonly levels?: LevelRange | undefined;
-  /** Whether the node lets a write carry a release. One of release 0.9.0 would end the stream at such a request. */
+  /** Whether the node lets a write carry a release. One that does not would end the stream at such a request. */
   readonly carriesReleases?: boolean | undefined;
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { formatsByLevel, knownLevels } from '../../src/commands/levels.ts';
-import { levelsOf, places } from './format-levels.ts';
+import { knownLevels } from '../../src/commands/levels.ts';
+import { formatsByLevel, levelsOf, places } from './format-levels.ts';
 import { knownFormats } from './known-formats.ts';
 
 const kinds = Object.keys(places) as readonly (keyof typeof knownFormats)[];

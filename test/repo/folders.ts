@@ -47,7 +47,7 @@ const api = 'errors.ts commands platform gateway api/arguments.ts';
 export const folders: readonly Folder[] = [
   folder('raft', { isPure: true }),
   // Settings need only the second file.
-  folder('commands', { isPure: true, entries: ['index', 'node-id'] }),
+  folder('commands', { isPure: true, entries: ['index', 'node-id', 'codec'] }),
   folder('error-identity.ts'),
   folder('error-parties.ts'),
   folder('errors.ts', { values: 'error-identity.ts error-parties.ts' }),
@@ -56,11 +56,10 @@ export const folders: readonly Folder[] = [
   folder('table', { isPure: true, values: 'commands' }),
   folder('storage', { values: 'raft', packages: ['level', 'msgpackr'] }),
   folder('transport', {
-    values: 'raft platform',
-    types: 'commands',
+    values: 'raft commands platform',
     packages: ['@grpc/grpc-js', 'msgpackr'],
     // Messages can be read without loading gRPC.
-    entries: ['index', 'codec/message-reader'],
+    entries: ['index', 'codec/message-fields'],
   }),
   folder('fencing', { values: 'errors.ts platform', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),

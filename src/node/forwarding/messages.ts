@@ -68,7 +68,7 @@ export function parseForwarded(body: Value): ForwardedMessage {
   }
 }
 
-/** Carried releases are a further field, each with the index of its write. A leader of release 0.9.0 ignores them. */
+/** Carried releases are a further field, each with the index of its write. A leader may ignore them. */
 export function commandsMessageOf(id: number, requests: readonly PendingRequest[]): Value {
   const message = ['commands', id, requests.map(({ command }) => commandTuple(command))];
   if (requests.every(({ carries }) => carries === undefined)) return message;

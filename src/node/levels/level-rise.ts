@@ -16,11 +16,11 @@ interface LevelRiseDeps extends DutyDeps {
 const pauseTimeouts = { min: 0.5, max: 1, unanswered: 10 } as const;
 
 /**
- * Brings a cluster to `servedLevel`, which release 0.9.0 knows, but does not always use:
+ * Brings a cluster to `servedLevel`, because its stored data can be of a lower level:
  *
  *   1. A leader raises the level as soon as it has caught up, despite a freeze and absent members. All members that can
  *      connect know that level, so no node loses its way back.
- *   2. A follower asks its leader to. One of release 0.9.0 refuses while a member is down.
+ *   2. A follower asks its leader to. A leader that does not take step 1 refuses while a member is down.
  *   3. After such a refusal, a voter asks for the leadership, and goes on with step 1.
  *
  * This is no `Duty`, because a follower acts too.

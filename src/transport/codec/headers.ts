@@ -60,8 +60,6 @@ export function leaderTermIn(headers: Metadata): number | undefined {
 /** Nodes that accept bulk connections say so in the headers of the control stream. */
 export const announceBulk = (headers: Metadata): void => headers.set(names.bulk, bulkVersion);
 
-export const isBulkAnnounced = (headers: Metadata): boolean => headers.get(names.bulk)[0] === bulkVersion;
-
 /** The headers of a node that accepts a client. */
 export function headersOfServer({ levels, carriesReleases }: ServerHello): Metadata {
   const headers = headersWith(levels);
