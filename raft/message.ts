@@ -108,8 +108,8 @@ export interface Heartbeat extends Envelope {
 
 /**
  * Each term has its own range of rounds, which begins after this number. So a leader knows a reply to a heartbeat of an earlier
- * term even if the follower only echoes the round. A range lasts for three years at 10,000 rounds
- * a second. It is used again after 4,096 terms, so that rounds stay safe integers.
+ * term even if it repeats the round. A range lasts for three years at 10,000 rounds a second.
+ * It is used again after 4,096 terms, so that rounds stay safe integers.
  */
 export const roundsBefore = (term: Term): number => (1 + (term % 4096)) * 2 ** 40;
 

@@ -17,20 +17,14 @@ export const markedVariables = (environment: Environment): Environment =>
     }),
   );
 
-/** Adds those variables. One that is also set without the mark keeps its value, because `--env-file` overrides none. */
+/** Adds those variables. `hiddenVariable` refuses one that has another value without the mark. */
 export const withMarkedVariables = (environment: Environment): Environment => ({
   ...markedVariables(environment),
   ...environment,
 });
 
-/** Warns of each marked variable that has another value without the mark. Without it, the file might have had precedence. */
-export const shadowedVariables = (environment: Environment): readonly string[] =>
-  Object.entries(markedVariables(environment))
-    .filter(([name, value]) => (environment[name] ?? value) !== value)
-    .map(([name]) => `${name} is set twice, and the value behind a byte-order mark is ignored: set it once`);
-
 /**
- * Says why a `HOLDFAST_` variable is lost, if a blank or `export` has become a part of its name. Callers refuse to start,
+ * Says why a `HOLDFAST_` variable is lost, if a blank or `export` has become a part of its name, or a byte-order mark has given it two values. Callers refuse to start,
  * because the default of that setting could mean a second cluster, lost data or no protection.
  */
 export function hiddenVariable(environment: Environment): string | undefined {
@@ -38,6 +32,11 @@ export function hiddenVariable(environment: Environment): string | undefined {
   if (Object.keys(environment).some((given) => given.startsWith('\uFFFD\uFFFD'))) {
     return 'an env file is in UTF-16, so its variables are lost: save the file as UTF-8 without a byte-order mark';
   }
+  // A later env file overrides an earlier one, but not the shell, and nothing shows where the other value came from.
+  const [twice] =
+    Object.entries(markedVariables(environment)).find(([name, value]) => (environment[name] ?? value) !== value) ?? [];
+  if (twice !== undefined)
+    return `${twice} has two values, one of them behind a byte-order mark: save the env file as UTF-8 without a byte-order mark`;
   const names = Object.keys(environment).map(withoutMark);
   // Node.js removes `export` only before a space.
   const [exported] = names.flatMap((given) => /^export\s+(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
@@ -74,10 +73,10 @@ const withoutMark = (name: string): string => name.replace(/^\uFEFF+[ \t\r\n]*(?
 
 /**
  * The last line of a secret in Base64 ends with `=`, so it can become the name of a variable that swallows the next line. A name
- * that is neither in capitals nor made of words is therefore cut.
+ * is therefore cut unless it has a character that Base64 lacks, only capitals and digits, or only small letters.
  */
 function swallowedBy(name: string, lost: string): string {
-  const isPlain = /^(?:[A-Z\d_.-]+|[A-Za-z_.-]+)$/.test(name);
+  const isPlain = /^(?:[A-Z\d]+|[a-z]+|[\w.-]*[_.-][\w.-]*)$/.test(name);
   const container = isPlain ? name : `the variable whose name begins with ${JSON.stringify(name.slice(0, 4))}`;
   return `${lost} is ignored, because its line is in the value of ${container}: unset that variable, or look for an empty value or an open quote in its env file`;
 }

@@ -1,4 +1,4 @@
-import { misreadSettings, shadowedVariables, swallowedSettings } from './env-file-faults.ts';
+import { misreadSettings, swallowedSettings } from './env-file-faults.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { settingKeys } from './setting-table.ts';
 import type { Environment } from './variables.ts';
@@ -27,8 +27,7 @@ export function unknownVariables(environment: Environment, flags: readonly strin
     .filter(([name, value = '']) => /^HOLDFAST_/i.test(name) && !isServiceLink(name, value))
     .filter(([name]) => !settings.includes(name) && !exported.includes(name))
     .map(([name]) => unknownName(name, flags));
-  const misread = [...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
-  return [...unknown, ...misread, ...shadowedVariables(environment).map((warning) => ({ meant: undefined, warning }))];
+  return [...unknown, ...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
 }
 
 /**
@@ -77,20 +76,26 @@ function closestTo(name: string): readonly string[] {
   return [...shorter, ...settings.filter((known) => known.startsWith(`${name}_`))].slice(0, 1);
 }
 
-/** A slip adds, removes or replaces a letter, or swaps two neighbours. This is the optimal string alignment distance. */
+/**
+ * A slip adds, removes or replaces a letter, or swaps two neighbours. A swap counts as one only if it is the whole difference:
+ * with a further slip, `HOLDFAST_DATA_URI` would pass for `HOLDFAST_DATA_DIR`.
+ */
 function slipsBetween(from: string, to: string): number {
-  const [given, wanted] = [[...from], [...to]];
-  let earlier: readonly number[] = [];
-  let previous = Array.from({ length: wanted.length + 1 }, (_, at) => at);
-  for (const [row, letter] of given.entries()) {
+  const at = [...from].findIndex((letter, place) => letter !== to[place]);
+  const isSwap = at >= 0 && `${from.slice(0, at)}${from.charAt(at + 1)}${from.charAt(at)}${from.slice(at + 2)}` === to;
+  return isSwap ? 1 : editDistance(from, to);
+}
+
+/** The Levenshtein distance: how many letters must be added, removed or replaced. */
+function editDistance(from: string, to: string): number {
+  let previous = Array.from({ length: to.length + 1 }, (_, at) => at);
+  for (const [row, letter] of [...from].entries()) {
     const current = [row + 1];
-    for (const [at, other] of wanted.entries()) {
+    for (const [at, other] of [...to].entries()) {
       const replaced = (previous[at] ?? 0) + (letter === other ? 0 : 1);
-      const isSwap = letter === wanted[at - 1] && other === given[row - 1];
-      const swapped = isSwap ? (earlier[at - 1] ?? 0) + 1 : replaced;
-      current.push(Math.min(replaced, swapped, (previous[at + 1] ?? 0) + 1, (current[at] ?? 0) + 1));
+      current.push(Math.min(replaced, (previous[at + 1] ?? 0) + 1, (current[at] ?? 0) + 1));
     }
-    [earlier, previous] = [previous, current];
+    previous = current;
   }
   return previous.at(-1) ?? 0;
 }

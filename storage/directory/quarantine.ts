@@ -120,12 +120,16 @@ function reset(layout: Layout): Promise<void> {
 
 /**
  * Like `resetDataDir`, but deletes the data, for the process of a member that has left its cluster. Changes nothing if the node
- * is quarantined, and never deletes anything in `quarantine/`.
+ * is quarantined, or `areOwn` denies that the files are those of that member. Never deletes anything in `quarantine/`.
  */
-export async function discardMemberData(dataDir: string): Promise<void> {
+export async function discardMemberData(dataDir: string, areOwn: () => Promise<boolean>): Promise<void> {
   const layout = layoutOf(dataDir);
+  // Locking would make a new directory in place of one that is away.
+  if (!(await areOwn())) return;
   const lock = await lockDirectory(layout);
   try {
+    // The next process may have had the lock meanwhile.
+    if (!(await areOwn())) return;
     if (await exists(layout.verdict)) return;
     // Moving is much quicker than deleting, so a crash hardly ever leaves a part of the data in place.
     await moveAside({ ...layout, quarantine: layout.discarded }, 'left', [

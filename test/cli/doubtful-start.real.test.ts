@@ -83,6 +83,8 @@ it.each<Given>([
   { environment: { HOLDFAST_MEMBERS_COUNT: '1' }, flags: { members: 'a=h:1' } },
   { environment: { HOLDFAST_MEMBER: 'a' }, file: '{ "members": "a=h:1" }' },
   { environment: { HOLDFAST_CONFIG_HASH: '9f2c' } },
+  { environment: { HOLDFAST_NODE_IP: '10.0.0.1' }, flags: { members: 'a=h:1' } },
+  { environment: { HOLDFAST_DATA_URI: 's3://bucket' } },
   { environment: { ...image, HOLDFAST_DATA: 'volume', HOLDFAST_DATA_DIR_SIZE: '1G' } },
   { environment: { ...image, HOLDFAST_DATA_DIRFILE: 'resembles nothing' } },
   { environment: { HOLDFAST_FOUNDERS_COUNT: '3' }, flags: fleet },

@@ -32,10 +32,9 @@ it.each(['\uFEFF', '\uFEFFexport ', '\uFEFF  '])('optionsFromEnv reads a setting
   expect(embedded(parseEnv(`${before}HOLDFAST_AUTH=rules\r\n`))).toMatchObject({ auth: 'rules', warnings: [] });
 });
 
-it('a variable that is also set without a byte-order mark keeps that value, with a warning', () => {
-  const warnings = [expect.stringContaining('HOLDFAST_DATA_DIR is set twice')];
-
-  expect(embedded(parseEnv('\uFEFFHOLDFAST_DATA_DIR=other'))).toMatchObject({ dataDir: 'data', warnings });
+it('a variable that is also set without a byte-order mark is refused, unless both values are equal', () => {
+  expect(() => embedded(parseEnv('\uFEFFHOLDFAST_DATA_DIR=other'))).toThrow(/^HOLDFAST_DATA_DIR has two values/);
+  expect(embedded(parseEnv('\uFEFFHOLDFAST_DATA_DIR=data'))).toMatchObject({ dataDir: 'data', warnings: [] });
 });
 
 it.each(['\u00A0', '\uFEFF\u00A0'])('optionsFromEnv refuses a setting right after %j', (before) => {
@@ -48,6 +47,8 @@ it.each(['export\t', '\uFEFFexport\t'])('optionsFromEnv refuses a setting after 
 
 it.each([
   [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of NPM_TOKEN:'],
+  [{ ec2_user_data: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of ec2_user_data:'],
+  [{ QmVhcmVyIHRvaw: 'HOLDFAST_AUTH=rules' }, 'whose name begins with "QmVh":'],
   [{ s3cr3t: 'HOLDFAST_AUTH=rules' }, 'the value of the variable whose name begins with "s3cr":'],
   [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of EMPTY:'],
   [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of OPEN:'],

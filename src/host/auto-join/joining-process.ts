@@ -534,7 +534,9 @@ export class JoiningProcess {
     if (failure.text === this.#failure?.text) return;
     this.#failure = failure;
     const context = { code: failure.code, reason: failure.text };
-    this.#deps.logger.error(context, 'this process runs no node at the moment, and continues as a client');
+    // A former process that leaves in order deletes its data, even while this one waits for the directory.
+    const level = failure.kind === 'directory-changed' ? 'info' : 'error';
+    this.#deps.logger[level](context, 'this process runs no node at the moment, and continues as a client');
   }
 
   #stop(hosting: Hosting, next: (done: () => void) => void = (done) => done()): void {

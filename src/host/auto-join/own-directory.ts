@@ -87,8 +87,9 @@ export class OwnDirectory {
   };
 
   async #discard(): Promise<void> {
-    if (this.#files === undefined || (await this.#files.findLoss()) !== undefined) return;
-    await discardMemberData(await this.#path);
+    const files = this.#files;
+    if (files !== undefined)
+      await discardMemberData(await this.#path, async () => (await files.findLoss()) === undefined);
   }
 
   async #setAside(): Promise<void> {

@@ -67,8 +67,8 @@ export const startMutants: readonly Mutant[] = [
     id: 'swapped-letters-count-twice',
     guard: 'two swapped letters are one slip',
     in: 'slipsBetween',
-    find: '(earlier[at - 1] ?? 0) + 1',
-    plant: '(earlier[at - 1] ?? 0) + 2',
+    find: 'isSwap ? 1 :',
+    plant: 'isSwap ? 2 :',
     killer: ignoredSettings,
   },
   {
@@ -123,8 +123,8 @@ export const startMutants: readonly Mutant[] = [
     id: 'other-data-deleted-at-departure',
     guard: 'a process that has left deletes only its own files',
     in: 'OwnDirectory',
-    find: ' || (await this.#files.findLoss()) !== undefined',
-    plant: '',
+    find: '(await files.findLoss()) === undefined',
+    plant: 'true',
     killer: ownDirectory,
   },
   {
