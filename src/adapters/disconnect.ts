@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
+import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { CancelledError, wrongType } from '../errors.ts';
 import { isAbortSignal, whenAborted } from '../platform/index.ts';
@@ -29,10 +29,14 @@ export const httpCaller = <Response extends HttpCaller['response']>(
 export const hasLeft = ({ response, socket }: HttpCaller): boolean =>
   (socket ?? response).destroyed === true && !response.finished;
 
+/** With HTTP/2, the stream of the request. */
+export const streamOf = ({ request, response }: HttpCaller): ServerHttp2Stream | undefined =>
+  'stream' in response && request.httpVersionMajor === 2 ? response.stream : undefined;
+
 /** For a request of the Fetch standard, its `signal` stands for the caller. */
 export type Caller = HttpCaller | AbortSignal;
 
-/** How long an answer must be silent after its client has left, until its work counts as ended. Milliseconds. */
+/** How long an answer may be silent after its client has left, until its lock is given up. Milliseconds. */
 export const silenceMs = 10_000;
 
 const disconnected = new Error('the response has closed before the lock was granted');
@@ -72,21 +76,21 @@ export async function whileConnected<T>(
 export function whenDisconnected(caller: Caller, left: () => void): () => void {
   if (isAbortSignal(caller)) return onceAborted(caller, left);
   const { response, socket, outlastsAnswer = false } = caller;
-  const closed = (): void => {
-    // With HTTP/2, `writableEnded` is also true after a disconnect.
-    if (!(outlastsAnswer && response.finished)) left();
-  };
+  // With HTTP/2, `writableEnded` is also true after a disconnect.
+  const closed = (): void => (outlastsAnswer && response.finished ? undefined : left());
   // The client may have left during a hook.
   if ((socket ?? response).destroyed === true) closed();
-  const forget = closingParts(caller).map((part) => onceAborted(closeSignals.get(part) ?? watch(part), closed));
+  const forget = closingParts(caller).map((part) => onceAborted(closeSignals.getOrInsertComputed(part, watch), closed));
   return () => {
     for (const each of forget) each();
   };
 }
 
-function closingParts({ request, response, socket }: HttpCaller): readonly EventEmitter[] {
+function closingParts(caller: HttpCaller): readonly EventEmitter[] {
+  const { response, socket } = caller;
+  const stream = streamOf(caller);
   // With HTTP/2, the response to HEAD does not close before it is ended.
-  if ('stream' in response && request.httpVersionMajor === 2) return [response.stream];
+  if (stream !== undefined) return [stream];
   // The response to a pipelined request has no socket until the earlier ones are sent, and some runtimes never close it.
   return response.socket === null && socket !== undefined ? [response, socket] : [response];
 }
@@ -103,7 +107,6 @@ function onceAborted(signal: AbortSignal, aborted: () => void): () => void {
 function watch(part: EventEmitter): AbortSignal {
   const controller = new AbortController();
   listenForClose(part, () => controller.abort());
-  closeSignals.set(part, controller.signal);
   return controller.signal;
 }
 

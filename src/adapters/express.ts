@@ -16,9 +16,9 @@ export type { HandlerLock } from './handler-lock.ts';
 
 /**
  * Returns a handler for Express 5 that runs `handler` under a lock. `handler` gets the handle, and then the arguments of
- * Express. The lock ends when its promise has settled, and it has also ended the response, called `next` or thrown. If the
- * lock is not granted, your error handler gets an error whose `statusCode` is usually 503.
- * See docs/handlers.md#express.
+ * Express. The lock ends when its promise has settled, and it has also ended the response, called `next` or thrown. After a
+ * disconnect, that answer has a time limit. If the lock is not granted, your error handler gets an error whose `statusCode` is
+ * usually 503. See docs/handlers.md#express.
  *
  * @example
  * ```ts

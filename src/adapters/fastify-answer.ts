@@ -1,10 +1,7 @@
-import { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
 import { checkWorkResult } from '../api/locks/index.ts';
-import { codeOf } from '../platform/index.ts';
-import { type HttpCaller, hasLeft, whenDisconnected } from './disconnect.ts';
-import { watchHijackedSocket } from './hijacked-socket.ts';
+import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
@@ -18,37 +15,38 @@ export interface LockedRequest {
   readonly lock: RequestLock;
 }
 
-/** Watches the answer to a request, to know when the work of its handler has ended. */
+/** Applies the rule of `WatchedResponse` to Fastify, whose handlers also answer with `reply.send` and with their result. */
 export class WatchedAnswer {
   readonly #reply: FastifyReply;
-  readonly #caller: HttpCaller;
   readonly #lock: RequestLock;
-  /** It counts as answered at `reply.send` or `reply.raw.end`. */
   readonly #raw: WatchedResponse;
-  readonly #lazy: LazyResult[] = [];
+  /** For each stream that was sent, the end of its work. */
+  readonly #streams = new Map<unknown, Promise<void>>();
   readonly #closed = latch();
   #isHijacked = false;
-  /** Whether Fastify has answered in place of the handler, after its `handlerTimeout`. */
-  #isTimedOut = false;
-  #ended: Promise<void> | undefined;
+  #isOver = false;
+  #delivery: Promise<unknown> | undefined;
 
   /** `vet` gets each payload of `reply.send`, and returns what is sent. */
   constructor({ reply, caller, lock }: LockedRequest, vet: (payload: unknown) => unknown) {
+    const { method, routeOptions } = reply.request;
     this.#reply = reply;
-    this.#caller = caller;
     this.#lock = lock;
-    this.#raw = new WatchedResponse(caller, lock);
+    this.#raw = new WatchedResponse(caller, lock, `${method} ${routeOptions.url}`);
     const forget = whenDisconnected(caller, this.#closed.open);
     void this.#closed.opened.then(forget);
-    reply.hijack = intercepted(reply.hijack, () => this.#noteHijack());
+    reply.hijack = intercepted(reply.hijack, () => {
+      this.#isHijacked = true;
+    });
     reply.send = intercepted(reply.send, ([payload]) => {
-      if (codeOf(payload) === 'FST_ERR_HANDLER_TIMEOUT') this.#isTimedOut = true;
       const sent = vet(this.#follow(payload));
       this.#raw.noteAnswer();
+      if (payload instanceof Error) lock.fail(payload);
       return [sent];
     });
+    // An async handler that returns `reply` settles only with it.
     // biome-ignore lint/suspicious/noThenProperty: after a disconnect, Fastify's own resolves at once or never, by version.
-    reply.then = (fulfilled, rejected) => void this.#awaitCallback().then(fulfilled, rejected);
+    reply.then = (fulfilled, rejected) => void this.#awaitReply().then(fulfilled, rejected);
   }
 
   /** Whether it is too late to answer with an error. */
@@ -59,22 +57,30 @@ export class WatchedAnswer {
   /** Calls the handler. Resolves when its work has ended, with the payload that Fastify must still send. */
   async run(handler: () => unknown): Promise<unknown> {
     try {
-      const result = handler();
-      const value = checkWorkResult(await result, 'a handler');
-      const lazy = this.#isSent ? undefined : followResult(value);
-      if (lazy !== undefined) {
-        this.#lazy.push(lazy);
-        void this.#reply.send(lazy.value);
-        return undefined;
-      }
-      // For an async handler that has neither returned nor sent anything, Fastify sends an empty answer after this.
-      if (result === undefined) await this.#awaitCallback();
-      else if (this.#isSent || (value === undefined && this.hasBegun)) await this.#end();
+      const result = this.#raw.call(() => {
+        const returned = handler();
+        return returned === this.#reply ? undefined : returned;
+      });
+      const given = checkWorkResult(await result, 'a handler');
+      const value = this.#isSent ? given : this.#follow(given);
+      if (!this.#isSent && this.#streams.has(value)) return void this.#reply.send(value);
+      if (value instanceof Error) this.#lock.fail(value);
+      // In these cases Fastify sends no result. For any other async handler without one, it sends an empty answer.
+      if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#raw.awaitAnswer();
       return value;
     } finally {
-      if (this.#lazy.length > 0) await this.#end();
-      await this.#raw.outlastSources();
+      this.#isOver = true;
+      await Promise.all(this.#streams.values());
+      await this.#raw.conclude();
     }
+  }
+
+  /** Resolves when the response has ended or closed. Hooks can defer that long after `reply.send`. */
+  async delivered(): Promise<void> {
+    const { raw } = this.#reply;
+    if (raw.finished) return;
+    this.#delivery ??= Promise.race([finished(raw).catch(() => undefined), this.#closed.opened]);
+    await this.#delivery;
   }
 
   /** Like `reply.sent`, but without `writableEnded`: see `hasLeft`. */
@@ -83,50 +89,26 @@ export class WatchedAnswer {
   }
 
   #follow(payload: unknown): unknown {
-    if (this.#lazy.some(({ value }) => value === payload)) return payload;
-    const lazy = followResult(payload);
+    const lazy = this.#isOver || this.#streams.has(payload) ? undefined : followResult(payload);
     if (lazy === undefined) return payload;
-    this.#lazy.push(lazy);
+    const ended = this.#outlast(lazy).catch(() => this.#lock.doubt(cutOff));
+    this.#streams.set(lazy.value, ended);
     return lazy.value;
   }
 
-  /** For a handler that has left its answer to a callback. */
-  async #awaitCallback(): Promise<void> {
-    await this.#end();
-    if (this.#isTimedOut)
-      this.#lock.doubt({
-        reason: 'overdue',
-        text: 'its handler has not answered within the handlerTimeout of Fastify',
-      });
+  async #outlast(lazy: LazyResult): Promise<void> {
+    await this.delivered();
+    // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
+    const isDraining = this.#reply.raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
+    if (!isDraining) lazy.stop();
+    await this.#lock.outlast(lazy.ended);
+    lazy.stop();
+    if (!lazy.isComplete()) this.#lock.doubt(cutOff);
   }
 
-  #end(): Promise<void> {
-    this.#ended ??= this.#awaitEnd();
-    return this.#ended;
-  }
-
-  async #awaitEnd(): Promise<void> {
-    const { raw } = this.#reply;
-    if (!raw.finished) await Promise.race([finished(raw).catch(() => undefined), this.#closed.opened]);
-    if (!this.#raw.isAnswered && !raw.finished) await this.#raw.outliveClient();
-    for (const lazy of this.#lazy) {
-      // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
-      const isDraining = raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
-      if (!isDraining) lazy.stop();
-      await this.#lock.outlast(lazy.ended);
-      lazy.stop();
-      if (!lazy.isComplete()) this.#lock.doubt(cutOff);
-    }
-  }
-
-  #noteHijack(): undefined {
-    const { socket, request } = this.#caller;
-    if (!this.#isHijacked && request.httpVersionMajor === 1 && socket instanceof Socket) {
-      const noteDisconnect = watchHijackedSocket(socket, () => this.#raw.noteOutput());
-      const ifLeft = (): void => (hasLeft(this.#caller) ? noteDisconnect() : undefined);
-      if (socket.destroyed) ifLeft();
-      else void this.#closed.opened.then(ifLeft);
-    }
-    this.#isHijacked = true;
+  async #awaitReply(): Promise<void> {
+    await this.#raw.awaitAnswer();
+    await this.delivered();
+    await Promise.all(this.#streams.values());
   }
 }

@@ -21,9 +21,8 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
   };
   const asError = (error: unknown): unknown => {
     const { loss } = lock;
-    if (loss === undefined || isReported) return neutralized(error, chosenStatus(error, reply.statusCode));
-    if (errorsIn(error).includes(loss)) return asAnswer(loss, error);
-    isReported = fieldOf(error, 'cause') === loss;
+    if (loss !== undefined && !isReported && errorsIn(error).includes(loss)) return asAnswer(loss, error);
+    isReported ||= loss !== undefined && fieldOf(error, 'cause') === loss;
     return neutralized(error, chosenStatus(error, reply.statusCode));
   };
   const answer: WatchedAnswer = new WatchedAnswer(request, (payload) => {
@@ -34,6 +33,7 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
 
   let isOver = false;
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
+  if (outcome.status === 'rejected') lock.fail(outcome.reason);
   const loss = await lock.end();
   isOver = true;
   const failure = outcome.status === 'rejected' ? { error: asError(afterHandler(outcome.reason)) } : undefined;
@@ -43,5 +43,8 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
     lock.logLoss(loss);
   }
   if (failure !== undefined) throw failure.error;
-  return outcome.status === 'fulfilled' ? outcome.value : undefined;
+  const value = outcome.status === 'fulfilled' ? outcome.value : undefined;
+  // While hooks defer an answer, Fastify would send a second, empty one.
+  if (value === undefined && answer.hasBegun) await answer.delivered();
+  return value;
 }

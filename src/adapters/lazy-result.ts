@@ -44,11 +44,14 @@ export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => vo
   return () => clearInterval(timer);
 }
 
-/** Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. */
-export function followResult(value: unknown): LazyResult | undefined {
+/**
+ * Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. `onThrow` gets the
+ * error of a generator. A stream that fails counts as cut off instead.
+ */
+export function followResult(value: unknown, onThrow: (error: unknown) => void = nothing): LazyResult | undefined {
   if (isNodeStream(value)) return followNodeStream(value);
   if (isWebStream(value)) return followWebStream(new WebReader(value));
-  if (isAsyncGenerator(value)) return followGenerator(value);
+  if (isAsyncGenerator(value)) return followGenerator(value, onThrow);
   if (!isResponse(value) || value.bodyUsed || !isWebStream(value.body)) return undefined;
   const body = followWebStream(new WebReader(value.body));
   return { ...body, value: new Response(body.value, headOf(value)) };
@@ -73,10 +76,7 @@ const nothing = (): void => undefined;
 
 /** A promise, and the function that resolves it. */
 export function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
-  let open = nothing;
-  const opened = new Promise<void>((resolve) => {
-    open = resolve;
-  });
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
   return { opened, open };
 }
 
@@ -85,19 +85,14 @@ function followNodeStream(stream: Readable): LazyResult {
   const cancelling = latch();
   const isOfNode: boolean = stream instanceof Readable;
   const source = new SourceEnd(stream);
-  let isFinished = false;
-  const finish = (): void => {
-    isFinished = true;
-    end();
-  };
-  finished(stream, { writable: false }).then(finish, end);
+  finished(stream, { writable: false }).then(source.noteEnd).then(end, end);
   const isListenedTo = (): boolean => ['data', 'readable'].some((to) => stream.listenerCount(to) > 0);
   const listenersBeforeReader = stream.listenerCount('error');
   return {
     value: stream,
     ended,
     cancelling: cancelling.opened,
-    isComplete: () => isFinished || source.isComplete,
+    isComplete: () => source.isComplete,
     hasReader: () => !stream.destroyed && (stream.readableFlowing === true || isListenedTo()),
     ignoresErrors: () => stream.listenerCount('error') <= listenersBeforeReader,
     stop: (error) => {
@@ -113,6 +108,7 @@ function followNodeStream(stream: Readable): LazyResult {
 /** Reads from a source, in the async context in which it was made, and notices when the source has ended. */
 class Reading {
   readonly #end = latch();
+  readonly ended = this.#end.opened;
   readonly #next: () => Promise<IteratorResult<unknown>>;
   readonly #cancel: () => Promise<unknown>;
   #error: Error | undefined;
@@ -122,10 +118,6 @@ class Reading {
   constructor(next: () => Promise<IteratorResult<unknown>>, cancel: () => Promise<unknown>) {
     this.#next = bindContext(next);
     this.#cancel = bindContext(cancel);
-  }
-
-  get ended(): Promise<void> {
-    return this.#end.opened;
   }
 
   async next(): Promise<IteratorResult<unknown>> {
@@ -178,7 +170,7 @@ export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) 
   const value = new ReadableStream({ pull, cancel: () => reading.cancel() }, { highWaterMark: 0 });
   return {
     value,
-    ended: reading.ended,
+    ended: Promise.race([reading.ended, reader.completed]),
     cancelling: cancelling.opened,
     isComplete: () => reader.isComplete,
     hasReader: () => value.locked,
@@ -186,11 +178,15 @@ export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) 
   };
 }
 
-function followGenerator(source: AsyncGenerator): LazyResult {
+function followGenerator(source: AsyncGenerator, onThrow: (error: unknown) => void): LazyResult {
   let sent: unknown;
+  const rethrow = (error: unknown): never => {
+    onThrow(error);
+    throw error;
+  };
   const reading = new Reading(
-    () => source.next(sent),
-    () => source.return(undefined),
+    () => source.next(sent).catch(rethrow),
+    () => source.return(undefined).catch(rethrow),
   );
   const value: AsyncIterableIterator<unknown> = {
     [Symbol.asyncIterator]: () => value,

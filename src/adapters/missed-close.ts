@@ -1,17 +1,10 @@
 // Handlers and streams learn of a disconnect from the event `close`. One that misses it can wait for ever, and so would its lock.
 
 import { EventEmitter } from 'node:events';
-import { codeOf } from '../platform/index.ts';
 import { type HttpCaller, hasLeft, listenForClose, whenDisconnected } from './disconnect.ts';
 
 /** A request can pass through several locked handlers. */
 const closedHere = new WeakSet<object>();
-
-/** The response whose `destroy` this file is calling just now. */
-const destroyingHere = new WeakSet<object>();
-
-/** For each socket with pipelined requests, whether it is emitting `close` just now. */
-const emitsClose = new WeakMap<object, boolean>();
 
 /**
  * Deno and Node.js 26.0 never close the response to a pipelined request that still waits for its socket. This closes it with
@@ -21,13 +14,10 @@ export function closeWithConnection(caller: HttpCaller): void {
   const { response, socket } = caller;
   // Adapters for serverless functions have no real socket.
   if (response.socket !== null || !(socket instanceof EventEmitter)) return;
-  watchClose(socket);
   const forget = whenDisconnected(caller, () => {
     if (response.socket !== null || response.closed || closedHere.has(response)) return;
     closedHere.add(response);
-    destroyingHere.add(response);
     response.destroy();
-    destroyingHere.delete(response);
     process.nextTick(() => {
       if (response.closed) return;
       const emitter: EventEmitter = response;
@@ -37,28 +27,6 @@ export function closeWithConnection(caller: HttpCaller): void {
     });
   });
   listenForClose(response, forget);
-}
-
-/**
- * Whether a call of `response.destroy` with this error only follows the end of the connection, and so says nothing about the
- * handler. It is either that of `closeWithConnection`, or that of Node.js, which passes a new error while the socket emits `close`.
- */
-export const isDestroyedWithConnection = ({ request, response, socket }: HttpCaller, error: unknown): boolean =>
-  destroyingHere.has(response) ||
-  (response.socket === null &&
-    socket !== undefined &&
-    emitsClose.get(socket) === true &&
-    codeOf(error) === 'ECONNRESET' &&
-    error !== request.errored &&
-    error !== socket.errored);
-
-function watchClose(socket: EventEmitter): void {
-  if (emitsClose.has(socket)) return;
-  emitsClose.set(socket, false);
-  socket.prependOnceListener('close', () => {
-    emitsClose.set(socket, true);
-    process.nextTick(() => emitsClose.set(socket, false));
-  });
 }
 
 /** Once the client has left, as during the wait for the lock, listeners for `close` that come too late are called at once. */

@@ -27,11 +27,10 @@ export class RequestLock {
     this.#endWork = beginWork(handle);
   }
 
-  /** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
+  /** Compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
   get loss(): LockLostError | undefined {
-    if (this.handle.isHeld) return undefined;
-    const { reason } = this.handle.signal;
-    return reason instanceof LockLostError ? afterEffect(reason) : undefined;
+    const { loss } = this.handle;
+    return loss && afterEffect(loss);
   }
 
   warn(text: string): void {
@@ -50,6 +49,11 @@ export class RequestLock {
   /** The work may still run when the lock ends. So the hold will end as a loss. */
   doubt(why: Doubt): void {
     this.#doubt ??= why;
+  }
+
+  /** The handler has failed, and other branches of its work must stop. If the hold will end as a loss, that tells them. */
+  fail(error: unknown): void {
+    if (this.#doubt === undefined && this.#end === undefined) this.handle.abortWork({ error });
   }
 
   /** Waits for the end of a stream that was cut off, within the limit of `endsInTime`. */

@@ -4,16 +4,12 @@ import type { Readable } from 'node:stream';
 /** Records whether a stream of Node.js ends. It listens for that, because the streams of some packages lack `readableEnded`. */
 export class SourceEnd {
   readonly stream: Readable;
-  #hasEnded: boolean;
+  hasEnded: boolean;
 
   constructor(stream: Readable) {
     this.stream = stream;
-    this.#hasEnded = stream.readableEnded === true;
-    stream.on('end', this.#noteEnd);
-  }
-
-  get hasEnded(): boolean {
-    return this.#hasEnded;
+    this.hasEnded = stream.readableEnded === true;
+    stream.on('end', this.noteEnd);
   }
 
   /**
@@ -21,15 +17,15 @@ export class SourceEnd {
    * destroys its source with the error of any other stream.
    */
   get isComplete(): boolean {
-    return this.#hasEnded || this.stream instanceof ReadStream;
+    return this.hasEnded || this.stream instanceof ReadStream;
   }
 
   /** Stops listening. One stream can feed many responses. */
   forget(): void {
-    this.stream.removeListener('end', this.#noteEnd);
+    this.stream.removeListener('end', this.noteEnd);
   }
 
-  readonly #noteEnd = (): void => {
-    this.#hasEnded = true;
+  readonly noteEnd = (): void => {
+    this.hasEnded = true;
   };
 }

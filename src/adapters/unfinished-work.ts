@@ -19,6 +19,11 @@ export const stuckStream: Doubt = { reason: 'overdue', text: 'its stream was cut
 
 export const notStoppedText = 'a stream was cut off and has not stopped: giving up the lock';
 
+/** For the log, when a handler has not answered within `limitMs` after its client has left. */
+export const unansweredText = (route: string, limitMs: number): string =>
+  `${route}: the client has left, and the response was not ended within ${limitMs / 1_000} s: giving up the lock. ` +
+  'Await all work in the handler, and answer even if the client has left';
+
 const givenUp = new WeakSet<LockHandle>();
 
 /** Aborts the signal of the handle, and lets the lock pass on after its lock delay. */

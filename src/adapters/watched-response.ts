@@ -1,138 +1,124 @@
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream/promises';
-import { getCallSites } from 'node:util';
-import { type HttpCaller, hasLeft, silenceMs } from './disconnect.ts';
-import { intercepted, interceptGetter } from './intercepted.ts';
+import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from './disconnect.ts';
+import { intercepted } from './intercepted.ts';
 import { latch } from './lazy-result.ts';
-import { closeWithConnection, isDestroyedWithConnection, repeatClose } from './missed-close.ts';
+import { closeWithConnection, repeatClose } from './missed-close.ts';
+import { fieldOf } from './name-template.ts';
 import type { RequestLock } from './request-lock.ts';
 import { SourceEnd } from './source-end.ts';
-import { cutOff } from './unfinished-work.ts';
-import { WatchedUpload } from './watched-upload.ts';
+import { limitStall } from './stalled-client.ts';
+import { cutOff, unansweredText } from './unfinished-work.ts';
+
+/** In place of `silenceMs`, for a handler whose work is all in callbacks, and that has sent nothing yet. Milliseconds. */
+const callbackSilenceMs = 60_000;
 
 /**
- * Watches a response of Node.js, to know when its handler has answered. The end of the connection does not show that: the
- * client may leave earlier.
+ * The rule for handlers of Express and Fastify: the lock ends when the handler has settled and answered. After a disconnect,
+ * a callback that still works looks like one that will never answer. So the answer then has a time limit.
  */
 export class WatchedResponse {
+  isAnswered = false;
   readonly #caller: HttpCaller;
-  readonly #raw: ServerResponse;
   readonly #lock: RequestLock;
-  readonly #upload: WatchedUpload;
+  readonly #route: string;
+  /** Opens at the answer, or at its time limit. */
   readonly #over = latch();
   /** What was piped to the response before the answer. Later streams are those of the framework, or of the next handler. */
   readonly #sources: SourceEnd[] = [];
-  #isAnswered = false;
-  /** Whether the handler has written or piped to the response. After a disconnect, `headersSent` does not show that. */
-  #hasOutput = false;
-  #hasPipeline = false;
-  /** Whether a source may have been in the middle of its output when the handler answered. */
-  #wasCutOff = false;
-  #isOutlivingClient = false;
+  readonly #forgetStall: () => void;
+  #forgetClient: (() => void) | undefined;
   #silence: NodeJS.Timeout | undefined;
+  #hasPromise = false;
+  /** After a disconnect, `headersSent` does not show a write. */
+  #hasOutput = false;
+  #isOverdue = false;
+  /** Whether the client had left during the output when the wait for the answer ended. */
+  #wasCutOff: boolean | undefined;
 
-  constructor(caller: HttpCaller & { readonly response: ServerResponse }, lock: RequestLock) {
+  /** `route` names the handler in the log. */
+  constructor(caller: HttpCaller & { readonly response: ServerResponse }, lock: RequestLock, route: string) {
     const raw = caller.response;
     this.#caller = caller;
-    this.#raw = raw;
     this.#lock = lock;
+    this.#route = route;
     closeWithConnection(caller);
     repeatClose(caller);
-    this.#upload = new WatchedUpload(caller, () => this.#restartSilence());
-    // Writes can come from a source that cannot be seen, as with `pipeTo`.
-    raw.end = intercepted(raw.end, () => this.#noteAnswer(this.#isOutputCutOff));
-    raw.write = intercepted(raw.write, () => this.noteOutput());
-    raw.writeHead = intercepted(raw.writeHead, () => this.noteOutput());
+    // `writableEnded` would not do, because middleware can defer the end.
+    raw.end = intercepted(raw.end, () => this.noteAnswer());
+    raw.write = intercepted(raw.write, () => this.#noteOutput());
+    raw.writeHead = intercepted(raw.writeHead, () => this.#noteOutput());
     raw.on('pipe', (source) => {
-      if (!this.#isAnswered) this.#sources.push(new SourceEnd(source));
-      this.noteOutput();
+      if (!this.isAnswered) this.#sources.push(new SourceEnd(source));
     });
-    // `pipeline` also destroys a response, possibly while its source still works. So that is no answer. Node.js destroys
-    // that of a pipelined request whose client has left, which is not even output.
-    raw.destroy = intercepted(raw.destroy, ([error]) =>
-      isDestroyedWithConnection(caller, error) ? undefined : this.noteOutput(),
-    );
-    // `pipeline` emits no `pipe` for a web stream, an iterable or a closed response. But it always reads this property, and
-    // only the stack tells it from a callback that looks whether its client has left.
-    interceptGetter(raw, 'closed', () => {
-      if (this.#isAnswered || !getCallSites().some(({ functionName }) => functionName === 'pipelineImpl')) return;
-      this.#hasPipeline = true;
-      this.noteOutput();
-    });
+    this.#forgetStall = limitStall(caller, (text) => lock.warn(`${route}: ${text}`));
   }
 
-  get isAnswered(): boolean {
-    return this.#isAnswered;
-  }
-
-  /** Resolves when the handler has answered, or is given up. */
-  get over(): Promise<void> {
-    return this.#over.opened;
+  /** Calls the handler, and returns its result. */
+  call(handler: () => unknown): unknown {
+    const result = handler();
+    this.#hasPromise = typeof fieldOf(result, 'then') === 'function';
+    return result;
   }
 
   noteAnswer(): undefined {
-    this.#noteAnswer(this.#isOutputUnfinished);
+    this.isAnswered = true;
+    this.#stopWaiting();
   }
 
-  noteOutput(): undefined {
-    this.#hasOutput = true;
-    this.#restartSilence();
+  /** For a handler that has settled. Resolves when it has answered, or its client has left and its time is up. */
+  awaitAnswer(): Promise<void> {
+    if (!this.isAnswered) this.#forgetClient ??= whenDisconnected(this.#caller, () => this.#noteClose());
+    return this.#over.opened;
   }
 
-  /**
-   * The client has left, and the handler works until it answers. But one that has begun to write often never ends the
-   * response, as with `pipe`, and one that waits for the end of an upload never gets it. Without a limit, every client could
-   * then keep the lock for ever.
-   */
-  async outliveClient(): Promise<void> {
-    this.#isOutlivingClient = true;
-    this.#restartSilence();
-    await this.#over.opened;
-    this.#isOutlivingClient = false;
-    clearTimeout(this.#silence);
-  }
-
-  /** Call this before the lock ends. If work may go on behind the output of the handler, the hold will end as a loss. */
-  async outlastSources(): Promise<void> {
+  /** Call this before the lock ends. If work may go on, the hold will end as a loss. */
+  async conclude(): Promise<void> {
+    this.#forgetStall();
+    this.#stopWaiting();
+    if (this.#isOverdue && !this.isAnswered) {
+      this.#lock.doubt({ reason: 'closed', text: 'its client has left, and its handler has not answered in time' });
+      this.#lock.warn(unansweredText(this.#route, this.#limitMs));
+    }
     const sources = this.#sources;
-    const isCutOff = this.#isAnswered ? this.#wasCutOff : this.#hasOutput;
     // After a disconnect, the handler can end when its `pipeline` has only asked the source to stop.
     const stopping = sources.filter(({ stream }) => stream.destroyed && stream.closed === false);
     if (stopping.length > 0)
       await this.#lock.outlast(Promise.allSettled(stopping.map(({ stream }) => finished(stream))));
-    const hasUnknownSource = isCutOff && sources.every(({ hasEnded }) => hasEnded);
+    // Writes can come from a source that emits no `pipe`, such as a web stream.
+    const hasUnknownSource = this.#wasCutOff && sources.every(({ hasEnded }) => hasEnded);
     if (hasUnknownSource || sources.some(({ isComplete }) => !isComplete)) this.#lock.doubt(cutOff);
     for (const source of sources) source.forget();
   }
 
-  /** For a handler that answers without ending the response: whether something may still be producing its output. */
-  get #isOutputUnfinished(): boolean {
-    return this.#hasPipeline || this.#isOutputCutOff;
+  get #limitMs(): number {
+    return this.#hasPromise || this.#hasOutput || this.#caller.response.headersSent ? silenceMs : callbackSilenceMs;
   }
 
-  get #isOutputCutOff(): boolean {
-    return this.#hasOutput && hasLeft(this.#caller);
+  #noteClose(): void {
+    // Middleware can have ended the response without its property `end`.
+    if (this.#caller.response.finished) this.noteAnswer();
+    else if (this.#silence === undefined) this.#restartSilence();
   }
 
-  #noteAnswer(isCutOff: boolean): undefined {
-    if (this.#isAnswered) return;
-    this.#isAnswered = true;
-    this.#wasCutOff = isCutOff;
-    this.#over.open();
+  #noteOutput(): undefined {
+    this.#hasOutput = true;
+    if (this.#silence !== undefined) this.#restartSilence();
   }
 
   #restartSilence(): void {
-    if (!this.#isOutlivingClient) return;
     clearTimeout(this.#silence);
-    this.#silence = setTimeout(() => this.#giveUpIfStuck(), silenceMs).unref();
+    this.#silence = setTimeout(() => {
+      this.#isOverdue = true;
+      this.#stopWaiting();
+    }, this.#limitMs).unref();
   }
 
-  #giveUpIfStuck(): void {
-    const hasBegun = this.#hasOutput || this.#raw.headersSent;
-    if (!hasBegun && !this.#upload.isCutOff) return;
-    const why = `the client has left during the ${hasBegun ? 'answer' : 'upload'}, and the response was not ended`;
-    this.#lock.doubt({ reason: 'closed', text: why });
+  #stopWaiting(): void {
+    this.#wasCutOff ??= this.#hasOutput && hasLeft(this.#caller);
+    this.#forgetClient?.();
+    clearTimeout(this.#silence);
+    this.#silence = undefined;
     this.#over.open();
-    this.#lock.warn(`${why}: giving up the lock`);
   }
 }

@@ -1,39 +1,48 @@
 import { setImmediate } from 'node:timers/promises';
 import { types } from 'node:util';
 
-const nothing = (): void => undefined;
+/** Limits of `readAhead`, because a source that never waits would never let the turn end. */
+const aheadChunksMax = 1_024;
+const aheadBytesMax = 16 * 1_024 * 1_024;
 
 /** Reads a web stream, and knows whether it has ended by itself. `cancel` does not stop a running `start` or `pull`. */
 export class WebReader {
-  readonly #source: ReadableStream;
+  /** Resolves when the source has closed by itself. An error shows nothing, because it may be that of a later stage. */
+  readonly completed: Promise<void>;
+  isComplete = false;
+  readonly #reader: ReadableStreamDefaultReader;
   readonly #sliceBytesMax: number;
-  #reader: ReadableStreamDefaultReader;
-  /** What is left of a chunk that is handed out in slices. */
-  #rest: Uint8Array | undefined;
-  #isReading = false;
+  readonly #isBytes: boolean;
+  readonly #ahead: Promise<IteratorResult<unknown>>[] = [];
+  #readingAhead: Promise<void> | undefined;
   #isCancelled = false;
-  #isComplete = false;
   #cancelled: Promise<void> | undefined;
 
   /** The source must have no reader. */
   constructor(source: ReadableStream, sliceBytesMax: number = Number.POSITIVE_INFINITY) {
-    this.#source = source;
     this.#sliceBytesMax = sliceBytesMax;
-    this.#reader = this.#open();
-  }
-
-  /** Whether the source has closed. An error shows nothing, because it may be that of a later stage. */
-  get isComplete(): boolean {
-    return this.#isComplete;
+    this.#isBytes = isByteStream(source);
+    this.#reader = source.getReader();
+    this.completed = new Promise((resolve) => {
+      const noteEnd = (): void => {
+        this.isComplete = !this.#isCancelled;
+        if (this.isComplete) resolve();
+      };
+      this.#reader.closed.then(noteEnd, () => undefined);
+    });
   }
 
   async read(): Promise<IteratorResult<unknown>> {
-    const step = this.#rest === undefined ? await this.#readChunk() : { value: this.#rest };
+    const step = await (this.#ahead.shift() ?? this.#reader.read());
     const { value } = step;
-    this.#rest = undefined;
     if (!types.isUint8Array(value) || value.length <= this.#sliceBytesMax) return step;
-    this.#rest = value.subarray(this.#sliceBytesMax);
+    this.#ahead.unshift(Promise.resolve({ value: value.subarray(this.#sliceBytesMax) }));
     return { value: value.subarray(0, this.#sliceBytesMax) };
+  }
+
+  /** Keeps what the source yields within one whole turn of the event loop for `read`, so that a finished one can close. */
+  readAhead(chunksMax: number = aheadChunksMax): void {
+    this.#readingAhead ??= this.#readAhead(chunksMax);
   }
 
   cancel(): Promise<void> {
@@ -42,46 +51,33 @@ export class WebReader {
     return this.#cancelled;
   }
 
-  async #readChunk(): Promise<IteratorResult<unknown>> {
-    this.#isReading = true;
-    try {
-      const { done, value } = await this.#reader.read();
-      return done ? { done, value } : { value };
-    } finally {
-      this.#isReading = false;
+  async #readAhead(chunksMax: number): Promise<void> {
+    const turn = setImmediate().then(() => setImmediate(undefined));
+    for (let chunks = 0, bytes = 0; chunks < chunksMax && bytes < aheadBytesMax; chunks += 1) {
+      const next = this.#reader.read();
+      this.#ahead.push(next);
+      const step = await Promise.race([next.catch(() => undefined), turn]);
+      if (step === undefined || step.done) return;
+      if (types.isUint8Array(step.value)) bytes += step.value.length;
     }
+    await Promise.race([this.completed, turn]);
   }
 
   async #cancel(): Promise<void> {
     // A body of plain text or JSON has no work behind it. It is a byte stream, which closes when its one chunk is taken.
-    if (!this.#isComplete && !this.#isReading && this.#isByteStream()) {
-      this.#reader.read().catch(nothing);
-      await Promise.race([this.#reader.closed.catch(nothing), setImmediate()]);
-    }
+    if (this.#isBytes) this.readAhead(1);
+    if (this.#readingAhead !== undefined) await this.#readingAhead;
     this.#isCancelled = true;
     await this.#reader.cancel();
   }
+}
 
-  /** Only a byte stream has this kind of reader. */
-  #isByteStream(): boolean {
-    this.#reader.releaseLock();
-    try {
-      this.#source.getReader({ mode: 'byob' }).releaseLock();
-      return true;
-    } catch {
-      return false;
-    } finally {
-      this.#reader = this.#open();
-    }
-  }
-
-  #open(): ReadableStreamDefaultReader {
-    const reader = this.#source.getReader();
-    reader.closed.then(() => this.#noteEnd(), nothing);
-    return reader;
-  }
-
-  #noteEnd(): void {
-    if (!this.#isCancelled) this.#isComplete = true;
+/** Only a byte stream has this kind of reader. */
+function isByteStream(source: ReadableStream): boolean {
+  try {
+    source.getReader({ mode: 'byob' }).releaseLock();
+    return true;
+  } catch {
+    return false;
   }
 }

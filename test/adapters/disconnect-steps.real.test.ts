@@ -3,7 +3,6 @@
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { PassThrough, Readable, Writable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply } from 'fastify';
@@ -24,29 +23,17 @@ import {
 } from './locked-servers.ts';
 import { processWarnings } from './warnings.ts';
 
-const { provider, other, isHeld, waiting } = handlerCluster();
+const { provider, other, isHeld, waiting, stateAfter } = handlerCluster();
 
 const nothing = (): undefined => undefined;
 const fail = (): never => {
   throw new Error('a bug');
 };
-const sink = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
-const upload = (length: number): string =>
-  `PUT / HTTP/1.1\r\nHost: shop\r\nContent-Type: application/octet-stream\r\nContent-Length: ${length}\r\n\r\nhalf`;
-const [halfUpload, wholeUpload] = [upload(100), upload(4)];
+const halfUpload = 'PUT / HTTP/1.1\r\nHost: shop\r\nContent-Type: text/csv\r\nContent-Length: 100\r\n\r\nhalf';
 const behindAnother = (text: string): string => `GET /never/answers HTTP/1.1\r\nHost: shop\r\n\r\n${text}`;
 
 type Moment = 'in the queue' | 'under the lock';
 const moments: readonly Moment[] = ['in the queue', 'under the lock'];
-
-/** Lets time pass for the adapter, and resolves with the state of the lock. */
-async function stateAfter(ms: number, { name, signal }: LockHandle): Promise<string> {
-  await isHeld(name);
-  await vi.advanceTimersByTimeAsync(ms);
-  await setImmediate();
-  if (await isHeld(name)) return signal.aborted ? 'held, but aborted' : 'held';
-  return signal.aborted ? 'given up' : 'released';
-}
 
 /** Resolves when the handler has begun, and its client has left. */
 async function deserted(adapter: Adapter, moment: Moment, handler: Handler, text = plainRequest): Promise<Call> {
@@ -66,16 +53,16 @@ async function deserted(adapter: Adapter, moment: Moment, handler: Handler, text
 
 describe.each(adapters)('with %s', (adapter) => {
   describe.each(moments)('after a disconnect %s', (moment) => {
-    it.each<[string, (call: Call) => unknown]>([
-      ['answers', ({ answer }) => answer('done')],
-      ['rejects', fail],
-    ])('a handler that works for 14 s runs alone, and releases its lock when it %s', async (_what, end) => {
+    it.each<[string, (call: Call) => unknown, string]>([
+      ['answers', ({ answer }) => answer('done'), 'released'],
+      ['rejects', fail, 'failed'],
+    ])('a handler that works for ten minutes runs alone, and its lock ends when it %s', async (_what, end, state) => {
       const work = latch();
       const { handle } = await deserted(adapter, moment, (call) => work.opened.then(() => end(call)));
 
-      expect(await stateAfter(14_000, handle)).toBe('held');
+      expect(await stateAfter(600_000, handle)).toBe('held');
       work.open();
-      expect(await stateAfter(0, handle)).toBe('released');
+      expect(await stateAfter(0, handle)).toBe(state);
     });
 
     it.each<[string, () => Readable]>([
@@ -88,7 +75,7 @@ describe.each(adapters)('with %s', (adapter) => {
         .createLock(handle.name)
         .use(() => handle.signal.aborted);
 
-      await stateAfter(15_000, handle);
+      await stateAfter(60_000, handle);
       expect(handle.signal.aborted).toBe(true);
       expect(await next).toBe(true);
       expect(warnings).toEqual([]);
@@ -98,13 +85,19 @@ describe.each(adapters)('with %s', (adapter) => {
   it.each<[string, Handler]>([
     ['throws at once', fail],
     ['rejects', () => setImmediate().then(fail)],
-  ])('the lock is released if the handler %s', async (_what, handler) => {
-    const { send, begun } = await lockedServer(adapter, provider(), freshName(), handler);
+  ])('the signal aborts before the lock passes on, and without a loss, if the handler %s', async (_what, handler) => {
+    const name = freshName();
+    const { send, begun } = await lockedServer(adapter, provider(), name, handler);
+    const held = await other().acquireLock(name);
     await send();
-    const { handle } = await begun;
+    while ((await waiting(name)) === 0) await setImmediate();
+    const next = other()
+      .createLock(name)
+      .use(async () => (await begun).handle.signal.reason);
+    await held.release();
 
-    await expect.poll(() => isHeld(handle.name)).toBe(false);
-    expect(handle.signal.aborted).toBe(false);
+    expect(await next).toMatchObject({ name: 'AbortError', cause: { message: 'a bug' } });
+    expect((await begun).handle.loss).toBeUndefined();
   });
 
   it('the lock ends if the stream of the answer fails, and its client then leaves', async () => {
@@ -140,9 +133,11 @@ describe.each(adapters)('with %s', (adapter) => {
         ? Object.defineProperty(new Response(), 'body', { value: { getReader: broken } })
         : answer(Object.assign(new PassThrough(), { listenerCount: broken })),
     );
-    // These adapters ask that before they call the handler.
+    // These adapters listen for `pipe` before they call the handler.
     if (callbackAdapters.includes(adapter))
-      server.on('request', (request) => Object.defineProperty(request, 'readableDidRead', { get: broken }));
+      server.on('request', (_request, response) =>
+        response.on('newListener', (event: string) => event === 'pipe' && broken()),
+      );
     await send();
 
     await expect.poll(() => broken.mock.calls.length).toBeGreaterThan(0);
@@ -151,63 +146,43 @@ describe.each(adapters)('with %s', (adapter) => {
   });
 });
 
-/** For Fastify, an async handler that has not hijacked its reply ends when it returns. */
-const inCallback =
-  (work: Handler): Handler =>
-  (call) =>
-    void work(call);
-
-const withoutStackTraces: Handler = ({ response }) => {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 0;
-  const piped = pipeline(Readable.from(['a']), response).catch(nothing);
-  Error.stackTraceLimit = stackTraceLimit;
-  return piped;
-};
+/** The states of the lock just before and after a time limit. */
+const around = async (ms: number, { handle }: Call): Promise<readonly string[]> => [
+  await stateAfter(ms - 1, handle),
+  await stateAfter(1, handle),
+];
 
 describe.each(callbackAdapters)('a callback in %s', (adapter) => {
   describe.each(moments)('whose client leaves %s', (moment) => {
-    it.each<[string, string, Handler]>([
-      ['has no upload', plainRequest, nothing],
-      ['is behind another request', behindAnother(plainRequest), nothing],
-      ['does not read an upload that is cut off', halfUpload, nothing],
-      ['looks whether the response has closed', plainRequest, ({ response }) => void response.closed],
-    ])('works alone for 14 s and longer if it %s', async (_what, text, handler) => {
-      const call = await deserted(adapter, moment, handler, text);
-      handler(call);
+    it.each([
+      ['has no upload', plainRequest],
+      ['is behind another request', behindAnother(plainRequest)],
+      ['waits for the end of an upload', halfUpload],
+    ])('works alone for up to 60 s if it %s', async (_what, text) => {
+      const call = await deserted(adapter, moment, ({ request }) => void request.resume(), text);
 
-      expect([await stateAfter(14_000, call.handle), await stateAfter(600_000, call.handle)]).toEqual(['held', 'held']);
+      expect(await stateAfter(59_999, call.handle)).toBe('held');
       call.answer('done');
       expect(await stateAfter(0, call.handle)).toBe('released');
     });
 
-    it.each<[string, string, Handler]>([
-      ['resumes', halfUpload, ({ request, answer }) => request.on('end', () => answer('done')).resume()],
-      ['listens to', halfUpload, ({ request }) => request.on('data', nothing)],
-      ['pipes', halfUpload, ({ request }) => request.pipe(sink())],
-      ['has a pipeline for', halfUpload, ({ request }) => pipeline(request, sink()).catch(nothing)],
-      ['iterates over', behindAnother(halfUpload), ({ request }) => buffer(request).catch(nothing)],
-      ['is slow to read', wholeUpload, ({ request }) => request.on('readable', nothing)],
-    ])('is given up after 10 s if it %s an upload', async (_what, text, handler) => {
-      const { handle } = await deserted(adapter, moment, inCallback(handler), text);
+    it('is given up after 60 s without an answer', async () => {
+      const call = await deserted(adapter, moment, nothing);
 
-      expect([await stateAfter(9_999, handle), await stateAfter(1, handle)]).toEqual(['held', 'given up']);
+      expect(await around(60_000, call)).toEqual(['held', 'given up']);
+      expect(call.handle.signal.reason).toMatchObject({ code: 'LOCK_LOST', reason: 'closed' });
     });
 
     it.each<[string, Handler]>([
-      ['begins to read the upload', ({ request }) => request.resume()],
       ['writes', ({ response }) => response.write('a')],
-      ['destroys the response', ({ response }) => response.destroy()],
-      ['catches a failed pipeline', ({ response }) => pipeline(Readable.from(['a']), response).catch(nothing)],
-      ['catches a failed pipeline without stack traces', withoutStackTraces],
-    ])('is given up 10 s after it %s, however late', async (_what, step) => {
-      const call = await deserted(adapter, moment, nothing, halfUpload);
-      expect(await stateAfter(20_000, call.handle)).toBe('held');
+      ['sends its headers', ({ response }) => response.flushHeaders()],
+    ])('is given up 10 s after it %s', async (_what, step) => {
+      const call = await deserted(adapter, moment, nothing);
+      expect(await stateAfter(55_000, call.handle)).toBe('held');
 
-      await Promise.race([step(call), setImmediate()]);
+      step(call);
 
-      expect([await stateAfter(9_999, call.handle), await stateAfter(1, call.handle)]).toEqual(['held', 'given up']);
-      expect(call.handle.signal.reason).toMatchObject({ reason: 'closed' });
+      expect(await around(10_000, call)).toEqual(['held', 'given up']);
     });
 
     it.each<[string, (call: Call) => NodeJS.EventEmitter]>([
@@ -223,52 +198,59 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
     });
   });
 
-  const firstChunk: Handler = async ({ request }) => {
-    for await (const _chunk of request) break;
-  };
+  it('keeps its lock for as long as its client stays', async () => {
+    const { send, begun } = await lockedServer(adapter, provider(), freshName(), nothing);
+    fakeTimeouts();
+    await send();
 
-  it.each<[string, Handler]>([
-    ['has read', ({ request }) => request.resume()],
-    ['has stopped reading', firstChunk],
-  ])('that %s a whole upload keeps its lock until it answers', async (_what, handler) => {
-    const { handle, answer } = await deserted(adapter, 'under the lock', inCallback(handler), wholeUpload);
-
-    expect(await stateAfter(60_000, handle)).toBe('held');
-    answer('done');
-    expect(await stateAfter(0, handle)).toBe('released');
+    expect(await stateAfter(600_000, (await begun).handle)).toBe('held');
   });
 
-  it.each([
-    ['alone', halfUpload],
-    ['behind another request', behindAnother(halfUpload)],
-  ])('that has stopped reading an upload still notices the disconnect: %s', async (_what, text) => {
-    const { handle } = await deserted(adapter, 'under the lock', inCallback(firstChunk), text);
+  it('that has stopped reading an upload still notices the disconnect', async () => {
+    const firstChunk = async ({ request }: Call): Promise<void> => {
+      for await (const _chunk of request) break;
+    };
+    const { handle } = await deserted(adapter, 'under the lock', (call) => void firstChunk(call), halfUpload);
 
-    expect(await stateAfter(10_000, handle)).toBe('given up');
+    expect(await stateAfter(60_000, handle)).toBe('given up');
   });
 });
 
-it.each(['write', 'end'] as const)('a hijacked reply is given up 10 s after socket.%s', async (method) => {
-  const { handle, request } = await deserted('Fastify with a hijacked reply', 'under the lock', nothing);
+describe.each(['Express', 'Fastify with a hijacked reply'] as const)('an async handler in %s', (adapter) => {
+  describe.each(moments)('whose client leaves %s', (moment) => {
+    /** Resolves when the handler has returned, long after the disconnect. */
+    async function returned(lastStep: Handler): Promise<Call> {
+      const work = latch();
+      const call = await deserted(adapter, moment, (given) => work.opened.then(() => lastStep(given)));
+      expect(await stateAfter(100_000, call.handle)).toBe('held');
+      work.open();
+      return call;
+    }
 
-  request.socket[method]('HTTP/1.1 200 OK\r\n\r\n');
+    it.each<[string, Handler]>([
+      ['skips its answer', nothing],
+      ['catches a failed pipeline', ({ response }) => pipeline(Readable.from(['a']), response).catch(nothing)],
+      [
+        'catches a failed pipeTo',
+        ({ response }) => new Response('a').body?.pipeTo(Writable.toWeb(response)).catch(nothing),
+      ],
+    ])('is given up 10 s after it has settled if it %s', async (_what, lastStep) => {
+      expect(await around(10_000, await returned(lastStep))).toEqual(['held', 'given up']);
+    });
 
-  expect([await stateAfter(9_999, handle), await stateAfter(1, handle)]).toEqual(['held', 'given up']);
+    it('can leave its answer to a callback for 10 s', async () => {
+      const { handle, answer } = await returned(nothing);
+
+      expect(await stateAfter(9_999, handle)).toBe('held');
+      answer('done');
+      expect(await stateAfter(0, handle)).toBe('released');
+    });
+  });
 });
-
-it.each([plainRequest, halfUpload])(
-  'a hijacked reply is given up if it has written to its socket, case %#',
-  async (text) => {
-    const write: Handler = ({ request }) => void request.socket.write('HTTP/1.1 200 OK\r\n');
-    const { handle } = await deserted('Fastify with a hijacked reply', 'under the lock', write, text);
-
-    expect(await stateAfter(10_000, handle)).toBe('given up');
-  },
-);
 
 describe('with Fastify over HTTP/2', () => {
   /** Resolves when the handler has begun, and its client has left. */
-  async function desertedStream(handler: (reply: FastifyReply) => unknown, isWhole = false) {
+  async function desertedStream(handler: (reply: FastifyReply) => unknown) {
     const app = Fastify({ http2: true });
     const begun = Promise.withResolvers<{ readonly reply: FastifyReply }>();
     await app.register(holdfastPlugin, { provider: provider() });
@@ -281,7 +263,7 @@ describe('with Fastify over HTTP/2', () => {
     const session = connect(await app.listen({ host: '127.0.0.1', port: 0 }));
     onTestFinished(() => app.close());
     const stream = session.request({ ':method': 'PUT', 'content-type': 'text/csv' }).on('error', nothing);
-    stream[isWhole ? 'end' : 'write']('half');
+    stream.write('half');
     const { reply } = await begun.promise;
     await new Promise((resolve) => session.ping(resolve));
     fakeTimeouts();
@@ -289,10 +271,10 @@ describe('with Fastify over HTTP/2', () => {
     return { reply, handle: reply.request.lock as LockHandle };
   }
 
-  it('a callback works alone for 14 s after its client has left', async () => {
+  it('a callback works alone for up to 60 s after its client has left', async () => {
     const { reply, handle } = await desertedStream(nothing);
 
-    expect(await stateAfter(14_000, handle)).toBe('held');
+    expect(await stateAfter(59_999, handle)).toBe('held');
     void reply.send('done');
     expect(await stateAfter(0, handle)).toBe('released');
   });
@@ -305,13 +287,26 @@ describe('with Fastify over HTTP/2', () => {
     expect(await stateAfter(0, handle)).toBe('released');
   });
 
-  it.each([false, true])('a callback that waits for the end of an upload is given up (whole: %s)', async (isWhole) => {
-    const { reply, handle } = await desertedStream(nothing, isWhole);
-    expect(await stateAfter(20_000, handle)).toBe('held');
+  it.each<[string, (reply: FastifyReply) => unknown, number]>([
+    ['a callback', nothing, 60_000],
+    ['a handler that returns the reply', (reply) => reply, 60_000],
+    ['an async handler that returns the reply', async (reply) => reply, 10_000],
+  ])('%s is given up without an answer', async (_what, handler, ms) => {
+    const { handle } = await desertedStream(handler);
 
-    reply.request.raw.on('end', () => void reply.send('done')).resume();
+    expect([await stateAfter(ms - 1, handle), await stateAfter(1, handle)]).toEqual(['held', 'given up']);
+  });
 
-    expect(await stateAfter(10_000, handle)).toBe('given up');
+  it('a handler that works after it has awaited the reply keeps its lock for that', async () => {
+    const work = latch();
+    const { handle } = await desertedStream(async (reply) => {
+      await reply;
+      await work.opened;
+    });
+
+    expect(await stateAfter(100_000, handle)).toBe('held');
+    work.open();
+    expect(await stateAfter(0, handle)).toBe('given up');
   });
 });
 
@@ -324,5 +319,5 @@ it("a callback is told if Fastify's handlerTimeout has answered in its place", a
   fakeTimeouts();
   const answer = app.inject('/').then(({ statusCode }) => statusCode);
 
-  expect([await stateAfter(5_000, await begun.promise), await answer]).toEqual(['given up', 503]);
+  expect([await stateAfter(5_000, await begun.promise), await answer]).toEqual(['failed', 503]);
 });

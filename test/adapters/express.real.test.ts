@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import fs from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
@@ -9,14 +8,14 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type HandlerLock, withLock } from '../../src/adapters/express.ts';
 import { latch } from '../../src/adapters/lazy-result.ts';
-import { type HoldfastProvider, type LockHandle, TimeoutError } from '../../src/index.ts';
+import { type LockHandle, TimeoutError } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { type ExpressResponse, expressApplication, type Next } from './express-application.ts';
 import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
 import { pausingWork } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 
-const { provider, other, isHeld, waiting, lose } = handlerCluster();
+const { provider, other, isHeld, waiting, lose, stateAfter } = handlerCluster();
 
 type Handler = (handle: LockHandle, response: ExpressResponse, next: Next) => unknown;
 type Options = Partial<HandlerLock<[IncomingMessage, ExpressResponse]>>;
@@ -75,16 +74,75 @@ describe('the lock of a handler of Express', () => {
     await expect.poll(() => isHeld(name)).toBe(false);
   });
 
-  it('lasts until a callback has answered, however long ago its client has left', async () => {
+  it('lasts until a callback has answered, although its client has left', async () => {
     const { name, leave, responses } = await serving(() => undefined);
     fakeTimeouts();
     await leave();
     await isHeld(name);
-    await vi.advanceTimersByTimeAsync(60_000);
+    await vi.advanceTimersByTimeAsync(59_999);
 
     expect(await isHeld(name)).toBe(true);
     responses[0]?.send('late');
     expect(await isHeld(name)).toBe(false);
+  });
+
+  it.each([
+    [new Error('a bug'), 'held, but aborted', 'failed'],
+    ['route', 'held', 'released'],
+    [undefined, 'held', 'released'],
+  ])('after next(%s) is %s, and then %s', async (value, before, after) => {
+    const [done, begun] = [latch(), Promise.withResolvers<LockHandle>()];
+    const { url } = await serving((handle, _response, next) => {
+      begun.resolve(handle);
+      next(value);
+      return done.opened;
+    });
+    await fetch(url);
+    const handle = await begun.promise;
+    fakeTimeouts();
+
+    expect(await stateAfter(0, handle)).toBe(before);
+    done.open();
+    expect(await stateAfter(0, handle)).toBe(after);
+    expect(handle.signal.reason?.cause).toBe(after === 'failed' ? value : undefined);
+  });
+
+  it('ends with an end that a middleware defers', async () => {
+    const { app, url, close } = await expressApplication();
+    onTestFinished(close);
+    const begun = Promise.withResolvers<LockHandle>();
+    app.get(
+      '/',
+      (_request, response, next) => {
+        response.end = () => response;
+        next();
+      },
+      withLock(provider(), freshName(), (handle, _request, response) => {
+        begun.resolve(handle);
+        response.end();
+      }),
+    );
+    fetch(url).catch(() => undefined);
+    const handle = await begun.promise;
+    fakeTimeouts();
+
+    expect(await stateAfter(0, handle)).toBe('released');
+  });
+
+  it('names the route and the remedy when it is given up', async () => {
+    const warn = vi.fn();
+    const { leave, name } = await serving(async (handle) => {
+      const spy = vi.spyOn(handle.logger, 'warn').mockImplementation(warn);
+      onTestFinished(() => spy.mockRestore());
+    });
+    fakeTimeouts();
+    await leave();
+    await isHeld(name);
+    await vi.advanceTimersByTimeAsync(10_000);
+
+    expect(warn.mock.calls).toEqual([
+      [{ lock: name }, expect.stringMatching(/^GET \/\{:id\}: .* 10 s.*Await all work/)],
+    ]);
   });
 
   it.each<[string, unknown]>([
@@ -111,60 +169,17 @@ describe('the lock of a handler of Express', () => {
     await expect.poll(() => isHeld(name)).toBe(false);
   });
 
-  it.each<[string, Handler]>([
-    ['has written', (_handle, response) => response.write('a')],
-    ['pipes a silent stream', (_handle, response) => new PassThrough().pipe(response)],
-    ['destroys the response', (_handle, response) => response.once('close', () => response.destroy())],
-  ])('ends after 10 s without a client and without a write if it %s', async (_what, handler) => {
-    const { name, leave, responses } = await serving(handler);
+  it('ends after 10 s without a client and without a write', async () => {
+    const { name, leave, responses } = await serving((_handle, response) => response.write('a'));
     fakeTimeouts();
     await leave();
     await isHeld(name);
     await vi.advanceTimersByTimeAsync(9_000);
-    expect(vi.getTimerCount()).toBe(1);
     responses[0]?.write('b');
     await vi.advanceTimersByTimeAsync(9_999);
 
     expect(await isHeld(name)).toBe(true);
     await vi.advanceTimersByTimeAsync(1);
-    expect(await isHeld(name)).toBe(false);
-  });
-
-  const missing = fileURLToPath(new URL('missing', import.meta.url));
-  const sendFile = (response: ExpressResponse | undefined, ...args: readonly unknown[]): unknown =>
-    Reflect.apply(response?.sendFile as () => void, response, args);
-
-  it.each([false, true])(
-    'ends 10 s after a sendFile that Express drops after a disconnect (callback: %s)',
-    async (hasCallback) => {
-      // Express gives up two turns after the call, so it does that before a slow disk has said that the file is missing.
-      const stat = vi.spyOn(fs, 'stat').mockImplementation(() => undefined);
-      onTestFinished(() => stat.mockRestore());
-      const { name, leave, responses } = await serving(() => undefined);
-      fakeTimeouts();
-      await leave();
-      await isHeld(name);
-
-      sendFile(responses[0], missing, hasCallback ? () => undefined : undefined);
-      for (let turn = 0; turn < 5; turn += 1) await setImmediate();
-      await vi.advanceTimersByTimeAsync(9_999);
-
-      expect(await isHeld(name)).toBe(true);
-      await vi.advanceTimersByTimeAsync(1);
-      expect(await isHeld(name)).toBe(false);
-    },
-  );
-
-  it('lasts while the callback of sendFile makes up for a missing file, although its client has left', async () => {
-    const failed = latch();
-    const { name, leave, responses } = await serving((_handle, response) => sendFile(response, missing, failed.open));
-    fakeTimeouts();
-    await leave(() => failed.opened);
-    await isHeld(name);
-    await vi.advanceTimersByTimeAsync(60_000);
-
-    expect(await isHeld(name)).toBe(true);
-    responses[0]?.send('built');
     expect(await isHeld(name)).toBe(false);
   });
 
@@ -211,95 +226,6 @@ describe('the lock of a handler of Express', () => {
       await expect.poll(() => isHeld(name)).toBe(false);
     },
   );
-
-  describe.each(['before the grant', 'with the grant', 'after the grant'])(
-    'of a pipelined request whose client leaves %s',
-    (when) => {
-      /** Resolves 10 s after the disconnect. The handler has returned without any output. */
-      async function leftWithoutOutput({ isNested = false } = {}) {
-        const { app, port, close } = await expressApplication();
-        onTestFinished(close);
-        const name = freshName();
-        const arrived = Promise.withResolvers<ExpressResponse>();
-        const begun = latch();
-        const socket = async () => (await arrived.promise).req.socket;
-        const acquireLock: HoldfastProvider['acquireLock'] = async (...args) => {
-          if (when === 'before the grant') await once((await socket()).destroy(), 'close');
-          const handle = await provider().acquireLock(...args);
-          if (when === 'with the grant') (await socket()).destroy();
-          return handle;
-        };
-        app.get('/never/answers', () => undefined);
-        const note = (_request: IncomingMessage, response: ExpressResponse, next: Next) => {
-          arrived.resolve(response);
-          next();
-        };
-        const inner = withLock({ acquireLock }, isNested ? freshName() : name, begun.open);
-        const outer = withLock(
-          provider(),
-          name,
-          (_handle, request, response, next) => void inner(request, response, next),
-        );
-        app.get('/', note, isNested ? outer : inner);
-        fakeTimeouts();
-        const client = connect(port, '127.0.0.1').on('error', () => undefined);
-        client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
-        const closed = once(await socket(), 'close');
-        await begun.opened;
-        client.destroy();
-        await closed;
-        await isHeld(name);
-        await vi.advanceTimersByTimeAsync(10_000);
-        await setImmediate();
-        return { name, response: await arrived.promise };
-      }
-
-      it.each([
-        ['a callback', false],
-        ['a second locked handler', true],
-      ])('lasts until %s answers', async (_what, isNested) => {
-        const { name, response } = await leftWithoutOutput({ isNested });
-
-        expect(await isHeld(name)).toBe(true);
-        response.end();
-        await expect.poll(() => isHeld(name)).toBe(false);
-      });
-
-      it.each([
-        ['no error', () => undefined],
-        ['the reset of another connection', () => Object.assign(new Error('reset'), { code: 'ECONNRESET' })],
-        ['the error of the request', (request: IncomingMessage) => request.errored ?? undefined],
-      ])('ends 10 s after a callback has destroyed the response with %s', async (_what, errorOf) => {
-        const { name, response } = await leftWithoutOutput();
-
-        response.destroy(errorOf(response.req));
-        await vi.advanceTimersByTimeAsync(10_000);
-        await setImmediate();
-
-        expect(await isHeld(name)).toBe(false);
-      });
-    },
-  );
-
-  it('ends 10 s after a handler has destroyed a pipelined response with the error of its socket', async () => {
-    const { app, port, name, responses, begun } = await serving((_handle, response) => {
-      const { socket } = response.req;
-      socket.on('close', () => response.destroy(socket.errored ?? undefined));
-    });
-    app.get('/never/answers', () => undefined);
-    fakeTimeouts();
-    const client = connect(port, '127.0.0.1');
-    client.write(['/never/answers', '/'].map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
-    await begun;
-
-    client.resetAndDestroy();
-    await Promise.all(responses.map((response) => once(response, 'close')));
-    await isHeld(name);
-    await vi.advanceTimersByTimeAsync(10_000);
-    await setImmediate();
-
-    expect(await isHeld(name)).toBe(false);
-  });
 
   it('closes the response to a pipelined request once, although it has passed two locked handlers', async () => {
     const { app, port } = await serving((_handle, _response, next) => next());

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
-import { PassThrough, Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -172,34 +172,58 @@ describe('a hijacked reply', () => {
     expect(await isHeld()).toBe(true);
     await vi.advanceTimersByTimeAsync(1_000);
     await expect.poll(isHeld).toBe(false);
-    expect(log).toEqual([expect.stringContaining('the response was not ended')]);
+    expect(log).toEqual([expect.stringMatching(/GET \/: .*the response was not ended.*Await all work/)]);
+  });
+});
+
+describe('reply.send', () => {
+  it.each<[string, (reply: FastifyReply) => unknown]>([
+    ['a callback', (reply) => void setImmediate().then(() => void reply.send('done'))],
+    ['a handler that returns the reply', (reply) => reply.send('done')],
+    ['an async handler', async (reply) => void reply.send('done')],
+  ])('of %s ends the lock, and is sent once, although a hook defers it', async (_what, handler) => {
+    const [deferred, saved] = [latch(), latch()];
+    const { app, log, isHeld } = await serving((_request, reply) => handler(reply));
+    const hook = vi.fn(async () => {
+      deferred.open();
+      await saved.opened;
+    });
+    app.addHook('onSend', hook);
+    const answer = app.inject('/').then(({ body }) => body);
+    await deferred.opened;
+
+    await expect.poll(isHeld).toBe(false);
+    saved.open();
+    expect([await answer, hook.mock.calls.length, log]).toEqual(['done', 1, []]);
   });
 
-  it.each<[string, 'before' | 'after', (reply: FastifyReply) => unknown]>([
-    ['pipes a silent stream', 'before', ({ raw }) => new PassThrough().pipe(raw)],
-    ['pipes a stream', 'after', ({ raw }) => Readable.from(['a', 'b']).pipe(raw)],
-    ['writes', 'after', ({ raw }) => raw.write('a')],
-  ])('loses its lock after 10 s of silence if it %s %s its client has left', async (_what, when, answer) => {
-    const begun = latch();
-    const replies: FastifyReply[] = [];
-    const { app, isHeld } = await serving(async (_request, reply) => {
-      replies.push(reply.hijack());
-      if (when === 'before') answer(reply);
-      begun.open();
+  it('with an error aborts the signal at once, and the lock lasts until the handler has settled', async () => {
+    const [done, bug] = [latch(), new Error('a bug')];
+    let signal: AbortSignal | undefined;
+    const { app, isHeld } = await serving(async ({ lock }, reply) => {
+      signal = lock?.signal;
+      void reply.send(bug);
+      await done.opened;
     });
-    const url = await app.listen(loopback);
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    await leave(url, begun.opened, replies);
-    await isHeld();
-    if (when === 'after') {
-      await vi.advanceTimersByTimeAsync(20_000);
-      replies.forEach(answer);
-    }
 
-    expect(await isHeld()).toBe(true);
-    await vi.advanceTimersByTimeAsync(10_000);
+    expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'a bug' });
+    expect([signal?.reason.name, signal?.reason.cause, await isHeld()]).toEqual(['AbortError', bug, true]);
+    done.open();
     await expect.poll(isHeld).toBe(false);
   });
+});
+
+it.each([
+  ['an error', new Error('a bug'), true],
+  ['a value that cannot be sent', 1n, false],
+])('the signal aborts only for a failure of the handler itself, which returns %s', async (_what, value, isAborted) => {
+  let signal: AbortSignal | undefined;
+  const { app } = await serving(async ({ lock }) => {
+    signal = lock?.signal;
+    return value;
+  });
+
+  expect([(await app.inject('/')).statusCode, signal?.aborted]).toEqual([500, isAborted]);
 });
 
 describe('a lock that is lost during a request', () => {

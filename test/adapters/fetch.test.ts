@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { withLock as withExpressLock } from '../../src/adapters/express.ts';
 import { withLock } from '../../src/adapters/fetch.ts';
@@ -8,7 +9,7 @@ import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
 import { pausingWork, webStreamOf } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 
-const { provider, other, isHeld, waiting, lose } = handlerCluster();
+const { provider, other, isHeld, waiting, lose, stateAfter } = handlerCluster();
 
 type Handler = (handle: LockHandle, request: Request) => Response | Promise<Response>;
 
@@ -93,8 +94,9 @@ describe('the lock of a handler of the Fetch standard', () => {
     const { name, call } = serving(() => new Response(new ReadableStream({ cancel }), { headers: { etag: '"7"' } }));
     const response = await call({ method: 'HEAD' });
 
-    expect([response.body, response.headers.get('etag'), cancel.mock.calls.length]).toEqual([null, '"7"', 1]);
-    expect(await isHeld(name)).toBe(false);
+    expect([response.body, response.headers.get('etag')]).toEqual([null, '"7"']);
+    await expect.poll(() => isHeld(name)).toBe(false);
+    expect(cancel).toHaveBeenCalledOnce();
   });
 
   it.each<[string, () => Response, boolean]>([
@@ -113,9 +115,45 @@ describe('the lock of a handler of the Fetch standard', () => {
     expect([await isHeld(name), signal?.aborted, warnings]).toEqual([false, isAborted, []]);
   });
 
+  const large = 'a'.repeat(20_000_000);
+  describe.each<[string, () => Response, string]>([
+    ['JSON', () => Response.json(7), '7'],
+    ['a large text', () => new Response(large), large],
+    ['a Blob', () => new Response(new Blob(['ab'])), 'ab'],
+    ['a finished stream', () => new Response(ReadableStream.from([Buffer.from('a'), Buffer.from('b')])), 'ab'],
+  ])('with %s as the body', (_what, answer, text) => {
+    it.each(['GET', 'HEAD'])('is released without a reader, and a late one gets it all: %s', async (method) => {
+      const begun = Promise.withResolvers<LockHandle>();
+      const { call } = serving((handle) => {
+        begun.resolve(handle);
+        return answer();
+      });
+      fakeTimeouts();
+      const response = await call({ method });
+      await setImmediate();
+
+      expect(await stateAfter(0, await begun.promise)).toBe('released');
+      await vi.advanceTimersByTimeAsync(600_000);
+      expect((await response.text()) === (method === 'GET' ? text : '')).toBe(true);
+    });
+  });
+
+  it.each(['text/plain', 'application/json'])('lasts for a body of %s that is streamed', async (type) => {
+    const work = pausingWork();
+    const { name, call } = serving(
+      () => new Response(webStreamOf(work.chunks()), { headers: { 'content-type': type } }),
+    );
+    const response = await call();
+    await setImmediate().then(() => setImmediate());
+
+    expect(await isHeld(name)).toBe(true);
+    work.resume();
+    expect([await response.text(), await isHeld(name)]).toEqual(['ab', false]);
+  });
+
   it('ends after 5 s without a reader, and a late reader gets an error', async () => {
     fakeTimeouts();
-    const { name, call } = serving(() => new Response('done'));
+    const { name, call } = serving(() => new Response(new ReadableStream()));
     const response = await call();
     await vi.advanceTimersByTimeAsync(4_999);
 
@@ -142,7 +180,11 @@ describe('the lock of a handler of the Fetch standard', () => {
   it('lasts while a slow client takes minutes for one large chunk', async () => {
     fakeTimeouts();
     const sent = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251));
-    const { name, call } = serving(() => new Response(sent));
+    async function* lateChunk(): AsyncGenerator<Buffer> {
+      for (let turn = 0; turn < 3; turn += 1) await setImmediate();
+      yield sent;
+    }
+    const { name, call } = serving(() => new Response(webStreamOf(lateChunk())));
     const received: Uint8Array[] = [];
 
     for await (const chunk of (await call()).body ?? []) {
@@ -172,6 +214,7 @@ describe('the lock of a handler of the Fetch standard', () => {
     const cached = new Response(new ReadableStream());
     const { name, call } = serving(() => cached.clone());
     await call({ method: 'HEAD' });
+    await setImmediate().then(() => setImmediate());
     await vi.advanceTimersByTimeAsync(9_999);
 
     expect(await isHeld(name)).toBe(true);
@@ -224,6 +267,16 @@ describe('a lost lock', () => {
 
     expect((await serving((handle) => lose(handle).then(redirect)).call()).status).toBe(500);
     await expect.poll(() => warnings).toContainEqual(expect.stringContaining('NEXT_REDIRECT'));
+  });
+
+  it('begins no work behind the body', async () => {
+    processWarnings();
+    const pull = vi.fn();
+    const answer = () => new Response(new ReadableStream({ pull }, { highWaterMark: 0 }));
+
+    expect((await serving((handle) => lose(handle).then(answer)).call()).status).toBe(500);
+    await setImmediate();
+    expect(pull).not.toHaveBeenCalled();
   });
 
   it('is reported if the body has begun, which goes on', async () => {

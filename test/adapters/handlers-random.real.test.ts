@@ -46,6 +46,10 @@ const expressShapes: Readonly<Record<string, (work: Work, response: ExpressRespo
       .then(() => work.step()),
   'skips the route in a callback': (work, _response, next) => void work.all().then(() => next('route')),
   'fails in a callback': (work, _response, next) => void work.all().then(() => next(bug)),
+  'skips the answer after a disconnect': (work, response) =>
+    work.all().then(() => work.hasLeft || response.send('done')),
+  'fails beside a branch': (work) => work.failBesideBranch(),
+  'passes an error on beside a branch': (work, _response, next) => void work.failBesideBranch().catch(next),
   rejects: (work) => work.all().then(fail),
   pipes: (work, response) => Readable.from(work.chunks()).pipe(response),
   'awaits a pipeline': (work, response) => pipeline(Readable.from(work.chunks()), response),
@@ -55,6 +59,7 @@ const fetchShapes: Readonly<Record<string, (work: Work) => Response | Promise<Re
   'returns text': (work) => work.all().then(() => new Response('done')),
   'returns no body': (work) => work.all().then(() => new Response(null, { status: 204 })),
   throws: (work) => work.all().then(fail),
+  'throws beside a branch': (work) => work.failBesideBranch(),
   streams: (work) => new Response(webStreamOf(work.chunks())),
   'streams and fails': (work) => new Response(webStreamOf(work.chunks(fail))),
   'drops its body': (work) => work.all().then(() => new Response('done')),
@@ -97,6 +102,8 @@ class Work {
   isInStep = false;
   hasLeft = false;
   isLost = false;
+  /** Whether a branch still runs that stops only for the signal. */
+  hasBranch = false;
   #handle: LockHandle | undefined;
   #steps = 0;
 
@@ -116,13 +123,15 @@ class Work {
   /** Whether only a time limit can end its lock. All other locks must end while the clock stands still. */
   get needsTime(): boolean {
     const { shape } = this.plan;
-    return !this.isInStep && (shape === 'drops its body' || (shape === 'pipes' && this.hasLeft));
+    return !this.isInStep && this.hasLeft && (shape === 'pipes' || shape.startsWith('skips the answer'));
   }
 
   begin(handle: LockHandle): this {
     const { holder, violations } = this.#contest;
     if (holder?.isInStep === true && !holder.isLost)
       violations.push(`a handler began beside one that ${holder.plan.shape}`);
+    if (holder?.hasBranch === true && !holder.isLost)
+      violations.push(`a handler began beside the branch of one that ${holder.plan.shape}`);
     this.#contest.holder = this;
     this.#handle = handle;
     return this;
@@ -147,6 +156,15 @@ class Work {
   async all(): Promise<void> {
     await this.step();
     await this.step();
+  }
+
+  async failBesideBranch(): Promise<never> {
+    this.hasBranch = true;
+    this.#handle?.signal.addEventListener('abort', () => {
+      this.hasBranch = false;
+    });
+    await this.all();
+    return fail();
   }
 
   async *chunks(atEnd: () => void = nothing): AsyncGenerator<Buffer> {

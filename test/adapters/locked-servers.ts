@@ -15,6 +15,7 @@ import { onTestFinished } from 'vitest';
 import { withLock as withExpressLock } from '../../src/adapters/express.ts';
 import { holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { withLock as withFetchLock } from '../../src/adapters/fetch.ts';
+import { HttpCallersModule } from '../../src/adapters/nestjs/http-callers.ts';
 import { currentLock, HOLDFAST, WithLock } from '../../src/adapters/nestjs/index.ts';
 import type { HoldfastNode, LockHandle } from '../../src/index.ts';
 import { expressApplication } from './express-application.ts';
@@ -103,7 +104,11 @@ const onNest =
     Res({ passthrough: true })(Routes.prototype, 'call', 1);
     decorate(Routes.prototype, 'call', All(), WithLock(name));
     Controller()(Routes);
-    const module = moduleOf({ controllers: [Routes], providers: [{ provide: HOLDFAST, useValue: provider }] });
+    const module = moduleOf({
+      imports: [HttpCallersModule],
+      controllers: [Routes],
+      providers: [{ provide: HOLDFAST, useValue: provider }],
+    });
     const app = await NestFactory.create(module, adapter(), { logger: false });
     await app.listen(0, '127.0.0.1');
     return app.getHttpServer();
@@ -148,5 +153,5 @@ export async function lockedServer(adapter: Adapter, provider: HoldfastNode, nam
       await setImmediate();
     };
   };
-  return { server, url: `http://127.0.0.1:${port}`, begun: begun.promise, send };
+  return { server, port, url: `http://127.0.0.1:${port}`, begun: begun.promise, send };
 }

@@ -1,4 +1,4 @@
-// Generators as work, and the `SuppressedError` of a block that throws after it has lost its lock.
+// Generators as work, jobs that throw, and the `SuppressedError` of a block that throws after it has lost its lock.
 
 import Fastify from 'fastify';
 import { describe, expect, it } from 'vitest';
@@ -8,7 +8,7 @@ import { holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { withLock as withFetchLock } from '../../src/adapters/fetch.ts';
 import { OncePerTick, WithLock } from '../../src/adapters/nestjs/index.ts';
 import { oncePerTick as nodeCronJob } from '../../src/adapters/node-cron.ts';
-import { ConnectionError, LockLostError } from '../../src/index.ts';
+import { ConnectionError, type LockHandle, LockLostError } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { handlerCluster } from './handler-cluster.ts';
 import { adapters, lockedServer } from './locked-servers.ts';
@@ -39,6 +39,22 @@ describe.each([steps, asyncSteps])('the generator function %o', (work) => {
 
     expect(() => app.get('/', { config: { lock: 'x' } }, work)).toThrow('must not be a generator function');
   });
+});
+
+it.each(['node-cron', 'croner'])('a job of %s that throws has its signal aborted', async (scheduler) => {
+  const [date, bug] = [new Date(), new Error('a bug')];
+  let signal: AbortSignal | undefined;
+  const job = (handle: LockHandle): Promise<never> => {
+    ({ signal } = handle);
+    return Promise.reject(bug);
+  };
+  const called =
+    scheduler === 'croner'
+      ? cronerJob(provider(), freshName(), job, { at: 'end' })({ currentRun: () => date, previousRuns: () => [date] })
+      : nodeCronJob(provider(), freshName(), job, { at: 'end' })({ date });
+
+  await expect(called).rejects.toBe(bug);
+  expect(signal?.reason).toMatchObject({ name: 'AbortError', cause: bug });
 });
 
 it.each([WithLock('x'), OncePerTick('x', { at: 'end' })])(

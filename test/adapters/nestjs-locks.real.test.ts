@@ -67,7 +67,7 @@ async function lose(handle: LockHandle | undefined): Promise<void> {
   await lost;
 }
 
-describe.each(results)('%s as the result of a method', (_kind, resultOf) => {
+describe.each(results)('%s as the result of a method', (kind, resultOf) => {
   it('keeps the lock until Nest has sent it', async () => {
     const work = pausingWork();
     const { get, isHeld } = await serving(() => resultOf(work.chunks()));
@@ -91,6 +91,31 @@ describe.each(results)('%s as the result of a method', (_kind, resultOf) => {
     work.resume();
     await call;
     expect(await isHeld()).toBe(false);
+  });
+
+  it('aborts the signal before the lock passes on if it fails, and its reader gets the error', async () => {
+    let signal: AbortSignal | undefined;
+    async function* failing(): AsyncGenerator<Buffer> {
+      yield Buffer.from('a');
+      throw new Error('a bug');
+    }
+    const { orders, name, log } = await serving(() => {
+      signal = currentLock()?.signal;
+      return resultOf(failing());
+    });
+    const result = await orders.call();
+    const next = cluster
+      .node('b')
+      .createLock(name)
+      .use(() => signal?.reason);
+
+    await expect(read(result)).rejects.toThrow('a bug');
+    // A stream that fails counts as cut off.
+    const isThrow = /Observable|generator/.test(kind);
+    expect(await next).toMatchObject(
+      isThrow ? { name: 'AbortError', cause: { message: 'a bug' } } : { reason: 'closed' },
+    );
+    expect(log).toEqual([]);
   });
 
   it('tells its reader of a loss, and nobody else', async () => {
@@ -139,6 +164,18 @@ it('logs the loss under a stream whose reader does not listen for errors', async
   work.resume();
 
   await expect.poll(() => log).toEqual([expect.stringContaining('operator-ann')]);
+});
+
+it('a scheduled method whose Observable fails has its signal aborted', async () => {
+  let signal: AbortSignal | undefined;
+  const method = (): unknown => {
+    signal = currentLock()?.signal;
+    return defer(() => Promise.reject(new Error('a bug')));
+  };
+  const { orders } = await serving(method, (name) => OncePerTick(name, { at: 'end' }));
+
+  await expect(orders.call()).rejects.toThrow('a bug');
+  expect(signal?.reason).toMatchObject({ name: 'AbortError', cause: { message: 'a bug' } });
 });
 
 describe('an Observable', () => {

@@ -20,10 +20,10 @@ const { provider, other, isHeld } = handlerCluster();
 const nothing = (): undefined => undefined;
 
 /** What the handler knows when the next holder begins. */
-const outcome = ({ name, signal }: LockHandle): Promise<string> =>
+const outcome = (handle: LockHandle): Promise<string> =>
   other()
-    .createLock(name)
-    .use(() => (signal.aborted ? signal.reason.reason : 'released'));
+    .createLock(handle.name)
+    .use(() => (handle.signal.aborted ? (handle.loss?.reason ?? 'failed') : 'released'));
 
 const bug = new Error('a bug');
 
@@ -67,23 +67,25 @@ describe.each(['Express', 'Fastify'] as const)('a handler of %s that writes to t
     });
   });
 
-  it.each<[string, (source: PassThrough, call: Call) => unknown]>([
+  it.each<[string, (source: PassThrough, call: Call) => unknown, string]>([
     [
       'a later stream of its pipeline fails',
       (source, { response }) => pipeline(source, new Transform({ transform: (_, __, done) => done(bug) }), response),
+      'closed',
     ],
     [
       'it throws beside a pipeline from a web stream',
       (source, { response }) =>
         Promise.all([pipeline(Readable.toWeb(source) as ReadableStream, response), Promise.reject(bug)]),
+      'failed',
     ],
-  ])('is told before its lock passes on if %s', async (_what, handle) => {
+  ])('is told before its lock passes on if %s', async (_what, handle, expected) => {
     const source = new PassThrough().on('error', nothing);
     source.write('a');
     const { send, begun } = await lockedServer(adapter, provider(), freshName(), (call) => handle(source, call));
     await send();
 
-    expect(await outcome((await begun).handle)).toBe('closed');
+    expect(await outcome((await begun).handle)).toBe(expected);
   });
 
   it('is told of a disconnect during pipeTo before its lock passes on, if it then ends the response', async () => {
@@ -177,7 +179,7 @@ it('with Fastify, HEAD cuts a web stream off', async () => {
 it('firstValueFrom cuts an Observable off, before its next step begins', async () => {
   const shipped: number[] = [];
   const source = from([1, 2]).pipe(concatMap(async (order) => shipped.push(order)));
-  const lazy = followNestResult(source, () => Promise.reject(new Error('a second subscription')));
+  const lazy = followNestResult(source, () => Promise.reject(new Error('a second subscription')), nothing);
 
   await firstValueFrom(lazy?.value as Observable<unknown>);
   await lazy?.ended;

@@ -1,17 +1,9 @@
 import { whenDisconnected } from '../disconnect.ts';
 import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from '../lazy-result.ts';
 import type { RequestLock } from '../request-lock.ts';
+import { sliceBytesMax, stalledMs } from '../stalled-client.ts';
 import { cutOff } from '../unfinished-work.ts';
 import { WebReader } from '../web-reader.ts';
-
-/**
- * How long a reader may leave the next chunk unasked for, in milliseconds. A pipe that a middleware has dropped, or a server
- * whose client has left unnoticed, never asks again and tells nobody. A shorter time would cut off slow clients.
- */
-const stalledMs = 60_000;
-
-/** A server asks for the next chunk when it has sent the last. So with one large chunk, a slow client would look stalled. */
-const sliceBytesMax = 64 * 1_024;
 
 /** Follows the body of a response, and releases the lock when its work has ended. */
 export function holdForBody(source: ReadableStream, lock: RequestLock, request: Request): WebStreamResult {
@@ -22,11 +14,15 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
     warnOfReader();
     body.stop(notReadInTime());
   };
+  // A pipe that a middleware has dropped, or a server whose client is stalled, never asks again and tells nobody.
   const onRead = (isWaiting: boolean): void => {
     clearTimeout(stall);
     if (!isWaiting && !isOver) stall = setTimeout(giveUp, stalledMs).unref();
   };
-  const body = followWebStream(new WebReader(source, sliceBytesMax), onRead);
+  const reader = new WebReader(source, sliceBytesMax);
+  const body = followWebStream(reader, onRead);
+  // Reading can start work, which needs the lock.
+  if (lock.loss === undefined) reader.readAhead();
   onRead(false);
   // A server does not always cancel a body whose client has left, above all if it left before the handler returned.
   const forgetClient = whenDisconnected(request.signal, () => body.stop(new Error('the client has left')));

@@ -24,6 +24,7 @@ export async function runHandler(
     if (response.bodyUsed || response.body?.locked === true)
       throw wrongType('the body of this Response has a reader already: return a new Response for each request');
   } catch (error) {
+    lock.fail(error);
     const loss = await lock.release();
     if (loss === undefined) throw neutralized(afterHandler(error), chosenStatus(error));
     // Frameworks turn some thrown values into a success, as Next.js does for `redirect`.

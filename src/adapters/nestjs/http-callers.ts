@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { Inject, Module, type NestModule } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
 import { type HttpCaller, httpCaller } from '../disconnect.ts';
+import { type AwaitedReply, limitAwaitedReply } from './awaited-reply.ts';
 
 const storage = new AsyncLocalStorage<HttpCaller>();
 
@@ -39,9 +40,10 @@ export class HttpCallersModule implements NestModule {
     // Fastify's middleware runs before the body is read, which can lose the context.
     adapter
       ?.getInstance?.()
-      ?.addHook?.('preHandler', (request: Raw<'request'>, reply: Raw<'response'>, next: () => void) =>
-        runFor(request.raw, reply.raw, next),
-      );
+      ?.addHook?.('preHandler', (request: Raw<'request'>, reply: Raw<'response'> & AwaitedReply, next: () => void) => {
+        if (isTracking) limitAwaitedReply(reply, { ...httpCaller(request.raw, reply.raw), outlastsAnswer: true });
+        runFor(request.raw, reply.raw, next);
+      });
   }
 }
 

@@ -1,12 +1,12 @@
 import { BaseExceptionFilter } from '@nestjs/core';
 import { type LockHandle, lockErrorIn, type ReentrantOptions } from '../../api/locks/index.ts';
-import { LockLostError } from '../../errors.ts';
-import { whenAborted } from '../../platform/index.ts';
+import type { LockLostError } from '../../errors.ts';
 import { whileConnected } from '../disconnect.ts';
 import { type LazyResult, stopUnlessRead } from '../lazy-result.ts';
 import { repeatClose } from '../missed-close.ts';
 import { neutralError, neutralized } from '../neutral-error.ts';
 import { refusalStatusOf } from '../refusal.ts';
+import { limitStall } from '../stalled-client.ts';
 import { cutOff, endsInTime, giveUp, isGivenUp, notStoppedText, stuckStream } from '../unfinished-work.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
@@ -36,15 +36,19 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
     let hasBegun = false;
     let handedOut: NestResult | undefined;
     let isLossKnown = false;
+    let forgetStall: (() => void) | undefined;
     const work = async (handle: LockHandle): Promise<unknown> => {
       hasBegun = true;
+      // Work that a request leaves running after its answer does not wait for the client.
+      if (requester?.response.finished === false)
+        forgetStall = limitStall(requester, (text) => runtime.logger.warn(`${text} (${JSON.stringify(handle.name)})`));
       const value = await method();
       const again = (source: unknown): Promise<unknown> =>
         callUnderLock({ ...call, nameOf: () => handle.name }, () => source);
-      const lazy = followNestResult(value, again);
+      const lazy = followNestResult(value, again, (error) => handle.abortWork({ error }));
       if (lazy === undefined) return value;
       // Its work must not begin without the lock. `use` rejects with the loss.
-      if (!handle.isHeld && handle.signal.aborted) {
+      if (handle.loss !== undefined) {
         lazy.stop();
         return await outlast(lazy, handle, runtime);
       }
@@ -60,7 +64,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       waits.run(given, async (signal) =>
         runtime.provider
           .createLock(nameOf())
-          .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle))),
+          .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle).finally(() => forgetStall?.()))),
       );
     const used = caller === undefined ? use(options?.signal) : whileConnected(caller, options?.signal, use);
     const succeed = (value: unknown): void => {
@@ -79,17 +83,17 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
 /** Resolves when the result has ended: with true if the result itself tells its reader of a loss. */
 async function holdFor(lazy: LazyResult, handle: LockHandle, runtime: HoldfastRuntime): Promise<boolean> {
   let isTold = false;
-  const forget = whenAborted(handle.signal, () => {
-    const { reason } = handle.signal;
+  const onLost = (loss: LockLostError): void => {
     isTold = lazy.hasReader() && lazy.ignoresErrors?.() !== true;
     // Nest can send the message of an error in a stream to the HTTP caller.
-    lazy.stop(reason instanceof LockLostError ? neutralError(reason) : undefined);
-  });
+    lazy.stop(neutralError(loss));
+  };
+  handle.on('lost', onLost);
   const text = `nobody reads the result of a method with @WithLock, so its lock ${JSON.stringify(handle.name)} ends`;
   const forgetReader = stopUnlessRead(lazy, () => runtime.logger.warn(text));
   await Promise.race([lazy.ended, lazy.cancelling]);
   forgetReader();
-  forget();
+  handle.off('lost', onLost);
   await outlast(lazy, handle, runtime);
   return isTold;
 }

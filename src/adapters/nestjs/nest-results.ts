@@ -24,19 +24,20 @@ export function checkMethod(method: unknown, name: string): void {
 
 /**
  * Follows the result of a method if it is lazy. `again` takes the lock anew for a further subscription to an Observable,
- * which repeats its work.
+ * which repeats its work. `onThrow` gets the error of an Observable or generator, before it has ended.
  */
 export function followNestResult(
   value: unknown,
   again: (source: Observable<unknown>) => Promise<unknown>,
+  onThrow: (error: unknown) => void,
 ): NestResult | undefined {
-  if (isObservable(value)) return followObservable(value, again);
+  if (isObservable(value)) return followObservable(value, again, onThrow);
   if (value instanceof StreamableFile) {
     const stream = followResult(value.getStream());
     return stream && { ...stream, value };
   }
   // Reading the answer of `fetch` starts no work, and many callers only look at its status.
-  return isResponse(value) && value.type !== 'default' ? undefined : followResult(value);
+  return isResponse(value) && value.type !== 'default' ? undefined : followResult(value, onThrow);
 }
 
 /** Does the work of a lazy result that nobody will read, as that of a scheduled method. Resolves with its last value. */
@@ -57,6 +58,7 @@ const isAsyncIterable = (value: unknown): value is AsyncIterable<unknown> =>
 function followObservable(
   source: Observable<unknown>,
   again: (source: Observable<unknown>) => Promise<unknown>,
+  onThrow: (error: unknown) => void,
 ): NestResult {
   const { opened: ended, open: end } = latch();
   /** The subscriber that runs under this hold. */
@@ -70,6 +72,7 @@ function followObservable(
         next: (each) => subscriber.next(each),
         error: (error) => {
           isComplete = true;
+          onThrow(error);
           // For server-sent events, Nest sends the message to the HTTP caller.
           subscriber.error(neutralized(error, chosenStatus(error)));
         },

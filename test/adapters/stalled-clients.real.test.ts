@@ -1,0 +1,228 @@
+// Clients that read slowly, or not at all. Sockets are real, and the adapters' timers are not.
+
+import { once } from 'node:events';
+import { connect as connectHttp2 } from 'node:http2';
+import { connect } from 'node:net';
+import { PassThrough, Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { setImmediate } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
+import { Controller, Get, Res } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { FastifyAdapter } from '@nestjs/platform-fastify';
+import Fastify, { type FastifyReply, type FastifyServerOptions } from 'fastify';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { holdfastPlugin } from '../../src/adapters/fastify.ts';
+import { HttpCallersModule } from '../../src/adapters/nestjs/http-callers.ts';
+import { currentLock, HOLDFAST, WithLock } from '../../src/adapters/nestjs/index.ts';
+import type { LockHandle } from '../../src/index.ts';
+import { freshName } from '../api/pair.ts';
+import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
+import { adapters, lockedServer, plainRequest } from './locked-servers.ts';
+import { decorate, moduleOf, recordingLogger } from './nestjs-application.ts';
+
+const { provider, stateAfter } = handlerCluster();
+
+const nothing = (): undefined => undefined;
+
+/** More than the buffers of the system hold. */
+const largeBytes = 48 * 1_024 * 1_024;
+const large = (): Readable => Readable.from([Buffer.alloc(largeBytes), Buffer.alloc(largeBytes), Buffer.from('.')]);
+
+/** Lets seconds pass until the lock has ended, and resolves with their number. The system may take data in any of them. */
+async function secondsHeld(handle: LockHandle): Promise<number> {
+  for (let seconds = 0; seconds < 600; seconds += 10) {
+    if (!(await stateAfter(10_000, handle)).startsWith('held')) return seconds + 10;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+/** Reads at least this many bytes, and pauses again. */
+const take = (client: Readable, bytes: number): Promise<void> =>
+  new Promise((resolve, reject) => {
+    let left = bytes;
+    const closed = (): void => reject(new Error('the connection has ended'));
+    const count = (chunk: Buffer): void => {
+      left -= chunk.length;
+      if (left > 0) return;
+      client.pause().off('data', count).off('close', closed);
+      resolve();
+    };
+    client.on('data', count).on('close', closed).resume();
+  });
+
+function request(port: number): Readable {
+  const client = connect(port, '127.0.0.1').on('error', nothing);
+  onTestFinished(() => void client.destroy());
+  client.write(plainRequest);
+  return client;
+}
+
+describe.each(adapters)('with %s', (adapter) => {
+  async function downloading(stream: Readable) {
+    const { port, begun } = await lockedServer(adapter, provider(), freshName(), ({ answer }) => answer(stream));
+    fakeTimeouts();
+    const client = request(port);
+    await take(client, 1);
+    return { client, ...(await begun) };
+  }
+
+  it('a client that stops reading loses the lock, but not within 60 s', async () => {
+    const { handle } = await downloading(large());
+
+    expect(await stateAfter(59_000, handle)).toBe('held');
+    expect(await secondsHeld(handle)).toBeLessThan(600);
+    expect(handle.signal.aborted).toBe(true);
+  });
+
+  it('a slow reader of one large chunk is not cut off', async () => {
+    const { handle, client } = await downloading(large());
+
+    for (let step = 0; step < 3; step += 1) {
+      expect(await stateAfter(50_000, handle)).toBe('held');
+      await take(client, largeBytes / 4);
+    }
+  });
+
+  it('a quiet stream of events is not ended', async () => {
+    const events = new PassThrough();
+    events.write('data: a\n\n');
+    const { handle, response } = await downloading(events);
+
+    expect([await stateAfter(600_000, handle), response.destroyed]).toEqual(['held', false]);
+    events.end();
+  });
+});
+
+it.each(['Express', 'Fastify with a hijacked reply', 'NestJS on Express'] as const)(
+  'with %s, a client that stops reading ends an awaited pipeline, but not the lock of the work after it',
+  async (adapter) => {
+    const work = Promise.withResolvers<void>();
+    const { port, begun } = await lockedServer(adapter, provider(), freshName(), ({ response }) =>
+      pipeline(large(), response).finally(() => work.promise),
+    );
+    fakeTimeouts();
+    await take(request(port), 1);
+    const { handle, response } = await begun;
+
+    expect([await secondsHeld(handle), response.destroyed]).toEqual([Number.POSITIVE_INFINITY, true]);
+    work.resolve();
+    expect(await stateAfter(0, handle)).toMatch(/given up|failed/);
+  },
+);
+
+it('a client that stops reading is left alone once the lock has ended', async () => {
+  const { port, begun } = await lockedServer('Express', provider(), freshName(), ({ response }) =>
+    response.end(Buffer.alloc(largeBytes)),
+  );
+  fakeTimeouts();
+  await take(request(port), 1);
+  const { handle, response } = await begun;
+
+  expect([await stateAfter(600_000, handle), response.req.socket.destroyed]).toEqual(['released', false]);
+});
+
+describe('with Fastify', () => {
+  async function serving(options: object, body: () => Readable = large) {
+    const log: string[] = [];
+    const logger = { level: 'warn', stream: { write: (line: string) => void log.push(line) } };
+    const app = Fastify({ ...options, logger, forceCloseConnections: true } as FastifyServerOptions);
+    const begun = Promise.withResolvers<LockHandle>();
+    await app.register(holdfastPlugin, { provider: provider() });
+    app.get('/', { config: { lock: freshName() } }, async ({ lock }) => {
+      begun.resolve(lock as LockHandle);
+      return body();
+    });
+    app.get('/other', async () => 'other');
+    const url = await app.listen({ host: '127.0.0.1', port: 0 });
+    onTestFinished(() => app.close());
+    fakeTimeouts();
+    return { url, log, begun: begun.promise };
+  }
+
+  function sessionAt(url: string) {
+    const session = connectHttp2(url);
+    onTestFinished(() => session.destroy());
+    return session;
+  }
+
+  it('over TLS, a slow reader of one large chunk is cut off only when it stops', async () => {
+    const [psk, tls] = [Buffer.alloc(32, 7), { ciphers: 'PSK+AES128', maxVersion: 'TLSv1.2' } as const];
+    const { url, log, begun } = await serving({ https: { ...tls, pskCallback: () => psk } });
+    const identity = { pskCallback: () => ({ psk, identity: 'test' }), checkServerIdentity: nothing };
+    const client = connectTls(Number(new URL(url).port), '127.0.0.1', { ...tls, ...identity }).on('error', nothing);
+    onTestFinished(() => void client.destroy());
+    client.write(plainRequest);
+
+    for (let step = 0; step < 3; step += 1) {
+      await take(client, largeBytes / 4);
+      expect(await stateAfter(50_000, await begun)).toBe('held');
+    }
+    expect(await secondsHeld(await begun)).toBeLessThan(600);
+    expect(log).toEqual([expect.stringContaining('GET /: a client has read nothing for 60 s')]);
+  });
+
+  it('over HTTP/2, a slow reader of one large chunk is cut off only when it stops, and its connection goes on', async () => {
+    const { url, begun } = await serving({ http2: true });
+    const session = sessionAt(url);
+    const client = session.request({ ':path': '/' });
+    const failed = once(client, 'error');
+
+    for (let step = 0; step < 3; step += 1) {
+      await take(client, 300_000);
+      expect(await stateAfter(50_000, await begun)).toBe('held');
+    }
+    let state = 'held';
+    for (let step = 0; step < 20 && state === 'held'; step += 1) {
+      expect((await session.request({ ':path': '/other' }).toArray()).join('')).toBe('other');
+      state = await stateAfter(20_000, await begun);
+    }
+
+    expect(state).toBe('given up');
+    expect(await failed).toMatchObject([{ code: 'ERR_HTTP2_STREAM_ERROR' }]);
+  });
+
+  it('over HTTP/2, large chunks of text and bytes arrive whole', async () => {
+    const chunks = ['a', 'é😀'.repeat(100_001), Buffer.from('b'.repeat(300_001)), 'c'];
+    const { url } = await serving({ http2: true }, () => Readable.from(chunks));
+
+    const received = Buffer.concat(await sessionAt(url).request({ ':path': '/' }).toArray());
+
+    expect(String(received) === chunks.join('')).toBe(true);
+  });
+});
+
+it.each([
+  ['is never sent', 'failed'],
+  ['is sent late', 'released'],
+])(
+  'with NestJS on Fastify, a returned reply that %s keeps the lock for 10 s after a disconnect',
+  async (what, state) => {
+    const begun = Promise.withResolvers<{ readonly handle: LockHandle; readonly reply: FastifyReply }>();
+    class Routes {
+      call(reply: FastifyReply): unknown {
+        begun.resolve({ handle: currentLock() as LockHandle, reply });
+        return reply;
+      }
+    }
+    Res()(Routes.prototype, 'call', 0);
+    decorate(Routes.prototype, 'call', Get(), WithLock(freshName()));
+    Controller()(Routes);
+    const providers = [{ provide: HOLDFAST, useValue: provider() }];
+    const module = moduleOf({ imports: [HttpCallersModule], controllers: [Routes], providers });
+    const { logger, log } = recordingLogger();
+    const app = await NestFactory.create(module, new FastifyAdapter(), { logger });
+    await app.listen(0, '127.0.0.1');
+    onTestFinished(() => app.close());
+    const client = request(Number(new URL(await app.getUrl()).port));
+    const { handle, reply } = await begun.promise;
+    fakeTimeouts();
+    await Promise.all([once(reply.raw, 'close'), client.destroy()]);
+
+    expect(await stateAfter(9_999, handle)).toBe('held');
+    if (what === 'is sent late') void reply.send('done');
+    expect(await stateAfter(1, handle)).toBe(state);
+    await setImmediate();
+    expect(log).toEqual(state === 'failed' ? [expect.stringMatching(/GET \/: .*Await all work/)] : []);
+  },
+);
