@@ -107,8 +107,12 @@ export const answers = (port: number): Promise<boolean> =>
     () => false,
   );
 
+/** Without a type, SvelteKit would refuse it as a form of another site. */
 export const shipAt = (port: number, id: string): Promise<Response> =>
-  fetch(`http://127.0.0.1:${port}/orders/${id}/ship`, { method: 'POST', headers: { connection: 'close' } });
+  fetch(`http://127.0.0.1:${port}/orders/${id}/ship`, {
+    method: 'POST',
+    headers: { connection: 'close', 'content-type': 'application/json' },
+  });
 
 /** The route of the recipes holds the lock of its order, whichever way the id is spelled, and refuses a second request. */
 export async function expectLockedRoute(server: Subprocess, port: number): Promise<void> {
