@@ -1,12 +1,13 @@
-// A handler that writes waits for its client, so a client that does not read would keep the lock.
+// A client that does not read would keep the lock of its handler.
 
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
+import { types } from 'node:util';
 import { type HttpCaller, streamOf } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 import { fieldOf } from './name-template.ts';
 
-/** How long a client may take nothing of an answer, in milliseconds. A shorter time would cut off slow clients. */
+/** How long a client may take nothing of an answer, in milliseconds. */
 export const stalledMs = 60_000;
 
 /** Where only whole chunks show progress, larger ones are sent in slices. Otherwise a slow client would look stalled. */
@@ -61,7 +62,7 @@ function countSlices(stream: Writable): () => number {
   Object.defineProperty(stream, '_writev', { get: () => (stream.writableLength > 4 * sliceBytesMax ? null : writev) });
   const write = stream.write.bind(stream);
   stream.write = intercepted(write, ([chunk, ...rest]) => {
-    if (!(typeof chunk === 'string' || chunk instanceof Uint8Array) || chunk.length <= sliceBytesMax) return;
+    if (!(typeof chunk === 'string' || types.isUint8Array(chunk)) || chunk.length <= sliceBytesMax) return;
     const encoding = rest.filter((each) => typeof each === 'string').find(Buffer.isEncoding);
     let bytes = typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk;
     for (; bytes.length > sliceBytesMax; bytes = bytes.subarray(sliceBytesMax)) write(bytes.subarray(0, sliceBytesMax));

@@ -54,7 +54,7 @@ export class WatchedResponse {
     this.#forgetStall = limitStall(caller, (text) => lock.warn(`${route}: ${text}`));
   }
 
-  /** Calls the handler, and returns its result. */
+  /** Calls the handler. */
   call(handler: () => unknown): unknown {
     const result = handler();
     this.#hasPromise = typeof fieldOf(result, 'then') === 'function';

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { types } from 'node:util';
 
-/** Limits of `readAhead`, because a source that never waits would never let the turn end. */
+/** For `readAhead`: a source that never waits would block the turn. */
 const aheadChunksMax = 1_024;
 const aheadBytesMax = 16 * 1_024 * 1_024;
 
@@ -40,7 +40,7 @@ export class WebReader {
     return { value: value.subarray(0, this.#sliceBytesMax) };
   }
 
-  /** Keeps what the source yields within one whole turn of the event loop for `read`, so that a finished one can close. */
+  /** Reads for one whole turn of the event loop, so that a finished source can close. */
   readAhead(chunksMax: number = aheadChunksMax): void {
     this.#readingAhead ??= this.#readAhead(chunksMax);
   }
