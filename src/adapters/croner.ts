@@ -2,7 +2,7 @@
 
 import type { Cron } from 'croner';
 import type { LockHandle, TickOptions, TickResult } from '../api/locks/index.ts';
-import { LockError, ShuttingDownError, wrongType } from '../errors.ts';
+import { LockError, partiesTextOf, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { errorsIn, messageOf } from '../platform/index.ts';
 import { fieldOf } from './name-template.ts';
@@ -49,7 +49,7 @@ export function oncePerTick<T>(
       return result;
     } catch (error) {
       const shown = optionOf(job, 'catch') === true ? errorsIn(error).find(mustShow) : undefined;
-      if (shown !== undefined) warn(`a job failed: ${messageOf(shown)}`, { job: name });
+      if (shown !== undefined) warn(`a job failed: ${messageOf(shown)}${partiesTextOf(shown)}`, { job: name });
       throw error;
     }
   };

@@ -2,7 +2,7 @@
 
 import { type LockHandle, lockErrorIn } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
-import { wrongType } from '../errors.ts';
+import { partiesTextOf, wrongType } from '../errors.ts';
 import { isAbortSignal, messageOf } from '../platform/index.ts';
 import { prepareFailure } from './fetch/failure.ts';
 import { runHandler } from './fetch/handler.ts';
@@ -59,7 +59,8 @@ export function withLock<Args extends readonly unknown[]>(
       const [error, refusal] = [lockErrorIn(thrown), refusalOf(thrown)];
       if (error === undefined || refusal === undefined) throw thrown;
       // The answer does not say why, and such a cause does not pass by itself.
-      if (refusal.status === 500) warn(`a request did not get its lock: ${messageOf(error)}`, { code: error.code });
+      if (refusal.status === 500)
+        warn(`a request did not get its lock: ${messageOf(error)}${partiesTextOf(error)}`, { code: error.code });
       return new Response(refusal.body, refusal);
     }
     return await held.guard(() => runHandler(() => handler(held.handle, ...args), held, request, failure));

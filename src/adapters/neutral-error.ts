@@ -5,7 +5,7 @@ import type { LockError } from '../errors.ts';
 const neutralErrors = new WeakSet<Error>();
 
 /**
- * Frameworks send the message of an error to the HTTP caller, and ours name holders, tokens and addresses. This makes an
+ * Frameworks send the message of an error to the HTTP caller, and ours name locks and addresses. This makes an
  * error whose message is only the text of its status. It inherits the class and fields of the original, so that error handlers
  * recognize it. Its `cause` is what was thrown: the original, or a `SuppressedError` with it.
  */

@@ -5,7 +5,7 @@ import { lockErrorIn } from '../api/locks/index.ts';
 import { InvalidNameError, ShuttingDownError } from '../errors.ts';
 import { isDisconnect } from './disconnect.ts';
 
-/** An HTTP answer that tells nothing but its status, because the messages of Holdfast name holders, tokens and addresses. */
+/** An HTTP answer that tells nothing but its status, because the messages of Holdfast name locks and addresses. */
 export interface Refusal {
   /** 503 if the request may be sent again, 400 for an invalid lock name, and otherwise 500. */
   readonly status: number;

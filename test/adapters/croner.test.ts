@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { Cron } from 'croner';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { oncePerTick } from '../../src/adapters/croner.ts';
@@ -74,7 +75,7 @@ it.each([
   job.stop();
 
   expect([...warnings.map(() => 'warning'), ...caught.map(() => 'catch')]).toEqual(expected);
-  expect(String([...warnings, ...caught])).toContain('operator-ann');
+  expect(inspect([...warnings, ...caught])).toContain('operator-ann');
 });
 
 it('a wrong option throws when the job is made', async () => {

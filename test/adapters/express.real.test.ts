@@ -432,11 +432,11 @@ describe('a request that does not get its lock', () => {
     const response = await fetch(url);
 
     expect(response.status).toBe(503);
-    expect(await response.text()).not.toMatch(/held by|token/);
+    expect(await response.text()).not.toMatch(/not acquired|the lock is held|token/);
     expect(errors[0]).toBeInstanceOf(TimeoutError);
     expect(errors[0]).toMatchObject({
       message: 'Service Unavailable',
-      cause: { message: expect.stringContaining('held by') },
+      cause: { holders: [expect.anything()] },
     });
   });
 
@@ -487,5 +487,5 @@ it.each<[string, (error: unknown, response: ExpressResponse, next: Next) => unkn
   const response = await fetch(url);
 
   expect(response.status).toBe(status);
-  expect(await response.text()).not.toMatch(/held by|token/);
+  expect(await response.text()).not.toMatch(/not acquired|the lock is held|token/);
 });

@@ -273,7 +273,7 @@ describe('an error of Holdfast', () => {
     const text = 'Service Unavailable';
     expect((await app.inject('/')).json()).toEqual({ statusCode: 503, code: 'TIMEOUT', error: text, message: text });
     expect(errors[0]).toBeInstanceOf(TimeoutError);
-    expect(errors[0]).toMatchObject({ cause: { message: expect.stringContaining('held by "b"') } });
+    expect(errors[0]).toMatchObject({ cause: { holders: [{ label: 'b' }] } });
   });
 
   it('is neutral also if the handler has met it', async () => {

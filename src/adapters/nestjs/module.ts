@@ -10,6 +10,7 @@ import {
 } from '@nestjs/common';
 import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
+import { partiesTextOf } from '../../errors.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../../options.ts';
 import { type Logger as HoldfastLogger, warnOfUnknownOptions } from '../../platform/index.ts';
 import { openProvider } from '../open-provider.ts';
@@ -92,7 +93,7 @@ function nestLogger(): HoldfastLogger {
     ({ err, ...about }: { readonly err?: unknown }, text: string): void => {
       const subject = Object.entries(about).map(([name, value]) => ` ${name}=${String(value)}`);
       const error = types.isNativeError(err) ? err : undefined;
-      const cause = error === undefined ? '' : `: ${error.message}`;
+      const cause = error === undefined ? '' : `: ${error.message}${partiesTextOf(error)}`;
       if (logLevel === 'warn') logger.warn(`${text}${cause}${subject.join('')}`);
       else logger.error(`${text}${cause}${subject.join('')}`, error?.stack);
     };

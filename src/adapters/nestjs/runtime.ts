@@ -8,7 +8,7 @@ import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { Leadership } from '../../api/election/index.ts';
 import { checkWork } from '../../api/locks/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
-import { wrongType } from '../../errors.ts';
+import { partiesTextOf, wrongType } from '../../errors.ts';
 import { closingWaitMs, closingWorkMs, finishWork, keptIn, LockWaits } from '../lock-waits.ts';
 import { isJobRegistry, type JobRegistry, scheduledTimeOf } from './cron-slot.ts';
 
@@ -156,7 +156,8 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
     lead: (leadership: Leadership, stop: AbortSignal) => Promise<void> | void,
   ): Promise<void> {
     const { signal } = this.#shutdown;
-    const onError = (error: unknown): void => this.logger.error(error, `a term of ${election} failed`);
+    const onError = (error: unknown): void =>
+      this.logger.error(error, `a term of ${election} failed${partiesTextOf(error)}`);
     try {
       await this.provider.createElection(election).run({ value, signal, onError, lead });
     } catch (error) {

@@ -159,6 +159,47 @@ it('a built Nitro server with a node finishes its request and its batch at SIGTE
   await expectGracefulStop(server, port, node, 0);
 });
 
+it('a built SvelteKit server with a prerendered page finishes its request at SIGTERM, and exits', async () => {
+  const cwd = application(project.path, {
+    ...filesOf(document('docs/sveltekit.md')),
+    'package.json': '{ "type": "module", "dependencies": { "holdfast": "*" } }',
+    'tsconfig.json': JSON.stringify({
+      extends: '$app/tsconfig',
+      compilerOptions: {
+        strict: true,
+        skipLibCheck: true,
+        allowImportingTsExtensions: true,
+        types: ['$app/types', 'node'],
+      },
+      include: ['src'],
+    }),
+    'vite.config.js': `import adapter from '@sveltejs/adapter-node';
+import { sveltekit } from '@sveltejs/kit/vite';
+export default { plugins: [sveltekit({ adapter: adapter() })] };`,
+    'src/app.html': '<html><head>%sveltekit.head%</head><body><div>%sveltekit.body%</div></body></html>',
+    'src/work.ts': "export * from '../work.ts';",
+    'src/routes/+page.svelte': '<h1>Shop</h1>',
+    'src/routes/+page.ts': 'export const prerender = true;',
+  });
+  await build([join(modules, 'vite/bin/vite.js'), 'build'], cwd);
+  await compile(cwd, '--noEmit');
+  const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
+  await using server = new Subprocess(['build/index.js'], { cwd, env: { ...listening(port), ...variables } });
+  await node.createLock('ready').use(() => undefined);
+  await expectLockedRoute(server, port);
+  const request = shipAt(port, '7');
+  await printed(server, 'begins order 7');
+
+  server.signal('SIGTERM');
+  await whileRunning(server, 'the end of its listener', async () => !(await answers(port)));
+  server.child.stdin?.end('order 7\n');
+
+  expect(await (await request).json()).toEqual({ shipped: '7' });
+  expect(await server.end()).toBe(0);
+  expect(server.out).toContain('ends order 7 under its lock');
+  expect((await node.inspect('orders/7')).holders).toEqual([]);
+});
+
 const main = `import './worker.ts';
 process.once('SIGTERM', () => console.log('has the signal'));`;
 

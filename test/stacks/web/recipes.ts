@@ -123,7 +123,7 @@ export async function expectLockedRoute(server: Subprocess, port: number): Promi
   server.write('order é\n');
 
   expect([second.status, invalid.status]).toEqual([503, 400]);
-  expect(await second.text()).not.toMatch(/held by|token/);
+  expect(await second.text()).not.toMatch(/not acquired|the lock is held|token/);
   expect(await (await first).json()).toEqual({ shipped: 'é' });
   await printed(server, 'ends order é under its lock');
 }
