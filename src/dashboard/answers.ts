@@ -73,6 +73,8 @@ export interface LongWait {
   /** If nobody holds the lock: what the first request in the queue waits for as well, because it needs several locks. */
   readonly together: readonly string[];
   readonly chain: readonly ChainStep[];
+  /** Whether the chain goes on after its last step. */
+  readonly isChainLonger: boolean;
 }
 
 export interface ContendedLock {
@@ -84,7 +86,10 @@ export interface ContendedLock {
 }
 
 export interface Contention {
+  /** The most contended ones. */
   readonly locks: readonly ContendedLock[];
+  /** The number of all locks that were counted. */
+  readonly count: number;
   /** The start of the period that was counted. */
   readonly since: number;
   /** Whether some requests are not included, because events are missing or too many locks were contended. */
@@ -133,6 +138,8 @@ export interface Overview {
   readonly node: string;
   readonly health: Health;
   readonly waits: readonly LongWait[];
+  /** The number of locks that have waiters, however short their waits are. */
+  readonly awaited: number;
   /** Why waits may be missing; empty if none are. */
   readonly waitsRemark: string;
   readonly contention: Contention;
@@ -164,6 +171,8 @@ export interface LockPage {
   readonly locks: readonly LockRow[];
   /** Whether there are more locks behind the last one. */
   readonly hasMore: boolean;
+  /** Why locks may be missing; empty if none are. */
+  readonly remark: string;
   /** Of the locks with the prefix, whether they are held or free. Null without a prefix. */
   readonly losses: Losses | null;
 }
@@ -209,6 +218,8 @@ export interface LockDetails {
   readonly waiting: number;
   /** The newest first. */
   readonly events: readonly LockEvent[];
+  /** Whether older events of this lock are left out. */
+  readonly hasMoreEvents: boolean;
   /** The time of the oldest event of any lock that the page knows; null if it knows none. */
   readonly eventsSince: number | null;
   readonly losses: Losses;

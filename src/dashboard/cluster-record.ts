@@ -78,8 +78,10 @@ export class ClusterRecord {
   /** The locks for which most requests had to wait. `now`: in milliseconds since 1970. */
   contentionAt(now: number): Contention {
     const begin = now - windowMs;
+    const all = this.#contention.top(Number.POSITIVE_INFINITY, now);
     return {
-      locks: this.#contention.top(contendedMax, now),
+      locks: all.slice(0, contendedMax),
+      count: all.length,
       since: Math.max(this.#knownSince, begin),
       isPartial: this.#contention.isPartial || this.#gapAt > begin,
     };

@@ -1,7 +1,8 @@
-import type { LockInspection, SessionList } from '../api/queries/index.ts';
+import type { LockInspection, LockList, SessionList } from '../api/queries/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
 import { type Clock, raceClock } from '../platform/index.ts';
 import type { LockDetails, LockPage, Overview, SessionPage } from './answers.ts';
+import { awaitedLocks, type LockRange } from './awaited-locks.ts';
 import { ClusterRecord } from './cluster-record.ts';
 import { FreshValue } from './fresh-value.ts';
 import { healthOf, membersOf } from './health.ts';
@@ -27,6 +28,8 @@ const rereadSessionsMax = 5_000;
 const pageMax = 100;
 const eventsMax = 50;
 
+const stillReading = 'Stored events are being read, so some waits may not be shown yet.';
+
 const local = { consistency: 'local' } as const;
 
 type ReadSessions = SessionList & Pick<SessionPage, 'readAt'>;
@@ -39,6 +42,7 @@ export class Dashboard {
   readonly #record: ClusterRecord;
   readonly #overview: FreshValue<Overview>;
   readonly #sessions: FreshValue<ReadSessions>;
+  #mayInspect = false;
 
   constructor(provider: WatchedProvider, clock: Clock, options: { readonly canOperate: boolean }) {
     this.#provider = provider;
@@ -63,16 +67,18 @@ export class Dashboard {
   }
 
   /** The locks whose names begin with `prefix` and come after `after`, by name, and the losses of such locks. */
-  async locks(prefix: string, after: string | undefined): Promise<LockPage> {
-    await this.#statusWithTable();
+  async locks(prefix: string, after: string | undefined, which: 'all' | 'awaited' = 'all'): Promise<LockPage> {
+    const status = await this.#statusWithTable();
+    const range = { prefix, after, limit: pageMax + 1 };
     const [{ locks, appliedIndex }, losses] = await Promise.all([
-      this.#provider.list({ ...local, prefix, after, limit: pageMax + 1 }),
+      which === 'all' ? this.#provider.list({ ...local, ...range }) : this.#awaited(range, status),
       prefix === '' ? null : lossesAt(this.#provider, { prefix }),
     ]);
     const ttls = await this.#ttlsFor(locks);
     return {
       asOf: this.#record.status.asOf(appliedIndex),
       hasMore: locks.length > pageMax,
+      remark: which === 'all' ? '' : this.#record.isReading ? stillReading : this.#record.waitsRemark,
       losses,
       locks: locks.slice(0, pageMax).map(({ name, kind, limit, holders, waiting, lockDelay }) => {
         const [first] = holders;
@@ -97,6 +103,7 @@ export class Dashboard {
     const [lock] = await Promise.all([this.#inspect(name), this.#record.whenRead(readingMsMax)]);
     const [ttls, losses] = await Promise.all([this.#ttlsFor([lock]), lossesAt(this.#provider, { name })]);
     const { kind, limit, lockDelay, holders, queue, waiting, appliedIndex } = lock;
+    const events = this.#record.history.of(name, eventsMax + 1);
     return {
       name,
       kind,
@@ -110,7 +117,8 @@ export class Dashboard {
       holders: holders.slice(0, pageMax).map((holder) => holderOf(holder, limit, ttls)),
       holding: holders.length,
       queue: queue.slice(0, pageMax).map((waiter) => waiterOf(waiter, limit)),
-      events: this.#record.history.of(name, eventsMax),
+      events: events.slice(0, eventsMax),
+      hasMoreEvents: events.length > eventsMax,
       eventsSince: this.#record.history.since ?? null,
     };
   }
@@ -141,8 +149,15 @@ export class Dashboard {
     throw new RefusedRequest(503, `node ${status.nodeId} knows no cluster, so it cannot show locks or sessions`);
   }
 
+  async #awaited(range: LockRange, { appliedIndex }: NodeStatus): Promise<LockList> {
+    this.#record.want();
+    await this.#record.whenRead(readingMsMax);
+    return { locks: await awaitedLocks(this.#provider, this.#record.waits, range), appliedIndex };
+  }
+
   async #readOverview(): Promise<Overview> {
     const { members } = await this.#record.status.read();
+    if (members.length > 0) await this.#checkPermission();
     const { waits, waitsRemark } = this.#record;
     const search = new LongWaitSearch(this.#provider, waits);
     const now = this.#clock.wall();
@@ -155,12 +170,19 @@ export class Dashboard {
       node: status.nodeId,
       health: healthOf(status, this.#record.status.leaderlessMs),
       waits: longWaits,
+      awaited: members.length > 0 ? waits.names.length : 0,
       waitsRemark,
       contention: this.#record.contentionAt(now),
       ...this.#record.timeline,
       watchedSince: this.#record.status.startedAt,
       members: membersOf(status, this.#record.status.stored),
     };
+  }
+
+  /** Rejects if the provider may inspect nothing. It gets no events then, which would look like a quiet cluster. */
+  async #checkPermission(): Promise<void> {
+    if (!this.#mayInspect) await this.#provider.list({ ...local, limit: 1 });
+    this.#mayInspect = true;
   }
 
   /** Those that wait most come first, then those that hold most. */

@@ -110,9 +110,10 @@ export class Incidents {
     const count = isSame ? last.count + 1 : 1;
     const who = this.#who(event);
     const what = listed(locks, count);
+    const act = event.session === 0 ? [' ended ', who, ' on ', ...what] : [' released ', ...what, ' of ', who];
     const text: readonly TextPart[] =
       by !== undefined
-        ? [{ name: by.actor }, ' released ', ...what, ' of ', who, ' by force', ...becauseOf(by.reason)]
+        ? [{ name: by.actor }, ...act, ' by force', ...becauseOf(by.reason)]
         : reason === 'overdue'
           ? [who, ' held ', ...what, ' for longer than allowed, and lost it.']
           : [who, ' lost ', ...what, ' with its session.'];

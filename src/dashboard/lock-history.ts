@@ -66,10 +66,13 @@ export class LockHistory {
     }
   }
 
-  #textOfLoss({ by, reason }: Extract<EventOfLock, { readonly kind: 'lost' }>, who: TextPart): readonly TextPart[] {
+  #textOfLoss(
+    { by, reason, session }: Extract<EventOfLock, { readonly kind: 'lost' }>,
+    who: TextPart,
+  ): readonly TextPart[] {
     if (reason === 'handed-over') return ['Handed over by ', who];
     if (reason === 'overdue') return ['Lost by ', who, ', who held it for longer than allowed'];
     if (by === undefined) return ['Lost by ', who, ' with its session'];
-    return [{ name: by.actor }, ' took it from ', who, ' by force: ', { name: by.reason }];
+    return [{ name: by.actor }, session === 0 ? ' ended ' : ' took it from ', who, ' by force: ', { name: by.reason }];
   }
 }

@@ -1,4 +1,5 @@
 import type { LockInspection } from '../api/queries/index.ts';
+import { partsMax } from '../commands/index.ts';
 import type { ChainStep, LongWait } from './answers.ts';
 import type { OpenWaits } from './open-waits.ts';
 import { holderOf, type SessionTtls, waiterOf } from './parties.ts';
@@ -16,9 +17,6 @@ const readsMax = 40;
 /** The most steps of a chain, and the most locks among which the next one is looked for. */
 const stepsMax = 5;
 const branchesMax = 5;
-
-/** How many other locks of a request are named. */
-const togetherMax = 4;
 
 /** How many holders of a lock are shown. */
 const holdersMax = 3;
@@ -59,6 +57,7 @@ export class LongWaitSearch {
 
   async #describe(lock: LockInspection, ttls: SessionTtls): Promise<LongWait> {
     const first = lock.queue.reduce((oldest, waiter) => (waiter.since < oldest.since ? waiter : oldest));
+    const chain = await this.#chainFrom(lock);
     return {
       name: lock.name,
       waiter: waiterOf(first, lock.limit),
@@ -67,7 +66,8 @@ export class LongWaitSearch {
       holding: lock.holders.length,
       lockDelay: lock.lockDelay,
       together: lock.holders.length > 0 ? [] : this.#togetherWith(lock),
-      chain: await this.#chainFrom(lock),
+      chain: chain.slice(0, stepsMax),
+      isChainLonger: chain.length > stepsMax,
     };
   }
 
@@ -75,15 +75,15 @@ export class LongWaitSearch {
   #togetherWith({ name, queue }: LockInspection): readonly string[] {
     const head = queue.find(({ disconnected }) => disconnected !== 'passed-over');
     if (head === undefined) return [];
-    return this.#waits.namesOf(head, togetherMax).filter((other) => other !== name);
+    return this.#waits.namesOf(head, partsMax).filter((other) => other !== name);
   }
 
-  /** The owner of a hold may wait for a lock itself, which another owner holds, and so on. */
+  /** The owner of a hold may wait for a lock itself, which another owner holds, and so on. Finds one step more than is shown. */
   async #chainFrom(start: LockInspection): Promise<readonly ChainStep[]> {
     const steps: ChainStep[] = [];
     const seen = new Set([start.name]);
     let lock: LockInspection | undefined = start;
-    while (lock !== undefined && steps.length < stepsMax) {
+    while (lock !== undefined && steps.length <= stepsMax) {
       const next = await this.#whatHoldersWaitFor(lock);
       if (next === undefined || seen.has(next.lock.name)) break;
       const [holder] = next.lock.holders;

@@ -46,6 +46,11 @@ export class OpenWaits {
     return this.#isPartial;
   }
 
+  /** The locks for which requests wait, in no order. */
+  get names(): readonly string[] {
+    return [...this.#locks.keys()];
+  }
+
   take(event: ClusterEvent): void {
     this.#continueAt({ clusterId: event.clusterId, appliedIndex: event.index });
     if ('name' in event && event.index <= (this.#locks.get(event.name)?.index ?? 0)) return;

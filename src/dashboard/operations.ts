@@ -1,12 +1,15 @@
+import { validateActor, validateReason } from '../commands/index.ts';
 import type { Done } from './answers.ts';
 import { RefusedRequest } from './refusal.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
-/** Executes a change that an operator has confirmed. The provider checks the values. */
+/** Executes a change that an operator has confirmed. The provider checks its name, token and session. */
 export async function operate(provider: WatchedProvider, operation: string, body: Body): Promise<Done> {
   const by = { actor: wordsIn(body, 'actor'), reason: wordsIn(body, 'reason') };
+  checkWords('your name', validateActor(by.actor));
+  checkWords('the reason', validateReason(by.reason));
   switch (operation) {
     case 'release': {
       const { count } = await provider.forceRelease(textIn(body, 'name'), { token: numberIn(body, 'token'), ...by });
@@ -49,6 +52,11 @@ function wordsIn(body: Body, key: string): string {
   const words = textIn(body, key).trim();
   if (words !== '') return words;
   throw new RefusedRequest(400, `${key} must be more than spaces`);
+}
+
+/** `field`: as the dialog calls it. */
+function checkWords(field: string, fault: string | undefined): void {
+  if (fault !== undefined) throw new RefusedRequest(400, `${field} is ${fault}`);
 }
 
 function textIn(body: Body, key: string): string {

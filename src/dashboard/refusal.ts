@@ -17,5 +17,6 @@ export function refusalOf(error: unknown): { readonly status: number; readonly t
   if (error instanceof RefusedRequest) return { status: error.status, text };
   const code = codeOf(error);
   if (code === 'INVALID_NAME' || code === 'INVALID_ARGUMENT') return { status: 400, text };
+  if (code === 'PERMISSION_DENIED') return { status: 403, text };
   return { status: isLockError(error) ? 503 : 500, text };
 }

@@ -103,7 +103,6 @@ class Site {
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#open += 1;
     try {
-      if (this.#open > openMax) throw new RefusedRequest(503, 'too many requests at once; try again in a moment');
       if (this.#options.hosts !== 'any') checkHost(request, this.#options.hosts);
       await this.#route(request, response);
     } catch (error) {
@@ -126,6 +125,8 @@ class Site {
       return void response.writeHead(302, { ...securityHeaders, location: `./${name}/` }).end();
     }
     if (this.#options.secret !== undefined) checkSecret(request, this.#options.secret);
+    // After the secret, because the page takes every status but 401 as proof of it.
+    if (this.#open > openMax) throw new RefusedRequest(503, 'too many requests at once; try again in a moment');
     if (folder === 'operate') return sendJson(response, 200, await this.#operate(name, request));
     if (!isRead) throw new RefusedRequest(405, 'use GET or HEAD');
     sendJson(response, 200, await this.#answerTo(name, searchParams));
@@ -135,8 +136,10 @@ class Site {
     switch (apiPath) {
       case 'overview':
         return this.#dashboard.overview();
-      case 'locks':
-        return this.#dashboard.locks(parameters.get('prefix') ?? '', parameters.get('after') ?? undefined);
+      case 'locks': {
+        const which = parameters.has('waiting') ? 'awaited' : 'all';
+        return this.#dashboard.locks(parameters.get('prefix') ?? '', parameters.get('after') ?? undefined, which);
+      }
       case 'lock':
         return this.#dashboard.lock(parameters.get('name') ?? '');
       case 'sessions':

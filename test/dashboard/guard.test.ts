@@ -85,6 +85,13 @@ describe('a mutating request', () => {
     ['has no reason', { name: 'x', token: 1, actor: 'ops' }, 400, 'the text "reason" is missing'],
     ['has an empty actor', { name: 'x', token: 1, actor: '', reason: '' }, 400, 'actor must be'],
     ['has spaces as its reason', { name: 'x', token: 1, actor: 'ops', reason: '  ' }, 400, 'reason must be more'],
+    [
+      'has a long actor',
+      { name: 'x', token: 1, ...by, actor: 'ж'.repeat(256) },
+      400,
+      'your name is too long: 512 bytes',
+    ],
+    ['has a long reason', { name: 'x', token: 1, ...by, reason: 'ж'.repeat(257) }, 400, 'the reason is too long'],
     ['has no token', { name: 'x', ...by }, 400, 'the number "token" is missing'],
     ['is a list', [], 400, 'expected a JSON object'],
     ['is too large', { name: 'x'.repeat(20_000), token: 1, ...by }, 413, 'too large'],

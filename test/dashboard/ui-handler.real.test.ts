@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LockDetails, LockPage, Overview, SessionPage } from '../../src/dashboard/answers.ts';
 import { uiHandler } from '../../src/dashboard/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 import { pollMsMax } from '../support/waiting.ts';
 import { ask, closeAll, closeAtEnd, send, serve, startCluster } from './site.ts';
 
@@ -204,6 +205,30 @@ it('contended locks are counted, and a forced release is an incident', async () 
   expect(events.length).toBeGreaterThan(5);
 });
 
+it('locks with waiters are listed in pages, without those whose names they begin', async () => {
+  const [holder, waiter] = [cluster.client('holder'), cluster.client('waiter')];
+  const awaited = Array.from({ length: 102 }, (_, at) => `busy/${String(at).padStart(3, '0')}`);
+  const handles = await Promise.all([...awaited, 'busy/', 'busy/000/x'].map((name) => holder.acquireLock(name)));
+  const waits = awaited.map((name) => waiter.acquireLock(name).then((handle) => handle.release()));
+  const page = async (after: string): Promise<readonly [readonly string[], boolean]> => {
+    const { locks, hasMore } = await ask<LockPage>(base, 'locks', { prefix: 'busy/', waiting: '1', after });
+    return [locks.map(({ name }) => name), hasMore];
+  };
+
+  await expect.poll(() => page('busy/099')).toEqual([awaited.slice(100), false]);
+  expect(await page('')).toEqual([awaited.slice(0, 100), true]);
+  await Promise.all([...handles.map((handle) => handle.release()), ...waits]);
+  await expect.poll(() => page('')).toEqual([[], false]);
+});
+
+it('the page of a lock says that older events are left out', async () => {
+  for (let count = 0; count < 26; count += 1) await (await cluster.node('a').acquireLock('eventful')).release();
+
+  await expect
+    .poll(() => ask<LockDetails>(base, 'lock', { name: 'eventful' }))
+    .toMatchObject({ events: { length: 50 }, hasMoreEvents: true });
+});
+
 it('sessions are found by label', async () => {
   await cluster.client('mailer-1').acquireLock('mail');
 
@@ -212,6 +237,17 @@ it('sessions are found by label', async () => {
     const { matching, sessions } = await ask<SessionPage>(base, 'sessions', { search: 'MAILER' });
     expect([matching, sessions]).toMatchObject([1, [{ label: 'mailer-1', node: null, holds: 1, waiters: 0 }]]);
   }, polling);
+});
+
+it('a client that may not inspect is told so, and shows no quiet cluster', async () => {
+  await using guarded = await InProcessCluster.start({
+    node: { auth: { rules: [{ who: '*', acquire: ['*'] }] }, insecure: true },
+  });
+  const client = await guarded.connect();
+
+  const { status, text } = await send(`${await serve(uiHandler(client))}/api/overview`);
+
+  expect([status, text]).toEqual([403, expect.stringContaining('may not inspect')]);
 });
 
 it('wrong arguments are refused at once', () => {
