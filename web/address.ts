@@ -2,6 +2,8 @@
 export interface ListState {
   /** The search for locks. */
   readonly prefix: string;
+  /** Whether only locks with waiters are listed. */
+  readonly waiting: boolean;
   /** The last name of each page before this one. */
   readonly after: readonly string[];
   /** The search for sessions. */
@@ -19,13 +21,23 @@ export function lockInAddress(): string | undefined {
 
 export function listInAddress(): ListState {
   const query = new URLSearchParams(location.hash.startsWith('#/?') ? location.hash.slice(3) : '');
-  return { prefix: query.get('prefix') ?? '', after: query.getAll('after'), sessions: query.get('sessions') ?? '' };
+  return {
+    prefix: query.get('prefix') ?? '',
+    waiting: query.has('waiting'),
+    after: query.getAll('after'),
+    sessions: query.get('sessions') ?? '',
+  };
 }
 
 /** The address of the first page, with this change. */
 export function listAddress(change: Partial<ListState> = {}): string {
-  const { prefix, after, sessions } = { ...listInAddress(), ...change };
-  const pairs = [['prefix', prefix], ...after.map((name) => ['after', name]), ['sessions', sessions]];
+  const { prefix, waiting, after, sessions } = { ...listInAddress(), ...change };
+  const pairs = [
+    ['prefix', prefix],
+    ['waiting', waiting ? '1' : ''],
+    ...after.map((name) => ['after', name]),
+    ['sessions', sessions],
+  ];
   const query = String(new URLSearchParams(pairs.filter(([, value]) => value !== '')));
   return query === '' ? '#/' : `#/?${query}`;
 }

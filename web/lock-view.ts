@@ -2,7 +2,7 @@ import type { Holder, LockDetails, TextPart, Waiter } from '../src/dashboard/ans
 import { type Child, element, update } from './elements.ts';
 import { kindText } from './locks-view.ts';
 import { lossesView } from './losses-view.ts';
-import { metadataLine, nameText, partyName, sentence } from './names.ts';
+import { listedMax, metadataLine, nameText, partyName, sentence } from './names.ts';
 import { type Operation, operationButton } from './operation-dialog.ts';
 import { disconnectedMark, lifeOf } from './overview-view.ts';
 import { Part } from './part.ts';
@@ -11,9 +11,6 @@ import { quiet, section, table } from './tables.ts';
 import { clockTime, duration } from './times.ts';
 
 const everyMs = 2_000;
-
-/** Nodes list no more holders of a lock. */
-const holdersListedMax = 1_000;
 
 /** The page of one lock: holders, queue, losses and newest events. */
 export class LockView {
@@ -42,7 +39,7 @@ export class LockView {
     const state =
       kind === null
         ? 'Free: nobody holds it or waits for it.'
-        : `Kind: ${kindText(lock)}. Holders: ${holding < holdersListedMax ? holding : `${holding} or more`}. Waiting requests: ${lock.waiting}.`;
+        : `Kind: ${kindText(lock)}. Holders: ${holding < listedMax ? holding : `${holding} or more`}. Waiting requests: ${lock.waiting}.`;
     return [
       element('p', { class: 'lock-state' }, state),
       lockDelay === null
@@ -53,7 +50,9 @@ export class LockView {
             `Its last holder was lost, so it is granted again only after a delay of ${duration(lockDelay)}.`,
           ),
       holders.map((holder) => this.#holderCard(holder, lock)),
-      holding > holders.length ? quiet(`${holding - holders.length} more holders`) : undefined,
+      holding > holders.length
+        ? quiet(`These are the first ${holders.length} holders. `, commandFor(holding))
+        : undefined,
       kind === null ? undefined : queueView(lock),
       section('losses', 'Recent losses', { content: lossesView(lock.losses, lock.asOf.now, false) }),
       eventsView(lock),
@@ -117,7 +116,7 @@ function operationsOn(holder: Holder, lock: LockDetails): HTMLElement {
   };
   const loss =
     session === 0
-      ? [lease === true ? 'The lease on ' : 'The sticky hold of ', { name }, ` with token ${token} ends.`]
+      ? [lease === true ? 'The lease on ' : 'The sticky hold on ', { name }, ` with token ${token} ends.`]
       : [who, ' loses ', { name }, ` with token ${token}.`];
   const delayMs = Math.max(holder.lockDelay ?? 0, lock.lockDelay ?? 0);
   const delay = delayMs === 0 ? '' : ` Nobody gets the lock until its delay of ${duration(delayMs)} has passed.`;
@@ -148,10 +147,17 @@ function successorAt({ queue }: LockDetails): readonly TextPart[] {
 function queueView({ queue, waiting, asOf: { now } }: LockDetails): HTMLElement {
   const columns = [{ title: 'Position' }, { title: 'Process' }, { title: 'Mode' }, { title: 'Waits', isNumber: true }];
   const rows = queue.map((waiter) => ({ key: `${waiter.session} ${waiter.since}`, cells: waiterCells(waiter, now) }));
-  const remark = waiting > queue.length ? `the first ${queue.length} of ${waiting}` : undefined;
+  const remark =
+    waiting > queue.length ? [`The first ${queue.length} of ${waiting}. `, commandFor(waiting)] : undefined;
   const content = waiting === 0 ? quiet('Nobody waits.') : table('Waiting requests', columns, rows);
   return section('queue', 'Queue', { remark, content: [content] });
 }
+
+/** The way to so many holders or waiters. The name is left out, because a shell could take it for a command. */
+const commandFor = (count: number): Child => [
+  element('code', {}, 'holdfast locks NAME'),
+  count < listedMax ? ' shows all.' : ` shows the first ${listedMax}.`,
+];
 
 const waiterCells = (waiter: Waiter, now: number): readonly Child[] => [
   String(waiter.position),
@@ -165,7 +171,7 @@ const waiterCells = (waiter: Waiter, now: number): readonly Child[] => [
   duration(now - waiter.since),
 ];
 
-function eventsView({ events, eventsSince, asOf: { now } }: LockDetails): HTMLElement {
+function eventsView({ events, hasMoreEvents, eventsSince, asOf: { now } }: LockDetails): HTMLElement {
   const list = element(
     'ol',
     { class: 'timeline' },
@@ -173,7 +179,8 @@ function eventsView({ events, eventsSince, asOf: { now } }: LockDetails): HTMLEl
       element('li', {}, element('time', {}, clockTime(time, now)), element('p', {}, sentence(text, 'event'))),
     ),
   );
-  const remark = eventsSince === null ? undefined : `since ${clockTime(eventsSince, now)}`;
+  const since = eventsSince === null ? undefined : `since ${clockTime(eventsSince, now)}`;
+  const remark = hasMoreEvents ? `the latest ${events.length}` : since;
   const content = events.length === 0 ? quiet('Nothing is known of it.') : list;
   return section('events', 'Recent events', { remark, content: [content] });
 }

@@ -11,13 +11,13 @@ export function lossesView({ latest, count, since }: Losses, now: number, hasNam
   if (count === 0) return [quiet(`No loss since ${from}. This node does not remember earlier ones.`)];
   const first = hasNames ? 0 : 1;
   const columns = ['Lock', 'Lost by', 'At', 'Why', 'Token'].map((title) => ({ title, isNumber: title === 'Token' }));
-  const rows = latest.map((loss) => ({ key: String(loss.token), cells: cellsOf(loss, now).slice(first) }));
+  const rows = latest.map((loss) => ({ key: String(loss.token), cells: cellsOf(loss, latest, now).slice(first) }));
   const rest = count > latest.length ? `The latest ${latest.length} of ${count}. ` : '';
   return [table('Lost locks', columns.slice(first), rows), quiet(`${rest}This node remembers losses since ${from}.`)];
 }
 
-const cellsOf = (loss: LossRow, now: number): readonly Child[] => [
-  lockLink(loss.name, `loss ${loss.token}`),
+const cellsOf = (loss: LossRow, all: readonly LossRow[], now: number): readonly Child[] => [
+  lockLink(loss.name, `loss ${loss.token}`, all),
   [
     loss.session === 0 ? 'a lease or sticky hold' : partyName(loss),
     loss.label === '' ? undefined : `, session ${loss.session}`,

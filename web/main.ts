@@ -7,12 +7,13 @@ import { offerOperations } from './operation-dialog.ts';
 import { contentionView, healthView, membersView, timelineView, unknownView, waitsView } from './overview-view.ts';
 import { Part } from './part.ts';
 import { Poll } from './poll.ts';
+import { keepScrollPlace, returnToScrollPlace } from './scroll-place.ts';
 import { takeSecretFromAddress } from './secret.ts';
 import { secretForm } from './secret-form.ts';
 import { ask } from './server.ts';
 import { SessionsView } from './sessions-view.ts';
 import { offerThemes } from './theme.ts';
-import { clockTime } from './times.ts';
+import { clockTime, duration } from './times.ts';
 import { visibleRuns } from './visible-text.ts';
 
 const everyMs = 2_000;
@@ -25,6 +26,7 @@ function byId(id: string): HTMLElement {
 }
 
 const view = byId('view');
+const oldMark = byId('old-mark');
 let shown: 'nothing' | 'overview' | 'lock' = 'nothing';
 /** The address of the first page, to which the page of a lock leads back. */
 let listAt = '#/';
@@ -47,7 +49,7 @@ const places = {
 const wide = matchMedia('(min-width: 1120px)');
 
 const overviewPart = new Part(everyMs, loadOverview);
-const poll = new Poll(overviewPart, showHealth);
+const poll = new Poll(overviewPart, showState);
 const login = secretForm(() => poll.refresh());
 // They stay while a lock is shown.
 const locksView = new LocksView(poll);
@@ -59,7 +61,7 @@ function arrangeOverview(): void {
   if (wide.matches) {
     const columns = [element('div', {}, waits, locks, sessions), element('div', {}, contention, timeline, members)];
     view.replaceChildren(health, login, element('div', { class: 'columns' }, columns));
-  } else view.replaceChildren(health, login, waits, contention, locks, timeline, members, sessions);
+  } else view.replaceChildren(health, login, members, waits, contention, timeline, locks, sessions);
 }
 
 function showOverview(): void {
@@ -111,10 +113,35 @@ async function loadOverview(signal: AbortSignal): Promise<void> {
   update(places.members, membersView(overview));
 }
 
+function showState(): void {
+  showHealth();
+  showAge();
+  if (!poll.parts.some(({ isLoading }) => isLoading)) returnToScrollPlace();
+}
+
+/** Marks old data in a way that is seen from every place of the page. */
+function showAge(): void {
+  const text = ageText();
+  view.classList.toggle('old', text !== undefined);
+  oldMark.hidden = text === undefined;
+  update(oldMark, text);
+}
+
+/** Undefined while everything that is shown is current. */
+function ageText(): string | undefined {
+  if (overview === undefined) return undefined;
+  const { staleSince, now } = overview.asOf;
+  if (staleSince === 'unknown') return 'Old data of unknown age: this node knows no leader.';
+  const { late } = poll;
+  if (staleSince === null) return late && `Old data, ${late.asOfText}.`;
+  // Without a current answer, it is not known how long ago that was.
+  const ago = overviewPart.isOld ? '' : `, ${duration(now - staleSince)} ago: this node knows no leader`;
+  return `Old data, as of ${clockTime(staleSince, now)}${ago}.`;
+}
+
 /** Shows the state of the cluster while it is current, and else why it is unknown. */
 function showHealth(): void {
   const { isOld, error, asOfText } = overviewPart;
-  view.classList.toggle('old', isOld);
   view.classList.toggle('empty', isOld && overview === undefined);
   login.hidden = error?.kind !== 'secret';
   if (isOld) update(places.health, unknownView(error, asOfText));
@@ -136,6 +163,7 @@ function onKey(event: KeyboardEvent): void {
 }
 
 document.addEventListener('click', ({ target }) => {
+  if (target instanceof Element && target.closest('.all-waits') !== null) locksView.showAwaited();
   const link = target instanceof Element ? target.closest('a.lock') : null;
   if (link === null || shown !== 'overview') return;
   focusAtList = link.getAttribute('data-focus') ?? undefined;
@@ -144,6 +172,7 @@ document.addEventListener('click', ({ target }) => {
 document.addEventListener('keydown', onKey);
 wide.addEventListener('change', () => shown === 'overview' && arrangeOverview());
 addEventListener('hashchange', route);
+keepScrollPlace();
 offerThemes(byId('theme'));
 offerOperations(() => poll.refresh());
 route();

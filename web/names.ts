@@ -2,7 +2,7 @@ import type { Party, TextPart } from '../src/dashboard/answers.ts';
 import { lockAddress } from './address.ts';
 import { type Child, element } from './elements.ts';
 import { clockTime } from './times.ts';
-import { visibleRuns } from './visible-text.ts';
+import { endsOf, visibleRuns } from './visible-text.ts';
 
 /** A text that a user chose. It cannot change the direction of what surrounds it, and shows invisible characters. */
 export const nameText = (text: string): HTMLElement =>
@@ -14,16 +14,29 @@ export const nameText = (text: string): HTMLElement =>
     ),
   );
 
-/** Longer names are cut in lists. */
-const shownMax = 120;
-
-/** A link to a lock. `place` tells several links to the same lock apart. */
-export const lockLink = (name: string, place: string): HTMLElement =>
-  element(
-    'a',
-    { class: name.length > shownMax ? 'lock long' : 'lock', href: lockAddress(name), 'data-focus': `${place}/${name}` },
-    nameText(name),
+/**
+ * A link to a lock. `place` tells several links to the same lock apart. A long name loses its middle, unless it would
+ * then look like another one of its `list`.
+ */
+export function lockLink(name: string, place: string, list: readonly { readonly name: string }[] = []): HTMLElement {
+  const ends = endsOf(
+    name,
+    list.map((lock) => lock.name),
   );
+  const gap = element('span', { class: 'gap', title: 'The page of the lock has the whole name' }, '…');
+  return element(
+    'a',
+    { class: 'lock', href: lockAddress(name), 'data-focus': `${place}/${name}` },
+    ends === undefined ? nameText(name) : [nameText(ends[0]), gap, nameText(ends[1])],
+  );
+}
+
+/** Nodes list no more holders of a lock, and no more of its waiters. */
+export const listedMax = 1_000;
+
+/** Follows the name of the first of so many holders. */
+export const otherHolders = (holding: number): string =>
+  holding < 2 ? '' : ` and ${holding < listedMax ? '' : 'at least '}${holding - 1} more`;
 
 /** The label of a process, or the number of its session if it has none. */
 export function partyName({ session, label, lease }: Pick<Party, 'session' | 'label' | 'lease'>): Child {
@@ -37,9 +50,11 @@ export const metadataLine = ({ metadata }: Pick<Party, 'metadata'>): Child =>
   metadata === null || metadata === '' ? undefined : element('div', { class: 'metadata' }, nameText(metadata));
 
 /** A sentence of the server with names in it. */
-export const sentence = (parts: readonly TextPart[], place: string): readonly Child[] =>
-  parts.map((part) => {
+export const sentence = (parts: readonly TextPart[], place: string): readonly Child[] => {
+  const locks = parts.flatMap((part) => (typeof part !== 'string' && 'lock' in part ? [{ name: part.lock }] : []));
+  return parts.map((part) => {
     if (typeof part === 'string') return part;
     if ('time' in part) return clockTime(part.time, Date.now());
-    return 'lock' in part ? lockLink(part.lock, place) : nameText(part.name);
+    return 'lock' in part ? lockLink(part.lock, place, locks) : nameText(part.name);
   });
+};

@@ -50,6 +50,8 @@ export function offerOperations(done: () => void): void {
 /** The attributes of a field that needs more than spaces. */
 const filled = { required: '', pattern: '.*\\S.*', title: 'More than spaces', autocomplete: 'off' };
 
+const sent = 'The request is sent, and cannot be taken back. It can take effect even if you close this dialog.';
+
 function openDialog(operation: Operation, done: () => void): void {
   const { title, affected, warning, session } = operation;
   const locks = element('p', {}, session === undefined ? undefined : 'Its locks are being looked up.');
@@ -67,7 +69,7 @@ function openDialog(operation: Operation, done: () => void): void {
     element('p', {}, sentence(affected, 'dialog')),
     session === undefined ? undefined : locks,
     element('p', { class: 'quiet' }, warning),
-    element('label', {}, 'Who are you?', who),
+    element('label', {}, 'Your name', who),
     element('label', {}, 'Why? The reason is recorded.', why),
     result,
     element('div', { class: 'buttons' }, cancel, confirm),
@@ -82,6 +84,9 @@ function openDialog(operation: Operation, done: () => void): void {
     event.preventDefault();
     actor = who.value;
     confirm.disabled = true;
+    cancel.textContent = 'Close';
+    result.className = 'warning';
+    update(result, sent);
     void run(operation, { actor, reason: why.value }).then(({ text, isDone }) => {
       update(result, text);
       result.className = isDone ? 'good' : 'bad';
@@ -91,7 +96,6 @@ function openDialog(operation: Operation, done: () => void): void {
         return;
       }
       confirm.remove();
-      cancel.textContent = 'Close';
       cancel.focus();
     });
   });
@@ -134,6 +138,8 @@ async function run(
   try {
     return { text: (await change<Done>(operation, { ...body, ...by })).text, isDone: true };
   } catch (error) {
-    return { text: `${asServerError(error).message}.`, isDone: false };
+    const { kind, message } = asServerError(error);
+    const doubt = kind === 'cluster' ? ' The change may have happened, or may still.' : '';
+    return { text: `${message}.${doubt}`, isDone: false };
   }
 }

@@ -1,6 +1,6 @@
 import type { AsOf, ChainStep, Contention, Holder, LongWait, Member, Overview } from '../src/dashboard/answers.ts';
 import { type Child, element } from './elements.ts';
-import { lockLink, nameText, partyName, sentence } from './names.ts';
+import { lockLink, nameText, otherHolders, partyName, sentence } from './names.ts';
 import { noAnswer, type ServerError } from './server.ts';
 import { quiet, section, table } from './tables.ts';
 import { clockTime, duration } from './times.ts';
@@ -39,6 +39,8 @@ const advice: Readonly<Record<ServerError['kind'] | 'overdue', string>> = {
   cluster: 'The server of this page works. Run "holdfast doctor" to check the nodes.',
   secret:
     'Open the whole address that the dashboard printed at its latest start, or enter its secret. "holdfast serve" logs which file has it.',
+  permission:
+    'The nodes refuse the process that serves this page. Check its certificate or token: it needs a rule with "inspect": ["*"].',
   login: '',
   refusal: '',
 };
@@ -58,18 +60,21 @@ export const unknownView = (error: ServerError | undefined, asOfText: string | u
 const reading = 'Stored events are being read.';
 
 /** The longest waits with their cause. */
-export function waitsView({ waits, waitsRemark, isReading, asOf }: Overview): HTMLElement {
+export function waitsView({ waits, awaited, waitsRemark, isReading, asOf }: Overview): HTMLElement {
   const list = element(
     'ol',
     { class: 'waits' },
-    waits.map((wait) => waitItem(wait, asOf)),
+    waits.map((wait) => waitItem(wait, waits, asOf)),
   );
   const content =
     waits.length === 0 ? quiet(isReading ? reading : 'No request has waited for longer than a second.') : list;
-  return section('waiting', 'Longest waits', { remark: waitsRemark, content: [content] });
+  const all = element('button', { type: 'button', class: 'all-waits', 'data-focus': 'all waits' }, 'Show all');
+  const isShortened = waits.length > 0 && awaited > waits.length;
+  const rest = isShortened ? quiet(`${waits.length} of ${awaited} locks with waiters. `, all) : undefined;
+  return section('waiting', 'Longest waits', { remark: waitsRemark, content: [content, rest] });
 }
 
-const waitItem = (wait: LongWait, asOf: AsOf): HTMLElement =>
+const waitItem = (wait: LongWait, all: readonly LongWait[], asOf: AsOf): HTMLElement =>
   element(
     'li',
     { 'data-key': wait.name },
@@ -77,7 +82,7 @@ const waitItem = (wait: LongWait, asOf: AsOf): HTMLElement =>
     element(
       'div',
       {},
-      element('p', { class: 'subject' }, lockLink(wait.name, 'wait')),
+      element('p', { class: 'subject' }, lockLink(wait.name, 'wait', all)),
       element(
         'p',
         {},
@@ -97,16 +102,23 @@ const others = ({ waiting }: LongWait): string => (waiting < 2 ? '' : `, and ${w
 
 const ownerOf = (owner: string | null): Child => (owner === null ? undefined : [' (', nameText(owner), ')']);
 
+/** How many other locks of a request are named. */
+const togetherMax = 3;
+
 function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, asOf: AsOf): HTMLElement {
   const { now } = asOf;
   const [first] = holders;
   if (first === undefined && together.length > 0) {
-    const others = together.map((other, at): Child => [at === 0 ? '' : ', ', lockLink(other, `together/${name}`)]);
+    const named = together.slice(0, togetherMax).map((other) => ({ name: other }));
+    const others = named.map(
+      (other, at): Child => [at === 0 ? '' : ', ', lockLink(other.name, `together/${name}`, named)],
+    );
     return element(
       'p',
       {},
       'Nobody holds it. The first request in its queue needs several locks, and waits for ',
       others,
+      together.length > named.length ? ` and ${together.length - named.length} more` : undefined,
     );
   }
   if (first === undefined) {
@@ -114,14 +126,13 @@ function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, as
       lockDelay === null ? 'Nobody holds it at the moment.' : 'Nobody holds it: its lock delay has not passed.';
     return element('p', {}, why);
   }
-  const more = holding > 1 ? ` and ${holding - 1} more` : '';
   return element(
     'p',
     {},
     'Held by ',
     element('b', {}, partyName(first)),
     ownerOf(first.owner),
-    more,
+    otherHolders(holding),
     ` for ${duration(now - first.since)}, since ${clockTime(first.since, now)}; `,
     lifeOf(first, asOf),
   );
@@ -142,7 +153,7 @@ export const lifeOf = ({ session, lease }: Holder, { staleSince }: AsOf): HTMLEl
   return element('span', { class: 'mark good' }, 'session lives');
 };
 
-const chainOf = ({ name, holders }: LongWait, chain: readonly ChainStep[]): HTMLElement => {
+const chainOf = ({ name, holders, isChainLonger }: LongWait, chain: readonly ChainStep[]): HTMLElement => {
   const [holder] = holders;
   return element(
     'p',
@@ -158,12 +169,13 @@ const chainOf = ({ name, holders }: LongWait, chain: readonly ChainStep[]): HTML
         nameText(heldBy),
       ],
     ),
+    isChainLonger ? ', who waits too' : undefined,
   );
 };
 
 /** The locks for which most requests had to wait. */
 export function contentionView({ contention, isReading, asOf: { now } }: Overview): HTMLElement {
-  const { locks } = contention;
+  const { locks, count, isPartial } = contention;
   const most = String(Math.max(1, ...locks.map(({ queued }) => queued)));
   const list = element(
     'ol',
@@ -172,14 +184,18 @@ export function contentionView({ contention, isReading, asOf: { now } }: Overvie
       element(
         'li',
         { 'data-key': name },
-        lockLink(name, 'contended'),
+        lockLink(name, 'contended', locks),
         element('span', { class: 'count' }, countText(queued, cancelled)),
         element('progress', { value: String(queued), max: most, 'aria-hidden': 'true' }),
       ),
     ),
   );
   const content = locks.length === 0 ? quiet(isReading ? reading : 'No request had to wait.') : list;
-  return section('contention', 'Most contended', { remark: periodOf(contention, now), content: [content] });
+  const rest =
+    count > locks.length
+      ? quiet(`${locks.length} of ${isPartial ? 'at least ' : ''}${count} contended locks.`)
+      : undefined;
+  return section('contention', 'Most contended', { remark: periodOf(contention, now), content: [content, rest] });
 }
 
 /** Requests that began to wait before the period can end in it. */

@@ -29,6 +29,11 @@ export class Part {
     return this.error !== undefined || this.#ageMs > this.everyMs + graceMs;
   }
 
+  /** Whether the first question has neither been answered nor failed. */
+  get isLoading(): boolean {
+    return !this.#hasAnswer && this.error === undefined;
+  }
+
   /** Such as `as of 12:05:09, 7 s ago`. Undefined before the first answer. */
   get asOfText(): string | undefined {
     if (!this.#hasAnswer) return undefined;

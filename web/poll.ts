@@ -7,6 +7,9 @@ const tickMs = 200;
 /** While a question is open, the page tries at this interval whether the server is reachable, in milliseconds. */
 const probeMs = 1_000;
 
+/** A part that is shown again has this many milliseconds to be renewed, before it makes the whole page old. */
+const renewalMs = 1_000;
+
 /**
  * Keeps the parts of the page up to date, with one question at a time. It rests while the page is hidden. No pause depends
  * on earlier answers, so the page is back as soon as its server is.
@@ -17,6 +20,7 @@ export class Poll {
   #others: readonly Part[] = [];
   #last: Part | undefined;
   #isAsking = false;
+  #followedAt = 0;
 
   /** `changed` is called after each answer, and as time passes. */
   constructor(overview: Part, changed: () => void) {
@@ -26,14 +30,26 @@ export class Poll {
     document.addEventListener('visibilitychange', () => this.#step());
   }
 
+  /** The parts that are shown, the overview first. */
+  get parts(): readonly Part[] {
+    return [this.#overview, ...this.#others];
+  }
+
+  /** The first part that shows an old answer, if any does. */
+  get late(): Part | undefined {
+    const judged = performance.now() - this.#followedAt < renewalMs ? [this.#overview] : this.parts;
+    return judged.find(({ isOld, asOfText }) => isOld && asOfText !== undefined);
+  }
+
   /** These parts are shown from now on, besides the overview. */
   follow(parts: readonly Part[]): void {
     this.#others = parts;
+    this.#followedAt = performance.now();
     this.refresh(parts);
   }
 
   /** Asks for these parts as soon as the server is free. */
-  refresh(parts: readonly Part[] = [this.#overview, ...this.#others]): void {
+  refresh(parts: readonly Part[] = this.parts): void {
     for (const part of parts) part.dueAt = 0;
     this.#askNext();
   }

@@ -1,5 +1,5 @@
 import { element } from './elements.ts';
-import { keepSecret } from './secret.ts';
+import { offerSecret } from './secret.ts';
 
 /** Asks for the secret, for people who have its file but not the whole address. */
 export function secretForm(entered: () => void): HTMLElement {
@@ -12,7 +12,7 @@ export function secretForm(entered: () => void): HTMLElement {
   );
   form.addEventListener('submit', (event) => {
     event.preventDefault();
-    keepSecret(field.value);
+    offerSecret(field.value, 'form');
     field.value = '';
     entered();
   });

@@ -1,10 +1,10 @@
 import { ownAnswerHeader, type Refusal } from '../src/dashboard/answers.ts';
-import { keepSecret, secret } from './secret.ts';
+import { acceptSecret, dropSecret, refuseSecret, secret } from './secret.ts';
 
 /** The server refused a request, or did not answer. The message is a sentence without its full stop. */
 export class ServerError extends Error {
-  /** `cluster`: the server works, but gets no answer itself. */
-  readonly kind: 'silence' | 'secret' | 'login' | 'cluster' | 'refusal';
+  /** `cluster`: the server works, but gets no answer itself. `permission`: it is not allowed what was asked. */
+  readonly kind: 'silence' | 'secret' | 'login' | 'cluster' | 'permission' | 'refusal';
 
   constructor(kind: ServerError['kind'], message: string) {
     super(message.charAt(0).toUpperCase() + message.slice(1).replace(/\.$/, ''));
@@ -46,26 +46,34 @@ async function answerTo<T>(address: string, request: RequestInit, silence: strin
   const headers = {
     accept: 'application/json',
     ...(request.body !== undefined && { 'content-type': 'application/json' }),
-    ...(sent !== '' && { authorization: `Basic ${btoa(`:${sent}`)}` }),
+    ...(sent.text !== '' && { authorization: `Basic ${btoa(`:${sent.text}`)}` }),
   };
   const signal = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(request.signal ? [request.signal] : [])]);
   // A redirect leads to a login, often of another origin, and following it would look like a failure of the network.
   const response = await fetch(address, { ...request, headers, signal, redirect: 'manual' }).catch(() => undefined);
   if (response === undefined) throw new ServerError('silence', silence);
-  if (!response.headers.has(ownAnswerHeader)) throw errorOfStranger(response, silence);
+  const { status } = response;
+  if (!response.headers.has(ownAnswerHeader)) {
+    // A secret from a wrong link would hide the password of a login for ever.
+    if (status === 401) dropSecret(sent);
+    throw errorOfStranger(status, silence);
+  }
+  if (status === 401) {
+    const cause = refuseSecret(sent);
+    // The stored secret may still work.
+    if (sent.source !== 'storage' && secret().text !== '') return await answerTo(address, request, silence);
+    throw new ServerError('secret', cause);
+  }
+  acceptSecret(sent);
   const answer: unknown = await response.json().catch(() => undefined);
   if (answer === undefined) throw new ServerError('silence', silence);
   if (response.ok) return answer as T;
-  if (response.status === 401) {
-    throw new ServerError('secret', sent === '' ? 'This page needs its secret' : 'The secret of this page is outdated');
-  }
-  throw new ServerError(response.status === 503 ? 'cluster' : 'refusal', (answer as Refusal).error);
+  const kind = status === 503 ? 'cluster' : status === 403 ? 'permission' : 'refusal';
+  throw new ServerError(kind, (answer as Refusal).error);
 }
 
 /** A login or a proxy has answered in place of the dashboard. Status 0 is a redirect. */
-function errorOfStranger({ status }: Response, silence: string): ServerError {
-  // A secret from a wrong link would hide the password of that login for ever.
-  if (status === 401 && secret() !== '') keepSecret('');
+function errorOfStranger(status: number, silence: string): ServerError {
   if (status < 400 || status === 401 || status === 403) {
     return new ServerError('login', 'Your login has expired. Reload the page to log in again');
   }

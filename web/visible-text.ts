@@ -11,6 +11,21 @@ export interface TextRun {
  */
 const unseen = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]|(?! )\p{Zs}|^ | $|(?<= ) /gu;
 
+/** How many characters are shown of each end of a long name. */
+const endLength = 30;
+
+/** Names up to this many characters are shown whole. */
+const wholeMax = 120;
+
+/** Both ends of a long name. Undefined if it is shown whole: it is short, or one of `others` has the same ends. */
+export function endsOf(name: string, others: readonly string[]): readonly [string, string] | undefined {
+  const characters = [...name];
+  if (characters.length <= wholeMax) return undefined;
+  const [head, tail] = [characters.slice(0, endLength).join(''), characters.slice(-endLength).join('')];
+  const hasTwin = others.some((other) => other !== name && other.startsWith(head) && other.endsWith(tail));
+  return hasTwin ? undefined : [head, tail];
+}
+
 /** Splits a text so that two different texts never look the same because of invisible characters. */
 export function visibleRuns(text: string): readonly TextRun[] {
   const runs: TextRun[] = [];

@@ -1,6 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { type BrowserContext, chromium, type Page } from 'playwright-core';
+import { type BrowserContext, chromium, type Locator, type Page } from 'playwright-core';
 import { temporaryDirectory } from '../support/directory.ts';
 import { closeAtEnd } from './site.ts';
 
@@ -56,4 +56,10 @@ export async function openPage(browser: BrowserContext, url: string): Promise<{ 
   page.on('pageerror', (error) => problems.push(error.message));
   await page.goto(url);
   return { page, problems };
+}
+
+/** Whether an element is displayed, and lies within the part of the page that is scrolled to. */
+export async function isInView(locator: Locator): Promise<boolean> {
+  const box = await locator.boundingBox();
+  return box !== null && box.y >= 0 && box.y + box.height <= (locator.page().viewportSize()?.height ?? 0);
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { clockTime, duration } from '../../web/times.ts';
-import { visibleRuns } from '../../web/visible-text.ts';
+import { endsOf, visibleRuns } from '../../web/visible-text.ts';
 
 const shown = (text: string): string =>
   visibleRuns(text)
@@ -23,6 +23,20 @@ describe('user-supplied text', () => {
     ['', ''],
   ])('%j is shown as %j', (text, expected) => {
     expect(shown(text)).toBe(expected);
+  });
+});
+
+describe('a long name', () => {
+  const named = (middle: string, end: string): string => `${'🔒'.repeat(70)}${middle}${'x'.repeat(70)}${end}`;
+
+  it('keeps both ends, in whole characters', () => {
+    const list = [named('a', '1'), named('a', '2')];
+
+    expect(endsOf(named('a', '1'), list)).toEqual(['🔒'.repeat(30), `${'x'.repeat(29)}1`]);
+  });
+
+  it('stays whole beside one that differs only in the middle', () => {
+    expect(endsOf(named('a', '1'), [named('b', '1')])).toBeUndefined();
   });
 });
 

@@ -6,7 +6,7 @@ import { Cli } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { isPosix } from '../../systems.ts';
-import { browserPath, openBrowser, openPage } from '../browser.ts';
+import { browserPath, isInView, openBrowser, openPage } from '../browser.ts';
 import { closeAll, serve, startCluster } from '../site.ts';
 
 afterAll(closeAll);
@@ -82,6 +82,32 @@ describe.skipIf(browserPath === undefined)(
       gate.answer = handler;
       release();
       await green(page);
+      await page.close();
+    });
+
+    it('marks its data as old wherever it is scrolled to, also if only one list fails', async () => {
+      const { page, gate } = await openBehindGate();
+      await page.setViewportSize({ width: 390, height: 300 });
+      await page.getByRole('heading', { name: 'Sessions' }).scrollIntoViewIfNeeded();
+      const mark = page.getByText(/^Old data, as of/);
+      const { hold, release } = holding();
+      gate.answer = hold;
+
+      await page.clock.runFor(5_000);
+
+      await mark.waitFor();
+      expect([await isInView(mark), await isInView(page.locator('.health'))]).toEqual([true, false]);
+      await page.locator('.locks').getByText('This is as of').waitFor();
+      gate.answer = handler;
+      release();
+      await mark.waitFor({ state: 'hidden' });
+
+      gate.answer = (request, response) =>
+        request.url?.startsWith('/api/locks') === true ? response.writeHead(502).end() : handler(request, response);
+      await page.clock.fastForward(2_000);
+
+      await page.locator('.locks').getByText('(status 502)').waitFor();
+      expect([await isInView(mark), await page.locator('.health.good').count()]).toEqual([true, 1]);
       await page.close();
     });
 
@@ -178,6 +204,7 @@ describe.skipIf(browserPath === undefined)(
 
         await Promise.all([cluster.node('a').kill(), cluster.node('b').kill()]);
         await eventually(page, 'Seen from node c.');
+        await page.getByText(/^Old data.*this node knows no leader/).waitFor();
         await page.reload();
         await page.getByRole('link', { name: 'ledger' }).waitFor();
 

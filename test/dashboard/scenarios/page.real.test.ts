@@ -1,15 +1,17 @@
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveUi, uiHandler } from '../../../src/dashboard/index.ts';
-import type { LockHandle } from '../../../src/index.ts';
+import type { LockHandle, LockProvider } from '../../../src/index.ts';
 import type { TestCluster } from '../../../src/testing/public.ts';
-import { browserPath, openBrowser, openPage } from '../browser.ts';
+import { browserPath, isInView, openBrowser, openPage } from '../browser.ts';
 import { closeAll, serve, startCluster } from '../site.ts';
 
 afterAll(closeAll);
 
 const token = 'correct+horse%20#battery';
 const markup = '<img src=x onerror=alert(1)>';
+const pod = 'billing_worker_7d9c5b6f4d_x2x9k_production_eu_west_1_cluster';
+const awaited = Array.from({ length: 25 }, (_, at) => `queue/${String(at).padStart(2, '0')}`);
 
 describe.skipIf(browserPath === undefined)(
   'the page in a browser (skipped if there is no Chromium on the PATH)',
@@ -18,6 +20,7 @@ describe.skipIf(browserPath === undefined)(
     let browser: BrowserContext;
     let url: string;
     let ledger: LockHandle;
+    let queuer: LockProvider;
 
     beforeAll(async () => {
       cluster = await startCluster();
@@ -31,6 +34,9 @@ describe.skipIf(browserPath === undefined)(
           (handle) => handle.release(),
           () => undefined,
         );
+      await Promise.all(awaited.map((name) => client.acquireLock(name)));
+      queuer = cluster.client(pod);
+      for (const name of awaited) queuer.acquireLock(name).catch(() => undefined);
       url = await serve(uiHandler(cluster.node('a'), { operate: true }));
       browser = await openBrowser();
     }, 60_000);
@@ -88,6 +94,42 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
+    it('says that a request cannot be taken back, while the cluster has not answered it', async () => {
+      const handle = await cluster.client('stuck').acquireLock('stuck');
+      const lost = new Promise((resolve) => handle.on('lost', resolve));
+      const { page } = await openPage(browser, `${url}/#/lock/stuck`);
+      const dialog = page.getByRole('dialog');
+      const answered = Promise.withResolvers<void>();
+      await page.route('**/operate/*', (route) => answered.promise.then(() => route.continue()));
+      await page.getByRole('button', { name: 'Release by force' }).click();
+      await page.getByLabel('Your name').fill('ops');
+      await page.getByLabel('Why?').fill('it hangs');
+
+      await page.keyboard.press('Enter');
+
+      await dialog.getByText('The request is sent, and cannot be taken back.').waitFor();
+      expect(await dialog.getByRole('button', { disabled: false }).allTextContents()).toEqual(['Close']);
+      await dialog.getByRole('button', { name: 'Close' }).click();
+      answered.resolve();
+      expect(await lost).toMatchObject({ reason: 'forced' });
+      await page.close();
+    });
+
+    it('says how many locks have waiters, and lists only those', async () => {
+      const { page, problems } = await openPage(browser, url);
+      const listed = page.locator('.held .lock');
+
+      await page.getByText(/^10 of 2[56] locks with waiters\./).waitFor();
+      await page.getByText(/10 of 2\d contended locks\./).waitFor();
+      await page.getByRole('button', { name: 'Show all' }).click();
+
+      await expect.poll(() => listed.filter({ hasNotText: 'ledger/eu' }).allTextContents()).toEqual(awaited);
+      expect(await isInView(listed.first())).toBe(true);
+      expect(await page.getByLabel('Only with waiters').isChecked()).toBe(true);
+      expect(problems).toEqual([]);
+      await page.close();
+    });
+
     it('finds a lock that was lost and is free now, and shows the reason as text', async () => {
       await cluster.client('loser').acquireLock('gone');
       await cluster.node('a').forceRelease('gone', { actor: 'ops', reason: markup });
@@ -115,7 +157,10 @@ describe.skipIf(browserPath === undefined)(
       const { page } = await openPage(browser, url);
       const search = page.getByPlaceholder('Names that begin with');
       await search.fill('page/');
-      await page.getByRole('link', { name: 'page/099' }).waitFor();
+      const last = page.getByRole('link', { name: 'page/099' });
+      await last.scrollIntoViewIfNeeded();
+      await page.reload();
+      await expect.poll(() => isInView(last)).toBe(true);
 
       await page.getByRole('button', { name: 'Next' }).click();
       await page.getByText('101 to 111').waitFor();
@@ -149,8 +194,10 @@ describe.skipIf(browserPath === undefined)(
       expect(await dialog.textContent()).toContain('The lease on leased');
       expect(await page.getByText('Ask to release').count()).toBe(0);
       await confirm(page);
-      await page.getByText('ops took it from a lease by force').waitFor();
+      await page.getByText('ops ended a lease by force').waitFor();
       expect(await page.locator(':focus').textContent()).toBe('leased');
+      await page.keyboard.press('Escape');
+      await page.getByText('ops ended a lease on leased by force').waitFor();
       await page.goto(`${url}/#/lock/delayed`);
       await page.getByRole('button', { name: 'Release by force' }).click();
 
@@ -188,24 +235,31 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
-    it('says that its secret is missing or outdated, and takes the right one', async () => {
+    it('says that its secret is missing, outdated or mistyped, and keeps the right one despite an old link', async () => {
       await using server = await serveUi(cluster.node('a'), { listen: '127.0.0.1:0', token });
       const bare = new URL('/', server.url).href;
       const { page } = await openPage(browser, bare);
 
       await page.getByRole('heading', { name: 'This page needs its secret.' }).waitFor();
       await page.goto(`${bare}#token=that-of-yesterday`);
-      await page.getByRole('heading', { name: 'The secret of this page is outdated.' }).waitFor();
+      await page.getByRole('heading', { name: 'The secret in this link is outdated or incomplete.' }).waitFor();
+      await page.getByLabel('Secret').fill(`${token}x`);
+      await page.keyboard.press('Enter');
+      await page.getByRole('heading', { name: 'The secret that you entered is wrong.' }).waitFor();
       await page.getByLabel('Secret').fill(token);
       await page.keyboard.press('Enter');
-
       await page.getByRole('link', { name: 'order/2' }).waitFor();
+
+      const old = await openPage(browser, `${bare}#token=that-of-yesterday`);
+
+      await old.page.getByRole('link', { name: 'order/2' }).waitFor();
+      expect(await page.evaluate('Object.values(localStorage)')).toEqual([token]);
+      await old.page.close();
       await page.close();
     });
 
     it('fits on a phone, with long labels and metadata', async () => {
-      const pod = 'billing_worker_7d9c5b6f4d_x2x9k_production_eu_west_1_cluster';
-      await cluster.client(pod).acquireLock('wide', { metadata: 'x'.repeat(85) });
+      await queuer.acquireLock('wide', { metadata: 'x'.repeat(85) });
       const { page } = await openPage(browser, url);
       await page.setViewportSize({ width: 360, height: 740 });
       const overflow = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
@@ -213,6 +267,7 @@ describe.skipIf(browserPath === undefined)(
       await page.getByRole('link', { name: 'wide' }).waitFor();
       await page.getByRole('table', { name: 'Sessions' }).getByText(pod).waitFor();
       expect(await page.evaluate(overflow)).toBe(0);
+      expect(await isInView(page.getByRole('heading', { name: 'Members', exact: true }))).toBe(true);
       await page.getByRole('link', { name: 'wide' }).click();
       await page.getByRole('heading', { name: pod }).waitFor();
       expect(await page.evaluate(overflow)).toBe(0);
@@ -227,5 +282,6 @@ async function confirm(page: Page): Promise<void> {
     await page.keyboard.type(text);
     await page.keyboard.press(text === 'ops' ? 'Tab' : 'Enter');
   }
+  await page.getByText('Released.').waitFor();
   await page.getByRole('button', { name: 'Close', exact: true }).press('Enter');
 }
