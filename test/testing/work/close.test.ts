@@ -118,6 +118,39 @@ describe('close()', () => {
     expect(await cluster.node('a').inspect('x')).toMatchObject({ lockDelay: 60_000 });
   });
 
+  it.each(['acquire', 'use'])(
+    'keeps a sticky hold with a lockDelay that its owner has entered with %s',
+    async (way) => {
+      const cluster = await start({ nodes: 1 });
+      const holder = cluster.client();
+      await holder.acquireLock('x', { sticky: true, owner: 'task', lockDelay: 60_000 });
+      const reentry = { reentrant: true, owner: 'task' };
+      const work = way === 'use' ? await beginWork(cluster, useX(holder, reentry)) : undefined;
+      if (work === undefined) await holder.acquireLock('x', reentry);
+
+      const closed = holder.close();
+      work?.end();
+      await cluster.settle(closed);
+
+      expect((await cluster.node('a').inspect('x')).holders).toMatchObject([{ sticky: true }]);
+    },
+  );
+
+  it('waits for the report of an earlier loss, so that no other lock is delayed', async () => {
+    const cluster = await start({ nodes: 1, networkDelay: 10 });
+    const holder = cluster.client();
+    const { signal } = await cluster.settle(holder.acquireLock('x', { lockDelay: 60_000, maxHold: 2_000 }));
+    const closed = Promise.withResolvers<void>();
+    signal.addEventListener('abort', () => {
+      void codeOf(holder.acquireLock('y', { lockDelay: 60_000 }));
+      closed.resolve(Promise.resolve().then(() => holder.close()));
+    });
+
+    await cluster.settle(closed.promise);
+
+    expect((await cluster.node('a').list()).locks).toMatchObject([{ name: 'x', lockDelay: 60_000 }]);
+  });
+
   it('ends a session in order if only a sticky hold of it has a lockDelay', async () => {
     const cluster = await start({ nodes: 1 });
     const holder = cluster.client();
