@@ -73,10 +73,10 @@ const withoutMark = (name: string): string => name.replace(/^\uFEFF+[ \t\r\n]*(?
 
 /**
  * The last line of a secret in Base64 ends with `=`, so it can become the name of a variable that swallows the next line. A name
- * is therefore cut unless it has a character that Base64 lacks, only capitals and digits, or only small letters.
+ * is therefore cut unless it is in capitals, or made of words in small letters.
  */
 function swallowedBy(name: string, lost: string): string {
-  const isPlain = /^(?:[A-Z\d]+|[a-z]+|[\w.-]*[_.-][\w.-]*)$/.test(name);
+  const isPlain = /^(?:[A-Z\d_.-]+|[a-z]+|[a-z\d]+(?:[_.-][a-z\d]*)+)$/.test(name);
   const container = isPlain ? name : `the variable whose name begins with ${JSON.stringify(name.slice(0, 4))}`;
   return `${lost} is ignored, because its line is in the value of ${container}: unset that variable, or look for an empty value or an open quote in its env file`;
 }

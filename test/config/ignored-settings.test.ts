@@ -48,7 +48,7 @@ it.each(['export\t', '\uFEFFexport\t'])('optionsFromEnv refuses a setting after 
 it.each([
   [{ NPM_TOKEN: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of NPM_TOKEN:'],
   [{ ec2_user_data: 'HOLDFAST_AUTH=s3cr3t' }, 'the value of ec2_user_data:'],
-  [{ QmVhcmVyIHRvaw: 'HOLDFAST_AUTH=rules' }, 'whose name begins with "QmVh":'],
+  [{ QmVhc_VyIHRvaw: 'HOLDFAST_AUTH=rules' }, 'whose name begins with "QmVh":'],
   [{ s3cr3t: 'HOLDFAST_AUTH=rules' }, 'the value of the variable whose name begins with "s3cr":'],
   [parseEnv('EMPTY= \nHOLDFAST_AUTH=s3cr3t\n'), 'the value of EMPTY:'],
   [parseEnv('OPEN="a\r\nexport HOLDFAST_AUTH=s3cr3t\r\nNEXT="b"'), 'the value of OPEN:'],

@@ -33,7 +33,7 @@ export async function refuseDoubtfulStart(
 ): Promise<void> {
   await refuseMarkedPlace(settings, sources);
   const doubts = [
-    ...ignoredValues(settings, sources, repeatedFlags),
+    ...ignoredValues(sources, repeatedFlags),
     cutMembers(sources),
     hashInPath(settings.dataDir, sources),
     tildeFolderWarning(settings.dataDir),
@@ -55,9 +55,9 @@ async function refuseMarkedPlace({ dataDir }: ServeSettings, { environment }: So
 }
 
 /** Describes the values of decisive settings that were given, but do not count. */
-function ignoredValues(settings: ServeSettings, sources: Sources, repeatedFlags: readonly string[]): readonly string[] {
+function ignoredValues(sources: Sources, repeatedFlags: readonly string[]): readonly string[] {
   const { environment, file } = sources;
-  const unknown = unknownVariables(environment).filter((variable) => !isHarmless(variable, settings, sources));
+  const unknown = unknownVariables(environment).filter((variable) => !isHarmless(variable, sources));
   return decisiveKeys.flatMap((key) => {
     const repetition = repeatedFlags.includes(key) ? `${flagName(key)} is repeated` : file?.repetitionIn(key);
     const misspelt = unknown.filter(({ meant }) => meant === variableName(key)).map(({ warning }) => warning);
@@ -69,21 +69,11 @@ function ignoredValues(settings: ServeSettings, sources: Sources, repeatedFlags:
  * A name such as `HOLDFAST_NODE_IP` may be the user's own, if the settings that it resembles have their values. That says less
  * of `dataDir`, which the image and the systemd unit always set.
  */
-function isHarmless(
-  { meant, resembled, isEvident }: UnknownVariable,
-  settings: ServeSettings,
-  sources: Sources,
-): boolean {
+function isHarmless({ meant, resembled, isEvident }: UnknownVariable, sources: Sources): boolean {
   if (resembled === undefined || (meant === variableName('dataDir') && isEvident === true)) return false;
   return decisiveKeys
     .filter((key) => resembled.includes(variableName(key)))
-    .every((key) => hasValue(key, settings, sources));
-}
-
-function hasValue(key: (typeof decisiveKeys)[number], { members = {} }: ServeSettings, sources: Sources): boolean {
-  if (key === 'config') return sources.file !== undefined;
-  // A single member is this node.
-  return givenAs(key, sources) !== undefined || (key === 'nodeId' && Object.keys(members).length === 1);
+    .every((key) => (key === 'config' ? sources.file : givenAs(key, sources)) !== undefined);
 }
 
 /** A sealed cluster does not count. It grants nothing until an operator restores or unseals it. */
