@@ -19,11 +19,11 @@ const holder = { session: 1, label: 'n', node: 'n', mode: 'X', permits: 1, owner
 
 /** The answer with this leader. */
 const led = (appliedIndex: number, token: number, metadata: string | null = 'v'): QueryResult => {
-  const holders = [{ ...holder, token, metadata }];
+  const holders = [{ ...holder, token, metadata, sticky: false }];
   return {
     ok: true,
     appliedIndex,
-    value: { name: 'x', kind: 'exclusive', limit: null, holders, waiting: 0, queue: [] },
+    value: { name: 'x', kind: 'exclusive', limit: null, holders, waiting: 0, queue: [], lockDelay: null },
   };
 };
 
