@@ -4,8 +4,7 @@ import type { Cron } from 'croner';
 import type { LockHandle, TickOptions, TickResult } from '../api/locks/index.ts';
 import { LockError, partiesTextOf, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import { errorsIn, messageOf } from '../platform/index.ts';
-import { fieldOf } from './name-template.ts';
+import { errorsIn, fieldOf, messageOf } from '../platform/index.ts';
 import { checkJob, ManualCalls, manualCallText } from './scheduled-job.ts';
 import { warn } from './warning.ts';
 

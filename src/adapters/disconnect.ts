@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { CancelledError, wrongType } from '../errors.ts';
-import { isAbortSignal, whenAborted } from '../platform/index.ts';
+import { controllerFollowing, isAbortSignal, whenAborted } from '../platform/index.ts';
 
 /** An HTTP request and its response, as Node.js has made them. */
 export interface HttpCaller {
@@ -56,16 +56,13 @@ export async function whileConnected<T>(
   given: AbortSignal | undefined,
   wait: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  if (given?.aborted === true) return wait(given);
-  const stop = new AbortController();
-  const forget = [
-    given && whenAborted(given, () => stop.abort(given.reason)),
-    whenDisconnected(caller, () => stop.abort(disconnected)),
-  ];
+  const [stop, forgetGiven] = controllerFollowing(given);
+  const forgetCaller = whenDisconnected(caller, () => stop.abort(disconnected));
   try {
     return await wait(stop.signal);
   } finally {
-    for (const each of forget) each?.();
+    forgetGiven();
+    forgetCaller();
   }
 }
 

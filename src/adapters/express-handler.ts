@@ -1,12 +1,11 @@
 import type { ServerResponse } from 'node:http';
-import { checkWorkResult } from '../api/locks/index.ts';
-import { errorsIn } from '../platform/index.ts';
+import { afterEffect, checkWorkResult } from '../api/locks/index.ts';
+import { errorsIn, fieldOf } from '../platform/index.ts';
 import type { HttpCaller } from './disconnect.ts';
-import { fieldOf } from './name-template.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
 import { replaceAnswerIf } from './replaced-answer.ts';
 import type { RequestLock } from './request-lock.ts';
-import { afterHandler, chosenStatus } from './route-lock.ts';
+import { chosenStatus } from './route-lock.ts';
 import { WatchedResponse } from './watched-response.ts';
 
 type Next = (error?: unknown) => void;
@@ -46,12 +45,12 @@ export async function runHandler(handler: (next: Next) => unknown, lock: Request
   try {
     checkWorkResult(await watched.call(() => handler(passOn)), 'a handler');
   } catch (error) {
-    await watched.conclude();
     lock.fail(error);
+    await watched.conclude();
     await lock.release();
     // The client has its answer, and the loss is logged. Express would close the connection.
     if (writeError !== undefined && error === writeError) return;
-    return passOn(afterHandler(error) || new Error('the handler has thrown a value that is not an error'));
+    return passOn(afterEffect(error) || new Error('the handler has thrown a value that is not an error'));
   }
   await watched.awaitAnswer();
   await watched.conclude();

@@ -3,11 +3,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { LockHandle } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
-import { bindContext } from '../platform/index.ts';
+import { bindContext, fieldOf } from '../platform/index.ts';
 import { httpCaller, isDisconnect } from './disconnect.ts';
 import { runHandler } from './express-handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
-import { fieldOf } from './name-template.ts';
 import type { RequestLock } from './request-lock.ts';
 import { refusal } from './route-lock.ts';
 import { acquirer, checkProvider } from './wrapped-handler.ts';

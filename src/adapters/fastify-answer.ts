@@ -4,7 +4,7 @@ import { checkWorkResult } from '../api/locks/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 import { isError } from './fastify-errors.ts';
 import { intercepted } from './intercepted.ts';
-import { followResult, isNodeStream, type LazyResult, latch } from './lazy-result.ts';
+import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
 import { cutOff } from './unfinished-work.ts';
 import { WatchedResponse } from './watched-response.ts';
@@ -23,9 +23,10 @@ export class WatchedAnswer {
   readonly #raw: WatchedResponse;
   /** For each stream that was sent, the end of its work. */
   readonly #streams = new Map<unknown, Promise<void>>();
-  readonly #closed = latch();
+  readonly #closed = Promise.withResolvers<void>();
   #isHijacked = false;
   #isOver = false;
+  #failure: Error | undefined;
   #delivery: Promise<unknown> | undefined;
 
   /** `vet` gets each payload of `reply.send`, and returns what is sent. */
@@ -34,8 +35,8 @@ export class WatchedAnswer {
     this.#reply = reply;
     this.#lock = lock;
     this.#raw = new WatchedResponse(caller, lock, `${method} ${routeOptions.url}`);
-    const forget = whenDisconnected(caller, this.#closed.open);
-    void this.#closed.opened.then(forget);
+    const forget = whenDisconnected(caller, this.#closed.resolve);
+    void this.#closed.promise.then(forget);
     reply.hijack = intercepted(reply.hijack, () => {
       this.#isHijacked = true;
     });
@@ -69,6 +70,12 @@ export class WatchedAnswer {
       // In these cases Fastify sends no result. For any other async handler without one, it sends an empty answer.
       if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#raw.awaitAnswer();
       return value;
+    } catch (error) {
+      this.#lock.fail(error);
+      // Nothing may ever end a stream that the handler has sent before.
+      this.#failure = isError(error) ? error : undefined;
+      if (this.#streams.size > 0) this.#closed.resolve();
+      throw error;
     } finally {
       this.#isOver = true;
       await Promise.all(this.#streams.values());
@@ -80,7 +87,7 @@ export class WatchedAnswer {
   async delivered(): Promise<void> {
     const { raw } = this.#reply;
     if (raw.finished) return;
-    this.#delivery ??= Promise.race([finished(raw).catch(() => undefined), this.#closed.opened]);
+    this.#delivery ??= Promise.race([finished(raw).catch(() => undefined), this.#closed.promise]);
     await this.#delivery;
   }
 
@@ -101,7 +108,7 @@ export class WatchedAnswer {
     await this.delivered();
     // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
     const isDraining = this.#reply.raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
-    if (!isDraining) lazy.stop();
+    if (!isDraining) lazy.stop(this.#failure);
     await this.#lock.outlast(lazy.ended);
     lazy.stop();
     if (!lazy.isComplete()) this.#lock.doubt(cutOff);

@@ -12,7 +12,7 @@ export function neutralizeErrors(this: FastifyInstance, route: RouteOptions): vo
 }
 
 /** As Fastify decides it. Its own errors are not native ones. */
-export const isError = (value: unknown): boolean => value instanceof Error;
+export const isError = (value: unknown): value is Error => value instanceof Error;
 
 function wrapErrorHandler(route: RouteOptions): void {
   const errorHandler = route.errorHandler ?? passOn;

@@ -1,10 +1,10 @@
 import { types } from 'node:util';
+import { afterEffect } from '../api/locks/index.ts';
 import type { LockLostError } from '../errors.ts';
-import { errorsIn } from '../platform/index.ts';
+import { errorsIn, fieldOf } from '../platform/index.ts';
 import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
-import { fieldOf } from './name-template.ts';
 import { neutralError, neutralized } from './neutral-error.ts';
-import { afterHandler, chosenStatus } from './route-lock.ts';
+import { chosenStatus } from './route-lock.ts';
 
 /**
  * Calls the handler of a route, and releases its lock when its work has ended. Resolves with what Fastify must still send.
@@ -33,10 +33,9 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
 
   let isOver = false;
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
-  if (outcome.status === 'rejected') lock.fail(outcome.reason);
   const loss = await lock.end();
   isOver = true;
-  const failure = outcome.status === 'rejected' ? { error: asError(afterHandler(outcome.reason)) } : undefined;
+  const failure = outcome.status === 'rejected' ? { error: asError(afterEffect(outcome.reason)) } : undefined;
   if (loss !== undefined && !isReported) {
     if (failure === undefined && !answer.hasBegun) throw asAnswer(loss);
     isReported = true;

@@ -3,11 +3,10 @@
 import { type LockHandle, lockErrorIn } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { partiesTextOf, wrongType } from '../errors.ts';
-import { isAbortSignal, messageOf } from '../platform/index.ts';
+import { fieldOf, isAbortSignal, messageOf } from '../platform/index.ts';
 import { prepareFailure } from './fetch/failure.ts';
 import { runHandler } from './fetch/handler.ts';
 import type { HandlerLock } from './handler-lock.ts';
-import { fieldOf } from './name-template.ts';
 import { refusalOf } from './refusal.ts';
 import type { RequestLock } from './request-lock.ts';
 import { warn } from './warning.ts';

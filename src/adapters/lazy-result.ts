@@ -74,15 +74,9 @@ const hasMethods = (value: unknown, ...names: readonly string[]): value is objec
 
 const nothing = (): void => undefined;
 
-/** A promise, and the function that resolves it. */
-export function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
-  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
-  return { opened, open };
-}
-
 function followNodeStream(stream: Readable): LazyResult {
-  const { opened: ended, open: end } = latch();
-  const cancelling = latch();
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+  const cancelling = Promise.withResolvers<void>();
   const isOfNode: boolean = stream instanceof Readable;
   const source = new SourceEnd(stream);
   finished(stream, { writable: false }).then(source.noteEnd).then(end, end);
@@ -91,13 +85,13 @@ function followNodeStream(stream: Readable): LazyResult {
   return {
     value: stream,
     ended,
-    cancelling: cancelling.opened,
+    cancelling: cancelling.promise,
     isComplete: () => source.isComplete,
     hasReader: () => !stream.destroyed && (stream.readableFlowing === true || isListenedTo()),
     ignoresErrors: () => stream.listenerCount('error') <= listenersBeforeReader,
     stop: (error) => {
       if (stream.readableEnded) return;
-      cancelling.open();
+      cancelling.resolve();
       if (hasMethods(stream, 'destroy')) stream.destroy(error);
       // Streams of other packages do not all tell when they have closed.
       if (!isOfNode) end();
@@ -107,8 +101,8 @@ function followNodeStream(stream: Readable): LazyResult {
 
 /** Reads from a source, in the async context in which it was made, and notices when the source has ended. */
 class Reading {
-  readonly #end = latch();
-  readonly ended = this.#end.opened;
+  readonly #end = Promise.withResolvers<void>();
+  readonly ended = this.#end.promise;
   readonly #next: () => Promise<IteratorResult<unknown>>;
   readonly #cancel: () => Promise<unknown>;
   #error: Error | undefined;
@@ -136,7 +130,7 @@ class Reading {
 
   async cancel(): Promise<void> {
     this.#isCancelled = true;
-    await this.#cancel().finally(this.#end.open);
+    await this.#cancel().finally(this.#end.resolve);
   }
 
   stop(error: Error | undefined): void {
@@ -146,17 +140,17 @@ class Reading {
 
   /** After `cancel`, a read ends at once, while the source is still at work. */
   #endByItself(): void {
-    if (!this.#isCancelled) this.#end.open();
+    if (!this.#isCancelled) this.#end.resolve();
   }
 }
 
 /** `onRead` is told when a read begins to wait for the source, and when it has its chunk. */
 export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) => void = nothing): WebStreamResult {
-  const cancelling = latch();
+  const cancelling = Promise.withResolvers<void>();
   const reading = new Reading(
     () => reader.read(),
     () => {
-      cancelling.open();
+      cancelling.resolve();
       return reader.cancel();
     },
   );
@@ -171,7 +165,7 @@ export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) 
   return {
     value,
     ended: Promise.race([reading.ended, reader.completed]),
-    cancelling: cancelling.opened,
+    cancelling: cancelling.promise,
     isComplete: () => reader.isComplete,
     hasReader: () => value.locked,
     stop: (error) => reading.stop(error),
@@ -197,7 +191,7 @@ function followGenerator(source: AsyncGenerator, onThrow: (error: unknown) => vo
     return: (result?: unknown) => reading.cancel().then(() => ({ done: true, value: result })),
     throw: (error?: unknown) => reading.cancel().then(() => Promise.reject(error)),
   };
-  const cancelling = latch();
+  const cancelling = Promise.withResolvers<void>();
   let hasEnded = false;
   return {
     value,
@@ -205,11 +199,11 @@ function followGenerator(source: AsyncGenerator, onThrow: (error: unknown) => vo
     ended: reading.ended.then(() => {
       hasEnded = true;
     }),
-    cancelling: cancelling.opened,
+    cancelling: cancelling.promise,
     isComplete: () => hasEnded,
     hasReader: () => reading.hasBegun,
     stop: (error) => {
-      cancelling.open();
+      cancelling.resolve();
       reading.stop(error);
     },
   };

@@ -1,5 +1,5 @@
 import { CancelledError, ShuttingDownError } from '../errors.ts';
-import { whenAborted } from '../platform/index.ts';
+import { controllerFollowing } from '../platform/index.ts';
 
 /**
  * How long a call may wait for a lock while its application closes, in milliseconds. It is not 0, because work that is still
@@ -57,9 +57,7 @@ export class LockWaits {
 
   /** `wait` gets a signal that also aborts with `given`. If `close` ends the wait, this rejects with `SHUTTING_DOWN`. */
   async run<T>(given: AbortSignal | undefined, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const stop = new AbortController();
-    if (given?.aborted === true) stop.abort(given.reason);
-    const forget = given?.aborted === false ? whenAborted(given, () => stop.abort(given.reason)) : undefined;
+    const [stop, forget] = controllerFollowing(given);
     let timer: NodeJS.Timeout | undefined;
     const limit = (): void => {
       if (this.#limitMs === 0) stop.abort(closing);
@@ -77,7 +75,7 @@ export class LockWaits {
     } finally {
       this.#open.delete(limit);
       clearTimeout(timer);
-      forget?.();
+      forget();
     }
   }
 }

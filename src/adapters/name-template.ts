@@ -1,5 +1,6 @@
 import { checkName } from '../api/arguments.ts';
 import { wrongType } from '../errors.ts';
+import { fieldOf } from '../platform/index.ts';
 import { warn } from './warning.ts';
 
 /** Where the placeholders of a template get their values: the parameters of a route, or the arguments of a call. */
@@ -55,7 +56,3 @@ export class NameTemplate {
 const placeholder = /(^|\/):([A-Za-z_$][\w$]*(?:\.[A-Za-z_$][\w$]*)*)/g;
 
 const lookalike = /(?<=:)[A-Za-z_$][\w$]*/g;
-
-/** A field of an object; undefined for anything else. */
-export const fieldOf = (value: unknown, name: string): unknown =>
-  typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;

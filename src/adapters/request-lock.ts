@@ -51,9 +51,9 @@ export class RequestLock {
     this.#doubt ??= why;
   }
 
-  /** The handler has failed, and other branches of its work must stop. If the hold will end as a loss, that tells them. */
+  /** The handler has failed, and other branches of its work must stop. */
   fail(error: unknown): void {
-    if (this.#doubt === undefined && this.#end === undefined) this.handle.abortWork({ error });
+    if (this.#end === undefined) this.handle.abortWork({ error });
   }
 
   /** Waits for the end of a stream that was cut off, within the limit of `endsInTime`. */

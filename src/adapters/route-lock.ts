@@ -1,8 +1,9 @@
 // What the adapters for HTTP share: the lock of a route, from its options to the error of a refusal.
 
-import { afterEffect, checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../api/locks/index.ts';
+import { checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../api/locks/index.ts';
+import { fieldOf } from '../platform/index.ts';
 import { checkCancelOnDisconnect } from './disconnect.ts';
-import { fieldOf, type NameTemplate } from './name-template.ts';
+import type { NameTemplate } from './name-template.ts';
 import { neutralError } from './neutral-error.ts';
 import { refusalStatusOf } from './refusal.ts';
 
@@ -30,12 +31,6 @@ export const nameFor = (template: NameTemplate, params: unknown): string =>
 export function refusal(thrown: unknown): unknown {
   const error = lockErrorIn(thrown);
   return error === undefined ? thrown : neutralError(error, refusalStatusOf(error), thrown);
-}
-
-/** What a handler has thrown. An error of Holdfast in it gets the outcome `unknown`, because the handler has begun. */
-export function afterHandler(thrown: unknown): unknown {
-  afterEffect(lockErrorIn(thrown));
-  return thrown;
 }
 
 /** The status that the application has set for an error: on the error, or else on the response. */

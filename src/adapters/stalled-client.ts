@@ -3,9 +3,9 @@
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { types } from 'node:util';
+import { fieldOf } from '../platform/index.ts';
 import { type HttpCaller, streamOf } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
-import { fieldOf } from './name-template.ts';
 
 /** How long a client may take nothing of an answer, in milliseconds. */
 export const stalledMs = 60_000;
@@ -26,10 +26,12 @@ export function limitStall(caller: HttpCaller, warn: (text: string) => void): ()
   const timer = setInterval(() => {
     if (sink.destroyed) return clearInterval(timer);
     const now = progress();
-    idleMs = now === before && sink.writableLength > 0 ? idleMs + checkMs : 0;
+    // The response to a pipelined request keeps its data until the earlier ones have ended.
+    const isQueued = caller.response.socket === null && caller.response.writableLength > 0;
+    idleMs = isQueued || (now === before && sink.writableLength > 0) ? idleMs + checkMs : 0;
     before = now;
     if (idleMs < stalledMs) return;
-    const text = `a client has read nothing for ${stalledMs / 1_000} s while its request holds a lock: ending its connection`;
+    const text = `a connection has taken no data for ${stalledMs / 1_000} s under a lock: ending it`;
     warn(text);
     // Without an error, a client of HTTP/2 would take the answer for complete.
     sink.destroy(stream && new Error(text));

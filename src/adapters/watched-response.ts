@@ -1,10 +1,9 @@
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream/promises';
+import { fieldOf } from '../platform/index.ts';
 import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
-import { latch } from './lazy-result.ts';
 import { closeWithConnection, repeatClose } from './missed-close.ts';
-import { fieldOf } from './name-template.ts';
 import type { RequestLock } from './request-lock.ts';
 import { SourceEnd } from './source-end.ts';
 import { limitStall } from './stalled-client.ts';
@@ -23,7 +22,7 @@ export class WatchedResponse {
   readonly #lock: RequestLock;
   readonly #route: string;
   /** Opens at the answer, or at its time limit. */
-  readonly #over = latch();
+  readonly #over = Promise.withResolvers<void>();
   /** What was piped to the response before the answer. Later streams are those of the framework, or of the next handler. */
   readonly #sources: SourceEnd[] = [];
   readonly #forgetStall: () => void;
@@ -69,7 +68,7 @@ export class WatchedResponse {
   /** For a handler that has settled. Resolves when it has answered, or its client has left and its time is up. */
   awaitAnswer(): Promise<void> {
     if (!this.isAnswered) this.#forgetClient ??= whenDisconnected(this.#caller, () => this.#noteClose());
-    return this.#over.opened;
+    return this.#over.promise;
   }
 
   /** Call this before the lock ends. If work may go on, the hold will end as a loss. */
@@ -119,6 +118,6 @@ export class WatchedResponse {
     this.#forgetClient?.();
     clearTimeout(this.#silence);
     this.#silence = undefined;
-    this.#over.open();
+    this.#over.resolve();
   }
 }

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { types } from 'node:util';
 
 /** For `readAhead`: a source that never waits would block the turn. */
-const aheadChunksMax = 1_024;
+const aheadChunksMax = 16_384;
 const aheadBytesMax = 16 * 1_024 * 1_024;
 
 /** Reads a web stream, and knows whether it has ended by itself. `cancel` does not stop a running `start` or `pull`. */

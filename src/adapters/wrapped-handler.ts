@@ -3,9 +3,10 @@
 import { checkWork } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
+import { fieldOf } from '../platform/index.ts';
 import { type Caller, whileConnected } from './disconnect.ts';
 import type { HandlerLock } from './handler-lock.ts';
-import { fieldOf, NameTemplate } from './name-template.ts';
+import { NameTemplate } from './name-template.ts';
 import { lockForRequest, type RequestLock } from './request-lock.ts';
 import { checkRouteLock, nameFor } from './route-lock.ts';
 

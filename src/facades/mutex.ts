@@ -14,7 +14,7 @@ import {
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { LockLostError, NotHeldError, wrongType } from '../errors.ts';
-import { BoundedMap, report, silentLogger, warnOfSurplus, whenAborted } from '../platform/index.ts';
+import { BoundedMap, controllerFollowing, report, silentLogger, warnOfSurplus } from '../platform/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -176,16 +176,12 @@ export class Mutex {
     // The options must be checked before they are copied and the signal is added. Otherwise a number, which async-mutex
     // accepts as a priority, would pass as an options object.
     const { signal } = checkAcquireOptions(options);
-    const controller = new AbortController();
-    // `AbortSignal.any` is not used, because a signal keeps each derived signal alive for as long as that has a listener.
-    const abort = (): void => controller.abort(signal?.reason);
-    if (signal?.aborted === true) abort();
-    const forget = signal?.aborted === false ? whenAborted(signal, abort) : undefined;
+    const [controller, forget] = controllerFollowing(signal);
     this.#waiting.add(controller);
     try {
       return await ask({ ...copyOptions(options), signal: controller.signal });
     } finally {
-      forget?.();
+      forget();
       this.#waiting.delete(controller);
     }
   }

@@ -19,6 +19,17 @@ export const whenAborted = (signal: AbortSignal, listener: () => void): (() => v
   };
 };
 
+/**
+ * A controller that also aborts with `given`, and the function that ends this. `AbortSignal.any` would not do, because a signal
+ * keeps each derived signal alive for as long as that has a listener.
+ */
+export function controllerFollowing(given: AbortSignal | undefined): readonly [AbortController, forget: () => void] {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort(given?.reason);
+  if (given?.aborted === true) abort();
+  return [controller, given?.aborted === false ? whenAborted(given, abort) : () => undefined];
+}
+
 /** `instanceof` would refuse a signal of another VM context. */
 export const isAbortSignal = (value: unknown): value is AbortSignal =>
   typeof Object(value).throwIfAborted === 'function';

@@ -3,7 +3,7 @@
  * replaces clocks and random numbers by virtual ones.
  */
 
-export { isAbortSignal, whenAborted } from './abort-signals.ts';
+export { controllerFollowing, isAbortSignal, whenAborted } from './abort-signals.ts';
 export { type Address, formatAddress, isAddress, parseAddress } from './address.ts';
 export { bindContext, outsideCallers } from './async-context.ts';
 export { Backoff, type BackoffRange, backoffMs, GrowingLimit, isTimeout, jittered } from './backoff.ts';
@@ -44,6 +44,6 @@ export { pooledCopy } from './pooled-copy.ts';
 export { readMsgpack } from './read-msgpack.ts';
 export { RecentAmounts } from './recent-amounts.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
-export { codeOf, errorsIn, isAbortOf, messageOf } from './thrown.ts';
+export { codeOf, errorsIn, fieldOf, isAbortOf, messageOf } from './thrown.ts';
 export { unpatchedTimers } from './unpatched-timers.ts';
 export { raceClock, repeat, sleep, waitAtMost } from './waiting.ts';

@@ -5,13 +5,13 @@ import { inspect } from 'node:util';
  * context, for example under Jest.
  */
 export const messageOf = (thrown: unknown): string => {
-  const message = propertyOf(thrown, 'message');
+  const message = fieldOf(thrown, 'message');
   return typeof message === 'string' ? message : inspect(thrown);
 };
 
 /** The `code` of any thrown value, such as `ENOENT` or `TIMEOUT`; undefined unless it is a string. */
 export const codeOf = (thrown: unknown): string | undefined => {
-  const code = propertyOf(thrown, 'code');
+  const code = fieldOf(thrown, 'code');
   return typeof code === 'string' ? code : undefined;
 };
 
@@ -20,8 +20,8 @@ export const codeOf = (thrown: unknown): string | undefined => {
  * which `await using` throws if both a block and a disposal have failed.
  */
 export const errorsIn = (thrown: unknown): readonly unknown[] =>
-  propertyOf(thrown, 'name') === 'SuppressedError'
-    ? [...errorsIn(propertyOf(thrown, 'error')), ...errorsIn(propertyOf(thrown, 'suppressed'))]
+  fieldOf(thrown, 'name') === 'SuppressedError'
+    ? [...errorsIn(fieldOf(thrown, 'error')), ...errorsIn(fieldOf(thrown, 'suppressed'))]
     : [thrown];
 
 /**
@@ -30,10 +30,11 @@ export const errorsIn = (thrown: unknown): readonly unknown[] =>
  */
 export function isAbortOf({ aborted, reason }: AbortSignal, thrown: unknown): boolean {
   const isAbort = (error: unknown): boolean =>
-    error === reason || propertyOf(error, 'name') === 'AbortError' || propertyOf(error, 'cause') === reason;
+    error === reason || fieldOf(error, 'name') === 'AbortError' || fieldOf(error, 'cause') === reason;
   const errors = errorsIn(thrown);
   return aborted && isAbort(errors.at(-1)) && errors.every((error) => isAbort(error) || codeOf(error) === 'LOCK_LOST');
 }
 
-const propertyOf = (thrown: unknown, name: string): unknown =>
-  typeof thrown === 'object' && thrown !== null ? Reflect.get(thrown, name) : undefined;
+/** A field of an object; undefined for anything else. */
+export const fieldOf = (value: unknown, name: string): unknown =>
+  typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;

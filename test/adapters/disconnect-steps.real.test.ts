@@ -8,10 +8,10 @@ import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply } from 'fastify';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { holdfastPlugin } from '../../src/adapters/fastify.ts';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import type { LockHandle } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
+import { latch } from './latch.ts';
 import {
   type Adapter,
   adapters,

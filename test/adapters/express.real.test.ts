@@ -7,11 +7,11 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type HandlerLock, withLock } from '../../src/adapters/express.ts';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { type LockHandle, TimeoutError } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { type ExpressResponse, expressApplication, type Next } from './express-application.ts';
 import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
+import { latch } from './latch.ts';
 import { pausingWork } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 

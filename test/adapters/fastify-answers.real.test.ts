@@ -6,7 +6,6 @@ import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { holdfastPlugin } from '../../src/adapters/fastify.ts';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { TimeoutError } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { freshName } from '../api/pair.ts';
@@ -14,6 +13,7 @@ import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { quick } from '../support/quick.ts';
 import { pollMsMax } from '../support/waiting.ts';
+import { latch } from './latch.ts';
 import { bodies, pausingWork } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 
@@ -195,6 +195,21 @@ describe('reply.send', () => {
     await expect.poll(isHeld).toBe(false);
     saved.open();
     expect([await answer, hook.mock.calls.length, log]).toEqual(['done', 1, []]);
+  });
+
+  it('with a stream does not keep the lock once the handler has thrown', async () => {
+    const bug = new Error('a bug');
+    let signal: AbortSignal | undefined;
+    const { app, isHeld } = await serving(async ({ lock }, reply) => {
+      signal = lock?.signal;
+      void reply.send(new Readable({ read: () => undefined }));
+      await setImmediate();
+      throw bug;
+    });
+
+    expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'a bug' });
+    expect(signal?.reason.cause).toBe(bug);
+    await expect.poll(isHeld).toBe(false);
   });
 
   it('with an error aborts the signal at once, and the lock lasts until the handler has settled', async () => {

@@ -5,8 +5,8 @@ import { createConnection } from 'node:net';
 import Fastify, { type FastifyReply, type FastifyServerOptions } from 'fastify';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { holdfastPlugin, type RouteLock } from '../../src/adapters/fastify.ts';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { start } from '../testing/start.ts';
+import { latch } from './latch.ts';
 
 /** A service whose lock is busy. The route `/late` asks for it only when its client has left. */
 async function service(http2: boolean, options: Omit<RouteLock, 'name'> = { cancelOnDisconnect: true }) {

@@ -2,10 +2,10 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { withLock as withExpressLock } from '../../src/adapters/express.ts';
 import { withLock } from '../../src/adapters/fetch.ts';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { ConnectionError, type LockHandle, PermissionDeniedError } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
+import { latch } from './latch.ts';
 import { pausingWork, webStreamOf } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 
@@ -115,27 +115,48 @@ describe('the lock of a handler of the Fetch standard', () => {
     expect([await isHeld(name), signal?.aborted, warnings]).toEqual([false, isAborted, []]);
   });
 
+  it.each([{ method: 'HEAD' }, { signal: AbortSignal.abort() }])(
+    'ends without taking an item that nobody gets: %j',
+    async (init) => {
+      const pull = vi.fn();
+      const { name, call } = serving(() => new Response(new ReadableStream({ pull }, { highWaterMark: 0 })));
+
+      await call(init);
+
+      await expect.poll(() => isHeld(name)).toBe(false);
+      expect(pull).not.toHaveBeenCalled();
+    },
+  );
+
   const large = 'a'.repeat(20_000_000);
   describe.each<[string, () => Response, string]>([
     ['JSON', () => Response.json(7), '7'],
     ['a large text', () => new Response(large), large],
     ['a Blob', () => new Response(new Blob(['ab'])), 'ab'],
     ['a finished stream', () => new Response(ReadableStream.from([Buffer.from('a'), Buffer.from('b')])), 'ab'],
-  ])('with %s as the body', (_what, answer, text) => {
-    it.each(['GET', 'HEAD'])('is released without a reader, and a late one gets it all: %s', async (method) => {
-      const begun = Promise.withResolvers<LockHandle>();
-      const { call } = serving((handle) => {
-        begun.resolve(handle);
-        return answer();
-      });
-      fakeTimeouts();
-      const response = await call({ method });
-      await setImmediate();
+    [
+      'a stream of many rows',
+      () => new Response(ReadableStream.from(Array(2_000).fill(Buffer.from('a')))),
+      'a'.repeat(2_000),
+    ],
+  ])('with %s as the body', (what, answer, text) => {
+    it.each(what.includes('stream') ? ['GET'] : ['GET', 'HEAD'])(
+      'is released without a reader, and a late one gets it all: %s',
+      async (method) => {
+        const begun = Promise.withResolvers<LockHandle>();
+        const { call } = serving((handle) => {
+          begun.resolve(handle);
+          return answer();
+        });
+        fakeTimeouts();
+        const response = await call({ method });
+        await setImmediate();
 
-      expect(await stateAfter(0, await begun.promise)).toBe('released');
-      await vi.advanceTimersByTimeAsync(600_000);
-      expect((await response.text()) === (method === 'GET' ? text : '')).toBe(true);
-    });
+        expect(await stateAfter(0, await begun.promise)).toBe('released');
+        await vi.advanceTimersByTimeAsync(600_000);
+        expect((await response.text()) === (method === 'GET' ? text : '')).toBe(true);
+      },
+    );
   });
 
   it.each(['text/plain', 'application/json'])('lasts for a body of %s that is streamed', async (type) => {
@@ -258,7 +279,7 @@ describe('a lost lock', () => {
     const response = await serving((handle) => lose(handle).then(() => answer(handle))).call();
 
     expect([response.status, await response.text()]).toEqual([500, 'Internal Server Error']);
-    await expect.poll(() => warnings).toEqual([expect.stringMatching(/lost while its handler ran.*operator-ann/)]);
+    await expect.poll(() => warnings).toEqual([expect.stringMatching(/lost while its handler ran.*by force/)]);
   });
 
   it('gives 500 if the handler then throws something else, which Next.js would turn into a redirect', async () => {

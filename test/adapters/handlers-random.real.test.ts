@@ -7,11 +7,11 @@ import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { withLock as withExpressLock } from '../../src/adapters/express.ts';
 import { withLock as withFetchLock } from '../../src/adapters/fetch.ts';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import type { LockHandle } from '../../src/index.ts';
 import { freshName } from '../api/pair.ts';
 import { type ExpressResponse, expressApplication, type Next } from './express-application.ts';
 import { fakeTimeouts, handlerCluster } from './handler-cluster.ts';
+import { latch } from './latch.ts';
 import { webStreamOf } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { latch } from '../../src/adapters/lazy-result.ts';
+import { latch } from './latch.ts';
 
 /** Work that begins when it is read, yields `a`, pauses until the test lets it go on, and yields `b`. */
 export function pausingWork() {

@@ -7,11 +7,11 @@ import { NestFactory } from '@nestjs/core';
 import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { HOLDFAST, HoldfastModule, WithLock, type WithLockOptions } from '../../src/adapters/nestjs/index.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { quick } from '../support/quick.ts';
+import { latch } from './latch.ts';
 import { decorate, moduleOf } from './nestjs-application.ts';
 
 const platforms = {

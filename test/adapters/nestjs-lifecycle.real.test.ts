@@ -4,11 +4,11 @@ import { HttpAdapterHost, NestFactory } from '@nestjs/core';
 import { Cron, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { CronTime } from 'cron';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { HOLDFAST, HoldfastModule, OncePerTick, OnLeader, WithLock } from '../../src/adapters/nestjs/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { quick } from '../support/quick.ts';
+import { latch } from './latch.ts';
 import { decorate, moduleOf, recordingLogger } from './nestjs-application.ts';
 
 afterEach(() => void vi.useRealTimers());

@@ -58,6 +58,18 @@ function request(port: number): Readable {
   return client;
 }
 
+it('a pipelined request does not keep its lock behind an answer that never ends', async () => {
+  const { port, begun } = await lockedServer('Express', provider(), freshName(), ({ answer }) => answer(large()));
+  fakeTimeouts();
+  const client = connect(port, '127.0.0.1').on('error', nothing);
+  onTestFinished(() => void client.destroy());
+  client.write(`${plainRequest.replace(' / ', ' /never/answers ')}${plainRequest}`);
+  const { handle } = await begun;
+
+  expect(await stateAfter(59_000, handle)).toBe('held');
+  expect(await secondsHeld(handle)).toBeLessThan(600);
+});
+
 describe.each(adapters)('with %s', (adapter) => {
   async function downloading(stream: Readable) {
     const { port, begun } = await lockedServer(adapter, provider(), freshName(), ({ answer }) => answer(stream));
@@ -159,7 +171,7 @@ describe('with Fastify', () => {
       expect(await stateAfter(50_000, await begun)).toBe('held');
     }
     expect(await secondsHeld(await begun)).toBeLessThan(600);
-    expect(log).toEqual([expect.stringContaining('GET /: a client has read nothing for 60 s')]);
+    expect(log).toEqual([expect.stringContaining('GET /: a connection has taken no data for 60 s')]);
   });
 
   it('over HTTP/2, a slow reader of one large chunk is cut off only when it stops, and its connection goes on', async () => {

@@ -21,8 +21,8 @@ export function holdForBody(source: ReadableStream, lock: RequestLock, request: 
   };
   const reader = new WebReader(source, sliceBytesMax);
   const body = followWebStream(reader, onRead);
-  // Reading can start work, which needs the lock.
-  if (lock.loss === undefined) reader.readAhead();
+  // Reading can start work, which needs the lock and a receiver.
+  if (lock.loss === undefined && request.method !== 'HEAD' && !request.signal.aborted) reader.readAhead();
   onRead(false);
   // A server does not always cancel a body whose client has left, above all if it left before the handler returned.
   const forgetClient = whenDisconnected(request.signal, () => body.stop(new Error('the client has left')));

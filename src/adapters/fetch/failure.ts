@@ -1,4 +1,4 @@
-import { fieldOf } from '../name-template.ts';
+import { fieldOf } from '../../platform/index.ts';
 import { neutralAnswer } from '../refusal.ts';
 
 /**

@@ -1,11 +1,11 @@
-import { checkWorkResult } from '../../api/locks/index.ts';
+import { afterEffect, checkWorkResult } from '../../api/locks/index.ts';
 import { wrongType } from '../../errors.ts';
 import { isAbortOf } from '../../platform/index.ts';
 import { isResponse } from '../lazy-result.ts';
 import { neutralized } from '../neutral-error.ts';
 import type { RequestLock } from '../request-lock.ts';
 import { headOf } from '../response-head.ts';
-import { afterHandler, chosenStatus } from '../route-lock.ts';
+import { chosenStatus } from '../route-lock.ts';
 import { holdForBody } from './body.ts';
 
 /** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. `failure` answers a loss. */
@@ -26,7 +26,7 @@ export async function runHandler(
   } catch (error) {
     lock.fail(error);
     const loss = await lock.release();
-    if (loss === undefined) throw neutralized(afterHandler(error), chosenStatus(error));
+    if (loss === undefined) throw neutralized(afterEffect(error), chosenStatus(error));
     // Frameworks turn some thrown values into a success, as Next.js does for `redirect`.
     if (error !== loss && !isAbortOf(lock.handle.signal, error)) lock.logThrown(error);
     return failure();

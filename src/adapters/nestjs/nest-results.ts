@@ -5,7 +5,7 @@ import { StreamableFile } from '@nestjs/common';
 import { isObservable, lastValueFrom, Observable, type Subscriber, type Subscription } from 'rxjs';
 import { checkWork, checkWorkResult } from '../../api/locks/index.ts';
 import { bindContext } from '../../platform/index.ts';
-import { followResult, isNodeStream, isResponse, type LazyResult, latch } from '../lazy-result.ts';
+import { followResult, isNodeStream, isResponse, type LazyResult } from '../lazy-result.ts';
 import { neutralized } from '../neutral-error.ts';
 import { chosenStatus } from '../route-lock.ts';
 
@@ -60,7 +60,7 @@ function followObservable(
   again: (source: Observable<unknown>) => Promise<unknown>,
   onThrow: (error: unknown) => void,
 ): NestResult {
-  const { opened: ended, open: end } = latch();
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   /** The subscriber that runs under this hold. */
   let first: Subscriber<unknown> | undefined;
   let isStopped = false;

@@ -9,7 +9,7 @@ import {
   wrongType,
 } from '../../errors.ts';
 import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
-import { type Clock, type Logger, rethrow, sleep, whenAborted } from '../../platform/index.ts';
+import { type Clock, controllerFollowing, type Logger, rethrow, sleep, whenAborted } from '../../platform/index.ts';
 import { afterEffect, answerMs, type SessionPool } from '../../session/index.ts';
 import { checkKeys, checkNotTimestamp, checkSignal } from '../arguments.ts';
 import { decodeFlag, decodeRegister, type LockInspection, type ReadQueue } from '../queries/index.ts';
@@ -315,9 +315,7 @@ function waitUnless(
   clock: Clock,
   signal: AbortSignal | undefined,
 ): { readonly signal: AbortSignal; end(): void } {
-  const stop = new AbortController();
-  if (signal?.aborted === true) stop.abort(signal.reason);
-  const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(signal.reason)) : undefined;
+  const [stop, forget] = controllerFollowing(signal);
   let isEnded = false;
   const poll = async (): Promise<void> => {
     // The read is repeated under the lock, where its error counts.
@@ -330,7 +328,7 @@ function waitUnless(
   const end = (): void => {
     isEnded = true;
     timer.cancel();
-    forget?.();
+    forget();
   };
   return { signal: stop.signal, end };
 }
