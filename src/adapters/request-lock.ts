@@ -1,5 +1,5 @@
 import { afterEffect, beginWork, type LockHandle } from '../api/locks/index.ts';
-import { LockLostError } from '../errors.ts';
+import { LockLostError, partiesTextOf } from '../errors.ts';
 import { type Logger, report } from '../platform/index.ts';
 import { type Doubt, endsInTime, giveUp, isGivenUp, notStoppedText, stuckStream } from './unfinished-work.ts';
 
@@ -43,7 +43,7 @@ export class RequestLock {
   }
 
   logLoss(loss: LockLostError): void {
-    this.#log('error', 'the lock of this request was lost while its handler ran', loss);
+    this.#log('error', `the lock of this request was lost while its handler ran${partiesTextOf(loss)}`, loss);
   }
 
   /** The work may still run when the lock ends. So the hold will end as a loss. */

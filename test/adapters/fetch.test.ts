@@ -279,7 +279,7 @@ describe('a lost lock', () => {
     const response = await serving((handle) => lose(handle).then(() => answer(handle))).call();
 
     expect([response.status, await response.text()]).toEqual([500, 'Internal Server Error']);
-    await expect.poll(() => warnings).toEqual([expect.stringMatching(/lost while its handler ran.*by force/)]);
+    await expect.poll(() => warnings).toEqual([expect.stringMatching(/lost while its handler ran.*operator-ann/)]);
   });
 
   it('gives 500 if the handler then throws something else, which Next.js would turn into a redirect', async () => {

@@ -1,3 +1,4 @@
+import { format } from 'node:util';
 import { Logger, type LoggerService, Module, type ModuleMetadata } from '@nestjs/common';
 import { onTestFinished } from 'vitest';
 
@@ -15,12 +16,12 @@ export function moduleOf(metadata: ModuleMetadata): new () => object {
   return App;
 }
 
-/** A logger for Nest, with the warnings and errors that it has got. */
+/** A logger for Nest, with the warnings and errors that it has got. Like Nest's own, it shows the fields of an error. */
 export function recordingLogger(): { readonly logger: LoggerService; readonly log: readonly string[] } {
   const log: string[] = [];
   const note = (text: unknown): void => {
     // A busy machine can pause any test.
-    if (!/enableShutdownHooks|^this process did not run/.test(String(text))) log.push(String(text));
+    if (!/enableShutdownHooks|^this process did not run/.test(String(text))) log.push(format(text));
   };
   onTestFinished(() => Logger.overrideLogger(false));
   return { log, logger: { log: () => undefined, warn: note, error: note } };

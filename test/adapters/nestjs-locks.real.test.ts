@@ -229,7 +229,7 @@ describe('a request', () => {
     expect(await (await get()).json()).toEqual({ statusCode: 503, message: 'Service Unavailable' });
     const error = await orders.call().catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(TimeoutError);
-    expect(error).toMatchObject({ message: expect.stringContaining('held by "b"') });
+    expect(error).toMatchObject({ holders: [{ label: 'b' }] });
   });
 
   it.each([
