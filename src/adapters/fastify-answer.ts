@@ -1,6 +1,6 @@
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
-import { checkWorkResult } from '../api/locks/index.ts';
+import { afterEffect, checkWorkResult } from '../api/locks/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 import { isError } from './fastify-errors.ts';
 import { intercepted } from './intercepted.ts';
@@ -24,9 +24,9 @@ export class WatchedAnswer {
   /** For each stream that was sent, the end of its work. */
   readonly #streams = new Map<unknown, Promise<void>>();
   readonly #closed = Promise.withResolvers<void>();
+  readonly #failed = Promise.withResolvers<Error>();
   #isHijacked = false;
   #isOver = false;
-  #failure: Error | undefined;
   #delivery: Promise<unknown> | undefined;
 
   /** `vet` gets each payload of `reply.send`, and returns what is sent. */
@@ -56,6 +56,10 @@ export class WatchedAnswer {
     return this.#raw.isAnswered || this.#isSent || this.#reply.raw.headersSent;
   }
 
+  get hasStreams(): boolean {
+    return this.#streams.size > 0;
+  }
+
   /** Calls the handler. Resolves when its work has ended, with the payload that Fastify must still send. */
   async run(handler: () => unknown): Promise<unknown> {
     try {
@@ -66,15 +70,14 @@ export class WatchedAnswer {
       const given = checkWorkResult(await result, 'a handler');
       const value = this.#isSent ? given : this.#follow(given);
       if (!this.#isSent && this.#streams.has(value)) return void this.#reply.send(value);
-      if (isError(value)) this.#lock.fail(value);
+      if (isError(value)) throw value;
       // In these cases Fastify sends no result. For any other async handler without one, it sends an empty answer.
       if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#raw.awaitAnswer();
       return value;
     } catch (error) {
       this.#lock.fail(error);
       // Nothing may ever end a stream that the handler has sent before.
-      this.#failure = isError(error) ? error : undefined;
-      if (this.#streams.size > 0) this.#closed.resolve();
+      this.#failed.resolve(isError(error) ? afterEffect(error) : new Error('the handler has thrown', { cause: error }));
       throw error;
     } finally {
       this.#isOver = true;
@@ -84,7 +87,7 @@ export class WatchedAnswer {
   }
 
   /** Resolves when the response has ended or closed. Hooks can defer that long after `reply.send`. */
-  async delivered(): Promise<void> {
+  async delivered(): Promise<undefined> {
     const { raw } = this.#reply;
     if (raw.finished) return;
     this.#delivery ??= Promise.race([finished(raw).catch(() => undefined), this.#closed.promise]);
@@ -105,10 +108,10 @@ export class WatchedAnswer {
   }
 
   async #outlast(lazy: LazyResult): Promise<void> {
-    await this.delivered();
+    const failure = await Promise.race([this.delivered(), this.#failed.promise]);
     // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
     const isDraining = this.#reply.raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
-    if (!isDraining) lazy.stop(this.#failure);
+    if (!isDraining) lazy.stop(failure);
     await this.#lock.outlast(lazy.ended);
     lazy.stop();
     if (!lazy.isComplete()) this.#lock.doubt(cutOff);

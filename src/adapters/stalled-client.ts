@@ -26,9 +26,8 @@ export function limitStall(caller: HttpCaller, warn: (text: string) => void): ()
   const timer = setInterval(() => {
     if (sink.destroyed) return clearInterval(timer);
     const now = progress();
-    // The response to a pipelined request keeps its data until the earlier ones have ended.
-    const isQueued = caller.response.socket === null && caller.response.writableLength > 0;
-    idleMs = isQueued || (now === before && sink.writableLength > 0) ? idleMs + checkMs : 0;
+    // A pipelined response keeps its data to itself.
+    idleMs = now === before && sink.writableLength + caller.response.writableLength > 0 ? idleMs + checkMs : 0;
     before = now;
     if (idleMs < stalledMs) return;
     const text = `a connection has taken no data for ${stalledMs / 1_000} s under a lock: ending it`;

@@ -197,19 +197,38 @@ describe('reply.send', () => {
     expect([await answer, hook.mock.calls.length, log]).toEqual(['done', 1, []]);
   });
 
-  it('with a stream does not keep the lock once the handler has thrown', async () => {
-    const bug = new Error('a bug');
-    let signal: AbortSignal | undefined;
-    const { app, isHeld } = await serving(async ({ lock }, reply) => {
-      signal = lock?.signal;
-      void reply.send(new Readable({ read: () => undefined }));
-      await setImmediate();
-      throw bug;
-    });
+  it.each(['thrown', 'returned'])(
+    'with a stream does not keep the lock once the handler has %s an error',
+    async (how) => {
+      const bug = new Error('a bug');
+      let signal: AbortSignal | undefined;
+      const { app, isHeld } = await serving(async ({ lock }, reply) => {
+        signal = lock?.signal;
+        void reply.send(new Readable({ read: () => undefined }));
+        await setImmediate();
+        return how === 'thrown' ? Promise.reject(bug) : bug;
+      });
+      // It lasts beyond the release, and Fastify must not get the error again meanwhile.
+      const onError = vi.fn(() => expect.poll(isHeld).toBe(false));
+      app.addHook('onError', async () => await onError());
 
-    expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'a bug' });
-    expect(signal?.reason.cause).toBe(bug);
-    await expect.poll(isHeld).toBe(false);
+      expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'a bug' });
+      expect([signal?.reason.cause, onError.mock.calls.length]).toEqual([bug, 1]);
+    },
+  );
+
+  it('with a stream does not look complete if the handler then throws something that is no error', async () => {
+    const begun = latch();
+    const { app } = await serving(async (_request, reply) => {
+      void reply.send(new ReadableStream({ start: (controller) => controller.enqueue(Buffer.from('part')) }));
+      await begun.opened;
+      return Promise.reject('a bug');
+    });
+    const response = await fetch(await app.listen(loopback));
+
+    begun.open();
+
+    await expect(response.text()).rejects.toThrow();
   });
 
   it('with an error aborts the signal at once, and the lock lasts until the handler has settled', async () => {

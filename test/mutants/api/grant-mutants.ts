@@ -172,8 +172,8 @@ export const grantMutants: readonly Mutant[] = [
     id: 'grant-limit-of-open-request',
     guard: 'a hold has the shortest limit of the requests that may have started it',
     in: 'Grants',
-    find: "      if (request.kind === 'acquire-all') grant.mayHave(request.options);\n",
-    plant: '',
+    find: 'grant.mayHave(request.options && { ...request.options, sticky: undefined })',
+    plant: 'void grant',
     killer: entries,
   },
   {

@@ -136,6 +136,29 @@ describe('close()', () => {
     },
   );
 
+  it('starts the lockDelay of a hold beside which its owner has asked for a sticky one', async () => {
+    const cluster = await start({ nodes: 1, networkDelay: 5 });
+    const holder = cluster.client();
+    const first = holder.acquireLock('x', { reentrant: true, owner: 'task', lockDelay: 60_000 });
+    await cluster.settle(Promise.all([first, codeOf(holder.acquireLock('x', { sticky: true, owner: 'task' }))]));
+
+    await cluster.settle(holder.close());
+
+    expect(await cluster.node('a').inspect('x')).toMatchObject({ holders: [], lockDelay: 60_000 });
+  });
+
+  it('starts the lockDelay of a reentry whose sticky handle was released', async () => {
+    const cluster = await start({ nodes: 1 });
+    const holder = cluster.client();
+    const sticky = await holder.acquireLock('x', { sticky: true, owner: 'task', lockDelay: 60_000 });
+    await holder.acquireLock('x', { reentrant: true, owner: 'task' });
+    await sticky.release();
+
+    await cluster.settle(holder.close());
+
+    expect(await cluster.node('a').inspect('x')).toMatchObject({ holders: [], lockDelay: 60_000 });
+  });
+
   it('waits for the report of an earlier loss, so that no other lock is delayed', async () => {
     const cluster = await start({ nodes: 1, networkDelay: 10 });
     const holder = cluster.client();
