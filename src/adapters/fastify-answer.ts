@@ -24,7 +24,6 @@ export class WatchedAnswer {
   /** For each stream that was sent, the end of its work. */
   readonly #streams = new Map<unknown, Promise<void>>();
   readonly #closed = Promise.withResolvers<void>();
-  readonly #failed = Promise.withResolvers<Error>();
   #isHijacked = false;
   #isOver = false;
   #delivery: Promise<unknown> | undefined;
@@ -56,10 +55,6 @@ export class WatchedAnswer {
     return this.#raw.isAnswered || this.#isSent || this.#reply.raw.headersSent;
   }
 
-  get hasStreams(): boolean {
-    return this.#streams.size > 0;
-  }
-
   /** Calls the handler. Resolves when its work has ended, with the payload that Fastify must still send. */
   async run(handler: () => unknown): Promise<unknown> {
     try {
@@ -76,9 +71,10 @@ export class WatchedAnswer {
       return value;
     } catch (error) {
       this.#lock.fail(error);
-      // Nothing may ever end a stream that the handler has sent before.
-      this.#failed.resolve(isError(error) ? afterEffect(error) : new Error('the handler has thrown', { cause: error }));
-      throw error;
+      if (this.#streams.size === 0 || this.#isSent) throw error;
+      // Nothing else may ever end a stream that the handler has sent before.
+      const sent = isError(error) ? afterEffect(error) : new Error('the handler has thrown', { cause: error });
+      return void this.#reply.send(sent);
     } finally {
       this.#isOver = true;
       await Promise.all(this.#streams.values());
@@ -87,7 +83,7 @@ export class WatchedAnswer {
   }
 
   /** Resolves when the response has ended or closed. Hooks can defer that long after `reply.send`. */
-  async delivered(): Promise<undefined> {
+  async delivered(): Promise<void> {
     const { raw } = this.#reply;
     if (raw.finished) return;
     this.#delivery ??= Promise.race([finished(raw).catch(() => undefined), this.#closed.promise]);
@@ -108,10 +104,10 @@ export class WatchedAnswer {
   }
 
   async #outlast(lazy: LazyResult): Promise<void> {
-    const failure = await Promise.race([this.delivered(), this.#failed.promise]);
+    await this.delivered();
     // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
     const isDraining = this.#reply.raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
-    if (!isDraining) lazy.stop(failure);
+    if (!isDraining) lazy.stop();
     await this.#lock.outlast(lazy.ended);
     lazy.stop();
     if (!lazy.isComplete()) this.#lock.doubt(cutOff);

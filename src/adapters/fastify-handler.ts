@@ -41,9 +41,9 @@ export async function runHandler(handler: () => unknown, request: LockedRequest)
     isReported = true;
     lock.logLoss(loss);
   }
-  const value = outcome.status === 'fulfilled' ? outcome.value : undefined;
-  // While hooks defer an answer, or the error of a stream, Fastify would send a second one.
-  if (failure === undefined ? value === undefined && answer.hasBegun : answer.hasStreams) await answer.delivered();
   if (failure !== undefined) throw failure.error;
+  const value = outcome.status === 'fulfilled' ? outcome.value : undefined;
+  // While hooks defer an answer, Fastify would send a second, empty one.
+  if (value === undefined && answer.hasBegun) await answer.delivered();
   return value;
 }

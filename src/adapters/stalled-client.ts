@@ -27,7 +27,8 @@ export function limitStall(caller: HttpCaller, warn: (text: string) => void): ()
     if (sink.destroyed) return clearInterval(timer);
     const now = progress();
     // A pipelined response keeps its data to itself.
-    idleMs = now === before && sink.writableLength + caller.response.writableLength > 0 ? idleMs + checkMs : 0;
+    const hasData = !caller.response.writableCorked && sink.writableLength + caller.response.writableLength > 0;
+    idleMs = now === before && hasData ? idleMs + checkMs : 0;
     before = now;
     if (idleMs < stalledMs) return;
     const text = `a connection has taken no data for ${stalledMs / 1_000} s under a lock: ending it`;

@@ -208,12 +208,13 @@ describe('reply.send', () => {
         await setImmediate();
         return how === 'thrown' ? Promise.reject(bug) : bug;
       });
-      // It lasts beyond the release, and Fastify must not get the error again meanwhile.
-      const onError = vi.fn(() => expect.poll(isHeld).toBe(false));
+      // Fastify must not get the error again while this runs.
+      const onError = vi.fn(() => setImmediate());
       app.addHook('onError', async () => await onError());
 
       expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'a bug' });
       expect([signal?.reason.cause, onError.mock.calls.length]).toEqual([bug, 1]);
+      await expect.poll(isHeld).toBe(false);
     },
   );
 

@@ -58,6 +58,19 @@ function request(port: number): Readable {
   return client;
 }
 
+it('a response that its handler has corked is not stalled', async () => {
+  const { port, begun } = await lockedServer('Express', provider(), freshName(), ({ response }) => {
+    response.cork();
+    response.write('part');
+  });
+  fakeTimeouts();
+  request(port);
+  const { handle, response } = await begun;
+
+  expect([await stateAfter(120_000, handle), response.socket?.destroyed]).toEqual(['held', false]);
+  response.end();
+});
+
 it('a pipelined request does not keep its lock behind an answer that never ends', async () => {
   const { port, begun } = await lockedServer('Express', provider(), freshName(), ({ answer }) => answer(large()));
   fakeTimeouts();

@@ -251,18 +251,20 @@ describe.each(cases)('$mode, thread: $thread', ({ mode, thread, name }) => {
 
   it('releases its locks at close, refuses later calls, and frees its directory and ports', async () => {
     const { subject, provider } = current();
-    // The restart of a node would free the lock, too, but with this delay.
-    const handle = await provider.acquireLock(name, { lockDelay: 60_000 });
+    const handle = await provider.acquireLock(`${name}/held`, { lockDelay: 60_000 });
+    // The restart of a node would free this lock, too, but with its delay.
+    const released = await provider.acquireLock(`${name}/released`, { lockDelay: 60_000 });
     const failures: unknown[] = [];
     provider.on('failed', (reason) => failures.push(reason));
 
-    await provider.close();
+    await Promise.all([released.release(), provider.close()]);
 
     expect([handle.isHeld, failures]).toEqual([false, []]);
     await expect(provider.acquireLock(name)).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
     await expect(subject.get('/livez')).rejects.toThrow();
     current().provider = await subject.open();
-    expect(await current().provider.inspect(name)).toMatchObject({ holders: [], lockDelay: null });
+    const { locks } = await current().provider.list({ prefix: name });
+    expect(locks).toMatchObject([{ name: handle.name, holders: [], lockDelay: 60_000 }]);
   });
 
   if (thread) {

@@ -34,7 +34,9 @@ describe('a holder that blocks its event loop', () => {
     blockUntil(() => handles[2]?.isHeld === false);
 
     expect([areFree, ...handles.map(({ isHeld }) => isHeld)]).toEqual(['false,false', true, true, false]);
-    expect(() => handles[2]?.assertHeld()).toThrow('a test');
+    expect(() => handles[2]?.assertHeld()).toThrow(
+      expect.objectContaining({ by: { actor: 'operator', reason: 'a test' } }),
+    );
     await Promise.all(handles.slice(0, 2).map((handle) => handle.release()));
   });
 
