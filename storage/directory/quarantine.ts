@@ -4,7 +4,6 @@ import { removePath, renamePath } from '../busy-files.ts';
 import { syncDirectory } from '../descriptor-sync.ts';
 import type { Callback } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
-import { lockDirectory } from './directory-lock.ts';
 import {
   checkDirectory,
   exists,
@@ -119,27 +118,18 @@ function reset(layout: Layout): Promise<void> {
 }
 
 /**
- * Like `resetDataDir`, but deletes the data, for the process of a member that has left its cluster. Changes nothing if the node
- * is quarantined, or `areOwn` denies that the files are those of that member. Never deletes anything in `quarantine/`.
+ * Like `resetDataDir`, but deletes the data of a member that has left its cluster. The caller has the lock of the directory, and
+ * its store is closed. Changes nothing if the node is quarantined, and never deletes anything in `quarantine/`.
  */
-export async function discardMemberData(dataDir: string, areOwn: () => Promise<boolean>): Promise<void> {
+export async function discardMemberData(dataDir: string): Promise<void> {
   const layout = layoutOf(dataDir);
-  // Locking would make a new directory in place of one that is away.
-  if (!(await areOwn())) return;
-  const lock = await lockDirectory(layout);
-  try {
-    // The next process may have had the lock meanwhile.
-    if (!(await areOwn())) return;
-    if (await exists(layout.verdict)) return;
-    // Moving is much quicker than deleting, so a crash hardly ever leaves a part of the data in place.
-    await moveAside({ ...layout, quarantine: layout.discarded }, 'left', [
-      ...(await dataToMove(layout)),
-      layout.identity,
-    ]);
-    await removePath(layout.discarded);
-  } finally {
-    await lock.close();
-  }
+  if (await exists(layout.verdict)) return;
+  // Moving is much quicker than deleting, so a crash hardly ever leaves a part of the data in place.
+  await moveAside({ ...layout, quarantine: layout.discarded }, 'left', [
+    ...(await dataToMove(layout)),
+    layout.identity,
+  ]);
+  await removePath(layout.discarded);
 }
 
 async function moveDataAside({ layout, enter }: StoppedDirectory): Promise<void> {

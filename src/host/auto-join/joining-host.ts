@@ -66,7 +66,8 @@ export class JoiningHost extends SwitchingHost {
       hasDataFiles: directory.hasDataFiles,
       start: directory.start,
       setAside: directory.setAside,
-      discard: directory.discard,
+      beginLeave: directory.beginLeave,
+      endLeave: directory.endLeave,
     });
     this.#health = healthOf(own, {
       node: () => this.#checked(),

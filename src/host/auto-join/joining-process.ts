@@ -42,8 +42,10 @@ export interface JoiningProcessDeps {
   ) => void;
   /** Moves the data of a former member aside, so that the next node is blank. */
   readonly setAside: (done: () => void) => void;
-  /** Deletes the files of the last node, which has left its cluster and stopped. Leaves damaged and other data alone. */
-  readonly discard: (done: () => void) => void;
+  /** The directory stays locked until `endLeave`, even if the node stops. */
+  readonly beginLeave: () => void;
+  /** Deletes the files of that node if it has stopped and they are obsolete, but no damaged or other data. Then unlocks. */
+  readonly endLeave: (areDataObsolete: boolean, done: () => void) => void;
 }
 
 /** Continues a sentence which says that no cluster was found. */
@@ -231,16 +233,17 @@ export class JoiningProcess {
     const until = clock.now() + leftMs;
     const leaving = { nodeId, gateway: connection.gateway, outage: () => connection.gateway.outage, clock, logger };
     const restMs = (): number => Math.max(0, until - clock.now());
+    if (this.#hosting?.isStopping === false) this.#deps.beginLeave();
     leaveCluster(leaving, leftMs / 2, (hasLeft) => {
       // Another cluster confirms the departure too, because it has no such member. A recovery may need the data of the former one.
       const ownCluster = this.node?.status().clusterId;
       const areDataObsolete = hasLeft && ownCluster !== undefined && ownCluster === connection.gateway.clusterId;
-      this.#closeNode(restMs(), areDataObsolete ? () => this.#discard(restMs(), done) : done);
+      this.#closeNode(restMs(), () => this.#endLeave(areDataObsolete, restMs(), done));
     });
   }
 
-  /** The next process then starts blank, and need not find out that this member was removed. A disk that hangs delays no stop. */
-  #discard(leftMs: number, done: () => void): void {
+  /** Without obsolete data, the next process need not find out that this member was removed. A disk that hangs delays no stop. */
+  #endLeave(areDataObsolete: boolean, leftMs: number, done: () => void): void {
     let isDone = false;
     const end = (): void => {
       limit.cancel();
@@ -248,7 +251,7 @@ export class JoiningProcess {
       isDone = true;
     };
     const limit = this.#deps.clock.after(Math.max(leftMs, discardMsMin), end);
-    this.#deps.discard(end);
+    this.#deps.endLeave(areDataObsolete, end);
   }
 
   #closeNode(leftMs: number, done: () => void): void {

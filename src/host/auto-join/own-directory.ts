@@ -3,6 +3,7 @@ import type { Failure } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
 import { codeOf } from '../../platform/index.ts';
 import {
+  type DirectoryLock,
   discardMemberData,
   hasDataFiles,
   lockFor,
@@ -38,6 +39,9 @@ export class OwnDirectory {
   #waiting: { readonly hadFiles: boolean; readonly check: WholeDataCheck } | undefined;
   /** The codes of the errors with which a check of late data has failed. Each causes one warning. */
   readonly #warned = new Set<string | undefined>();
+  #isLeaving = false;
+  /** That of a node which has stopped during the leave. */
+  #keptLock: DirectoryLock | undefined;
 
   constructor(settings: JoiningSettings) {
     this.#settings = settings;
@@ -78,18 +82,35 @@ export class OwnDirectory {
       .then(done);
   };
 
+  readonly beginLeave: JoiningProcessDeps['beginLeave'] = () => {
+    this.#isLeaving = true;
+  };
+
   /** After a failure, the next process learns from the cluster that the data are obsolete, and moves them aside. */
-  readonly discard: JoiningProcessDeps['discard'] = (done) => {
+  readonly endLeave: JoiningProcessDeps['endLeave'] = (areDataObsolete, done) => {
     const { logger } = this.#settings.own;
-    void this.#discard()
+    void this.#endLeave(areDataObsolete)
       .catch((err: unknown) => logger.warn({ err }, 'the data of the member that has left could not be deleted'))
       .then(done);
   };
 
-  async #discard(): Promise<void> {
-    const files = this.#files;
-    if (files !== undefined)
-      await discardMemberData(await this.#path, async () => (await files.findLoss()) === undefined);
+  async #endLeave(areDataObsolete: boolean): Promise<void> {
+    const [lock, files] = [this.#keptLock, this.#files];
+    this.#isLeaving = false;
+    this.#keptLock = undefined;
+    if (lock === undefined) return;
+    try {
+      if (areDataObsolete && files !== undefined && (await files.findLoss()) === undefined)
+        await discardMemberData(await this.#path);
+    } finally {
+      await lock.close();
+    }
+  }
+
+  /** A process that waits for the directory would otherwise open the data before they are deleted. */
+  async #unlock(lock: DirectoryLock): Promise<void> {
+    if (this.#isLeaving) this.#keptLock = lock;
+    else await lock.close();
   }
 
   async #setAside(): Promise<void> {
@@ -167,6 +188,7 @@ export class OwnDirectory {
     const opened = (files: OwnFiles): void => {
       if (files.isMember) this.#files = files;
     };
-    return await NodeHost.start(settings, lock, { failed, metrics: () => undefined, reopening: { previous, opened } });
+    const owner = { failed, metrics: () => undefined, reopening: { previous, opened } };
+    return await NodeHost.start(settings, { close: () => this.#unlock(lock) }, owner);
   }
 }

@@ -1,6 +1,7 @@
 /** Runs a node in this process: opens its store, ports and trace file, and closes them again. */
 
 export {
+  type DirectoryLock,
   DirectoryLoss,
   discardMemberData,
   hasDataFiles,

@@ -110,27 +110,41 @@ test('a directory without an identity has data files until it is moved aside', a
   expect(await hasDataFiles()).toBe(false);
 });
 
-const discard = (directory: OwnDirectory) => new Promise<void>((resolve) => directory.discard(resolve));
+/** Runs a node that leaves. `meanwhile` is called when it has stopped. */
+async function leave(directory: OwnDirectory, meanwhile: () => unknown, areDataObsolete = true): Promise<void> {
+  await read(directory);
+  const started = await start(directory);
+  expect(started.ok).toBe(true);
+  directory.beginLeave();
+  await stop(started);
+  await meanwhile();
+  await new Promise<void>((resolve) => directory.endLeave(areDataObsolete, resolve));
+}
 
 test('the data of a member that has left are deleted, unless they are damaged or not its own', async () => {
   const { directory, dataDir, ofNextProcess } = await formerMember();
   const hasData = (): boolean => existsSync(join(dataDir, 'identity.json'));
-  renameSync(dataDir, `${dataDir}.away`);
-  cpSync(`${dataDir}.away`, dataDir, { recursive: true });
-  await discard(directory);
+  await leave(directory, () => undefined, false);
+  expect(hasData(), 'data that are still needed').toBe(true);
+
+  await leave(directory, () => {
+    renameSync(dataDir, `${dataDir}.away`);
+    cpSync(`${dataDir}.away`, dataDir, { recursive: true });
+  });
   expect(hasData(), 'a copy').toBe(true);
 
   renameSync(dataDir, `${dataDir}.copy`);
   renameSync(`${dataDir}.away`, dataDir);
   mkdirSync(join(dataDir, 'quarantine', 'reset-1'), { recursive: true });
-  writeFileSync(join(dataDir, 'quarantine', 'verdict.json'), '{}');
-  await discard(directory);
+  await leave(directory, () => writeFileSync(join(dataDir, 'quarantine', 'verdict.json'), '{}'));
   expect(hasData(), 'damaged data').toBe(true);
 
   rmSync(join(dataDir, 'quarantine', 'verdict.json'));
   const next = ofNextProcess();
   await read(next);
-  await discard(directory);
+  await leave(directory, async () => {
+    expect(await start(next), 'before the deletion').toMatchObject({ failure: { code: 'DATA_DIR_IN_USE' } });
+  });
   expect(readdirSync(dataDir).filter((name) => !/^(lock|\.claim|\.time)$/.test(name))).toEqual(['quarantine']);
   expect(readdirSync(join(dataDir, 'quarantine'))).toEqual(['reset-1']);
   expect(await start(next), 'a process that has seen them before').toMatchObject(changed);

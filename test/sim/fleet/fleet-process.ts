@@ -102,8 +102,9 @@ export class FleetProcess implements LockUser {
         directory.setAside();
         clock.soon(done);
       },
-      discard: (done) => {
-        directory.discard();
+      beginLeave: () => undefined,
+      endLeave: (areDataObsolete, done) => {
+        if (areDataObsolete) directory.discard();
         clock.soon(done);
       },
     });

@@ -115,7 +115,8 @@ describe('processes that are no founders leave when they close', () => {
         clock.soon(() => done({ ok: false, failure: { code: 'DATA_DIR_IN_USE', text: '' } })),
       hasDataFiles: (done) => done(false),
       setAside: (done) => done(),
-      discard: (done) => done(),
+      beginLeave: () => undefined,
+      endLeave: (_areDataObsolete, done) => done(),
     });
     connection.gateway.start(() => {});
     second.start();
