@@ -1,8 +1,8 @@
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
 import { afterEffect, checkWorkResult } from '../api/locks/index.ts';
+import { fieldOf } from '../platform/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
-import { isError } from './fastify-errors.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
@@ -42,7 +42,7 @@ export class WatchedAnswer {
     reply.send = intercepted(reply.send, ([payload]) => {
       const sent = vet(this.#follow(payload));
       this.#raw.noteAnswer();
-      if (isError(payload)) lock.fail(payload);
+      if (payload instanceof Error) lock.fail(payload);
       return [sent];
     });
     // An async handler that returns `reply` settles only with it.
@@ -65,16 +65,14 @@ export class WatchedAnswer {
       const given = checkWorkResult(await result, 'a handler');
       const value = this.#isSent ? given : this.#follow(given);
       if (!this.#isSent && this.#streams.has(value)) return void this.#reply.send(value);
-      if (isError(value)) throw value;
+      if (value instanceof Error) throw value;
       // In these cases Fastify sends no result. For any other async handler without one, it sends an empty answer.
       if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#raw.awaitAnswer();
       return value;
     } catch (error) {
       this.#lock.fail(error);
       if (this.#streams.size === 0 || this.#isSent) throw error;
-      // Nothing else may ever end a stream that the handler has sent before.
-      const sent = isError(error) ? afterEffect(error) : new Error('the handler has thrown', { cause: error });
-      return void this.#reply.send(sent);
+      return this.#failStreams(error);
     } finally {
       this.#isOver = true;
       await Promise.all(this.#streams.values());
@@ -93,6 +91,16 @@ export class WatchedAnswer {
   /** Like `reply.sent`, but without `writableEnded`: see `hasLeft`. */
   get #isSent(): boolean {
     return this.#isHijacked || this.#reply.raw.finished;
+  }
+
+  /** Nothing else may ever end a stream that the handler has sent. Fastify takes only one error, and none after the headers. */
+  #failStreams(cause: unknown): undefined {
+    const { raw, log } = this.#reply;
+    const err = cause instanceof Error ? afterEffect(cause) : new Error('the handler has thrown', { cause });
+    if (!raw.headersSent && !this.#streams.keys().some((each) => fieldOf(each, 'errored')))
+      return void this.#reply.send(err);
+    log.error({ err }, 'the handler has thrown behind its stream');
+    if (raw.headersSent) raw.destroy(err);
   }
 
   #follow(payload: unknown): unknown {

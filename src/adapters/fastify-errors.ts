@@ -11,9 +11,6 @@ export function neutralizeErrors(this: FastifyInstance, route: RouteOptions): vo
   this.after(() => wrapErrorHandler(route));
 }
 
-/** As Fastify decides it. Its own errors are not native ones. */
-export const isError = (value: unknown): value is Error => value instanceof Error;
-
 function wrapErrorHandler(route: RouteOptions): void {
   const errorHandler = route.errorHandler ?? passOn;
   route.errorHandler = function (thrown, request, reply): unknown {
@@ -34,6 +31,6 @@ function neutralFor(reply: FastifyReply, thrown: unknown): unknown {
  * `reply.send(error)`. But Fastify would send any other thrown value as a success, so that one is a rejection.
  */
 function passOn(error: unknown): Promise<never> {
-  if (isError(error)) throw error;
+  if (error instanceof Error) throw error;
   return Promise.reject(error);
 }

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { types } from 'node:util';
-import { bindContext } from '../platform/index.ts';
+import { bindContext, fieldOf } from '../platform/index.ts';
 import { headOf } from './response-head.ts';
 import { SourceEnd } from './source-end.ts';
 import { WebReader } from './web-reader.ts';
@@ -70,7 +70,7 @@ const isAsyncGenerator = (value: unknown): value is AsyncGenerator =>
   types.isGeneratorObject(value) && Symbol.asyncIterator in value;
 
 const hasMethods = (value: unknown, ...names: readonly string[]): value is object =>
-  typeof value === 'object' && value !== null && names.every((name) => typeof Reflect.get(value, name) === 'function');
+  names.every((name) => typeof fieldOf(value, name) === 'function');
 
 const nothing = (): void => undefined;
 

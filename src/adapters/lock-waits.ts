@@ -25,11 +25,9 @@ export async function keptIn<T>(set: Set<Promise<unknown>>, running: Promise<T>)
  * to work without an owner.
  */
 export async function finishWork(work: ReadonlySet<Promise<unknown>>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<'late'>((resolve) => {
-    timer = setTimeout(resolve, closingWorkMs, 'late');
-  });
-  while (work.size > 0) if ((await Promise.race([Promise.allSettled(work), late])) === 'late') break;
+  const late = Promise.withResolvers<'late'>();
+  const timer = setTimeout(late.resolve, closingWorkMs, 'late');
+  while (work.size > 0) if ((await Promise.race([Promise.allSettled(work), late.promise])) === 'late') break;
   clearTimeout(timer);
 }
 

@@ -41,9 +41,5 @@ export const isGivenUp = (handle: LockHandle): boolean => givenUp.has(handle);
 export async function endsInTime(ended: Promise<unknown>): Promise<boolean> {
   const late = Promise.withResolvers<false>();
   const timer = setTimeout(late.resolve, silenceMs, false).unref();
-  try {
-    return await Promise.race([ended.then(() => true), late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+  return await Promise.race([ended.then(() => true), late.promise]).finally(() => clearTimeout(timer));
 }

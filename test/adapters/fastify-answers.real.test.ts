@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -217,6 +218,21 @@ describe('reply.send', () => {
       await expect.poll(isHeld).toBe(false);
     },
   );
+
+  it('with a stream that fails with its handler leaves the answer to the error handler', async () => {
+    const { app, isHeld } = await serving(async (_request, reply) => {
+      const body = new PassThrough();
+      void reply.send(body);
+      await pipeline(new Readable({ read: () => undefined }).destroy(new Error('a bug')), body);
+    });
+    app.setErrorHandler(async (_error, _request, reply) => {
+      await setImmediate();
+      return await reply.code(502).send('hidden');
+    });
+
+    expect(await app.inject('/')).toMatchObject({ statusCode: 502, body: 'hidden' });
+    await expect.poll(isHeld).toBe(false);
+  });
 
   it('with a stream does not look complete if the handler then throws something that is no error', async () => {
     const begun = latch();

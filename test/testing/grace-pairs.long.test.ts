@@ -1,9 +1,9 @@
 import { assert, describe, expect, it } from 'vitest';
-import { latch } from '../../src/adapters/lazy-result.ts';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
 import type { HoldfastProvider, LockHandle } from '../../src/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
+import { latch } from '../adapters/latch.ts';
 import { codeOf, start } from './start.ts';
 
 const gracePeriod = 20_000;

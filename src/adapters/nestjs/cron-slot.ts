@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import { wrongType } from '../../errors.ts';
+import { fieldOf } from '../../platform/index.ts';
 
 /** What `@Cron` of `@nestjs/schedule` writes down at a method. */
 interface CronMetadata {
@@ -27,7 +28,7 @@ export interface JobRegistry {
 }
 
 export const isJobRegistry = (value: unknown): value is JobRegistry =>
-  typeof value === 'object' && value !== null && 'getCronJobs' in value && typeof value.getCronJobs === 'function';
+  typeof fieldOf(value, 'getCronJobs') === 'function';
 
 /** The longest time between two ticks: `0 0 29 2 *` can take eight years. */
 const yearsMax = 9;

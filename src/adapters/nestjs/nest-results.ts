@@ -52,8 +52,7 @@ export async function consume(result: unknown): Promise<unknown> {
   return result;
 }
 
-const isAsyncIterable = (value: unknown): value is AsyncIterable<unknown> =>
-  typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
+const isAsyncIterable = (value: unknown): value is AsyncIterable<unknown> => Symbol.asyncIterator in Object(value);
 
 function followObservable(
   source: Observable<unknown>,
