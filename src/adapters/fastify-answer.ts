@@ -23,6 +23,7 @@ export class WatchedAnswer {
   readonly #raw: WatchedResponse;
   /** For each stream that was sent, the end of its work. */
   readonly #streams = new Map<unknown, Promise<void>>();
+  readonly #sent: LazyResult[] = [];
   readonly #closed = Promise.withResolvers<void>();
   #isHijacked = false;
   #isOver = false;
@@ -97,16 +98,18 @@ export class WatchedAnswer {
   #failStreams(cause: unknown): undefined {
     const { raw, log } = this.#reply;
     const err = cause instanceof Error ? afterEffect(cause) : new Error('the handler has thrown', { cause });
-    if (!raw.headersSent && !this.#streams.keys().some((each) => fieldOf(each, 'errored')))
-      return void this.#reply.send(err);
+    const areUnread = this.#sent.every((lazy) => lazy.ignoresErrors?.() && !fieldOf(lazy.value, 'destroyed'));
+    if (areUnread && !raw.headersSent) return void this.#reply.send(err);
     log.error({ err }, 'the handler has thrown behind its stream');
     if (raw.headersSent) raw.destroy(err);
+    else for (const lazy of this.#sent) lazy.stop(err);
   }
 
   #follow(payload: unknown): unknown {
     const lazy = this.#isOver || this.#streams.has(payload) ? undefined : followResult(payload);
     if (lazy === undefined) return payload;
     const ended = this.#outlast(lazy).catch(() => this.#lock.doubt(cutOff));
+    this.#sent.push(lazy);
     this.#streams.set(lazy.value, ended);
     return lazy.value;
   }

@@ -11,13 +11,9 @@ export const closingWaitMs = 2_000;
 export const closingWorkMs = 10_000;
 
 /** Keeps a promise in the set until it has settled. */
-export async function keptIn<T>(set: Set<Promise<unknown>>, running: Promise<T>): Promise<T> {
+export function keptIn<T>(set: Set<Promise<unknown>>, running: Promise<T>): Promise<T> {
   set.add(running);
-  try {
-    return await running;
-  } finally {
-    set.delete(running);
-  }
+  return running.finally(() => set.delete(running));
 }
 
 /**

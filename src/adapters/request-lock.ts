@@ -29,8 +29,7 @@ export class RequestLock {
 
   /** Compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
   get loss(): LockLostError | undefined {
-    const { loss } = this.handle;
-    return loss && afterEffect(loss);
+    return afterEffect(this.handle.loss);
   }
 
   warn(text: string): void {

@@ -38,8 +38,8 @@ export const isGivenUp = (handle: LockHandle): boolean => givenUp.has(handle);
  * Waits for the end of a stream that was cut off, but for `silenceMs` at most. It can wait for an event that never comes, or
  * for the other copy of a cloned body. Without a limit, every client could then keep the lock for ever.
  */
-export async function endsInTime(ended: Promise<unknown>): Promise<boolean> {
+export function endsInTime(ended: Promise<unknown>): Promise<boolean> {
   const late = Promise.withResolvers<false>();
   const timer = setTimeout(late.resolve, silenceMs, false).unref();
-  return await Promise.race([ended.then(() => true), late.promise]).finally(() => clearTimeout(timer));
+  return Promise.race([ended.then(() => true), late.promise]).finally(() => clearTimeout(timer));
 }

@@ -34,7 +34,7 @@ export function acquirer<Args extends readonly unknown[]>(
     const filled = source instanceof NameTemplate ? nameFor(source, await paramsOf(args)) : await source(...args);
     const wait = (signal: AbortSignal | undefined): Promise<RequestLock> =>
       lockForRequest(provider.acquireLock(filled, { ...options, signal }));
-    return await (cancelOnDisconnect ? whileConnected(caller, options.signal, wait) : wait(options.signal));
+    return cancelOnDisconnect ? whileConnected(caller, options.signal, wait) : wait(options.signal);
   };
 }
 

@@ -234,6 +234,21 @@ describe('reply.send', () => {
     await expect.poll(isHeld).toBe(false);
   });
 
+  it('with a web stream that fails with its handler hides the message of a lock error behind a slow hook', async () => {
+    const { app } = await serving(async (_request, reply) => {
+      const { readable, writable } = new TransformStream();
+      void reply.send(readable);
+      const error = new TimeoutError('lock "secret" was not acquired');
+      await writable.abort(error);
+      throw error;
+    });
+    app.addHook('onSend', async (_request, _reply, payload) => await setImmediate(payload));
+
+    const { statusCode, body } = await app.inject('/');
+
+    expect([statusCode, body.includes('secret')]).toEqual([500, false]);
+  });
+
   it('with a stream does not look complete if the handler then throws something that is no error', async () => {
     const begun = latch();
     const { app } = await serving(async (_request, reply) => {

@@ -1,4 +1,5 @@
 import { wrongType } from '../../errors.ts';
+import { fieldOf } from '../../platform/index.ts';
 
 /** A method of any class. */
 export type AnyMethod = (this: object, ...args: unknown[]) => unknown;
@@ -10,8 +11,7 @@ export type AnyMethod = (this: object, ...args: unknown[]) => unknown;
 export const methodDecorator =
   (decorator: string, replace: (method: AnyMethod, target: object, name: string) => AnyMethod): MethodDecorator =>
   (target, key, descriptor) => {
-    const given: unknown = descriptor;
-    const method = typeof given === 'object' && given !== null && 'value' in given ? given.value : undefined;
+    const method = fieldOf(descriptor, 'value');
     if (!isMethod(method)) {
       throw wrongType(
         `@${decorator} is for methods, and needs the compiler option experimentalDecorators, as NestJS does`,

@@ -71,7 +71,7 @@ class HandleEmitter implements HoldListener {
         else hold.unwatch();
       },
     });
-    if (failure !== undefined) this.abort(abortReasonOf(hold.name, failure));
+    if (failure !== undefined) this.abort(abortReasonOf(failure));
     if (hold.loss !== undefined) this.lost(hold.loss);
     hold.listen(this);
   }
@@ -360,7 +360,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     // A loss that only the answer to a release has shown has aborted nothing.
     if (!this.#hold.isHeld && this.#hold.loss !== undefined) return;
     this.#failure ??= failure;
-    this.#emitter?.abort(abortReasonOf(this.name, this.#failure));
+    this.#emitter?.abort(abortReasonOf(this.#failure));
   }
 
   #releaseHold(): Promise<ReleaseOutcome> {

@@ -37,8 +37,8 @@ export function beginWork(handle: WorkHandle): (failure?: WorkFailure) => void {
  * The reason for the signals of work that has thrown. They abort because a part of the work can still run: `Promise.all`
  * rejects at the first failure, and its other branches would go on beside the next holder.
  */
-export const abortReasonOf = (name: string, { error }: WorkFailure): DOMException =>
-  new DOMException(`the work under lock ${JSON.stringify(name)} has failed`, { name: 'AbortError', cause: error });
+export const abortReasonOf = ({ error }: WorkFailure): DOMException =>
+  new DOMException('the work under this lock has failed', { name: 'AbortError', cause: error });
 
 const advice = 'its body would run after the release of the lock. Iterate it inside an async function';
 

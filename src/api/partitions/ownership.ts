@@ -136,7 +136,7 @@ export class Ownership {
 
   #failed(err: unknown): void {
     const isStopped = isAbortOf(this.#stop.signal, err);
-    const reason = this.#hold.loss ?? abortReasonOf(this.#hold.name, { error: err });
+    const reason = this.#hold.loss ?? abortReasonOf({ error: err });
     this.#abort.abort(reason);
     this.#stop.abort(reason);
     if (isStopped) return this.#end();

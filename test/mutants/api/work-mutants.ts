@@ -151,7 +151,7 @@ export const workMutants: readonly Mutant[] = [
     id: 'failed-work-reads-live-signal',
     guard: 'a signal that is first read after the work has thrown has aborted',
     in: 'HandleEmitter',
-    find: 'if (failure !== undefined) this.abort(abortReasonOf(hold.name, failure));',
+    find: 'if (failure !== undefined) this.abort(abortReasonOf(failure));',
     plant: '',
     killer: failure,
   },
