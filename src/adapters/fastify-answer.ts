@@ -1,12 +1,11 @@
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
-import { afterEffect, checkWorkResult } from '../api/locks/index.ts';
-import { fieldOf } from '../platform/index.ts';
+import { checkWorkResult } from '../api/locks/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
-import { cutOff } from './unfinished-work.ts';
+import { cutOff, endsInTime } from './unfinished-work.ts';
 import { WatchedResponse } from './watched-response.ts';
 
 /** A request of Fastify that has its lock. */
@@ -23,7 +22,6 @@ export class WatchedAnswer {
   readonly #raw: WatchedResponse;
   /** For each stream that was sent, the end of its work. */
   readonly #streams = new Map<unknown, Promise<void>>();
-  readonly #sent: LazyResult[] = [];
   readonly #closed = Promise.withResolvers<void>();
   #isHijacked = false;
   #isOver = false;
@@ -73,7 +71,11 @@ export class WatchedAnswer {
     } catch (error) {
       this.#lock.fail(error);
       if (this.#streams.size === 0 || this.#isSent) throw error;
-      return this.#failStreams(error);
+      // The stream is the answer, and Fastify takes no second one. But nothing may ever end that stream.
+      const text = 'the handler has thrown behind its stream';
+      this.#reply.log.error({ err: error }, text);
+      if (!(await endsInTime(this.delivered()))) this.#reply.raw.destroy(new Error(text));
+      return undefined;
     } finally {
       this.#isOver = true;
       await Promise.all(this.#streams.values());
@@ -94,22 +96,10 @@ export class WatchedAnswer {
     return this.#isHijacked || this.#reply.raw.finished;
   }
 
-  /** Nothing else may ever end a stream that the handler has sent. Fastify takes only one error, and none after the headers. */
-  #failStreams(cause: unknown): undefined {
-    const { raw, log } = this.#reply;
-    const err = cause instanceof Error ? afterEffect(cause) : new Error('the handler has thrown', { cause });
-    const areUnread = this.#sent.every((lazy) => lazy.ignoresErrors?.() && !fieldOf(lazy.value, 'destroyed'));
-    if (areUnread && !raw.headersSent) return void this.#reply.send(err);
-    log.error({ err }, 'the handler has thrown behind its stream');
-    if (raw.headersSent) raw.destroy(err);
-    else for (const lazy of this.#sent) lazy.stop(err);
-  }
-
   #follow(payload: unknown): unknown {
     const lazy = this.#isOver || this.#streams.has(payload) ? undefined : followResult(payload);
     if (lazy === undefined) return payload;
     const ended = this.#outlast(lazy).catch(() => this.#lock.doubt(cutOff));
-    this.#sent.push(lazy);
     this.#streams.set(lazy.value, ended);
     return lazy.value;
   }

@@ -198,26 +198,30 @@ describe('reply.send', () => {
     expect([await answer, hook.mock.calls.length, log]).toEqual(['done', 1, []]);
   });
 
-  it.each(['thrown', 'returned'])(
-    'with a stream does not keep the lock once the handler has %s an error',
-    async (how) => {
-      const bug = new Error('a bug');
-      let signal: AbortSignal | undefined;
-      const { app, isHeld } = await serving(async ({ lock }, reply) => {
-        signal = lock?.signal;
-        void reply.send(new Readable({ read: () => undefined }));
-        await setImmediate();
-        return how === 'thrown' ? Promise.reject(bug) : bug;
-      });
-      // Fastify must not get the error again while this runs.
-      const onError = vi.fn(() => setImmediate());
-      app.addHook('onError', async () => await onError());
+  it.each(['thrown', 'returned'])('with a stream has 10 s to end once the handler has %s an error', async (how) => {
+    const [bug, begun] = [new Error('a bug'), latch()];
+    let signal: AbortSignal | undefined;
+    const { app, isHeld, log } = await serving(async ({ lock }, reply) => {
+      signal = lock?.signal;
+      const body = new PassThrough();
+      void reply.send(body);
+      body.write('part');
+      await begun.opened;
+      return how === 'thrown' ? Promise.reject(bug) : bug;
+    });
+    const response = await fetch(await app.listen(loopback));
+    const text = response.text().catch(() => 'cut off');
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
 
-      expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'a bug' });
-      expect([signal?.reason.cause, onError.mock.calls.length]).toEqual([bug, 1]);
-      await expect.poll(isHeld).toBe(false);
-    },
-  );
+    begun.open();
+    await setImmediate();
+
+    expect([signal?.reason.cause, log]).toEqual([bug, [expect.stringContaining('a bug')]]);
+    await vi.advanceTimersByTimeAsync(10_000);
+    vi.useRealTimers();
+    expect(await text).toBe('cut off');
+    await expect.poll(isHeld).toBe(false);
+  });
 
   it('with a stream that fails with its handler leaves the answer to the error handler', async () => {
     const { app, isHeld } = await serving(async (_request, reply) => {
@@ -247,20 +251,6 @@ describe('reply.send', () => {
     const { statusCode, body } = await app.inject('/');
 
     expect([statusCode, body.includes('secret')]).toEqual([500, false]);
-  });
-
-  it('with a stream does not look complete if the handler then throws something that is no error', async () => {
-    const begun = latch();
-    const { app } = await serving(async (_request, reply) => {
-      void reply.send(new ReadableStream({ start: (controller) => controller.enqueue(Buffer.from('part')) }));
-      await begun.opened;
-      return Promise.reject('a bug');
-    });
-    const response = await fetch(await app.listen(loopback));
-
-    begun.open();
-
-    await expect(response.text()).rejects.toThrow();
   });
 
   it('with an error aborts the signal at once, and the lock lasts until the handler has settled', async () => {
