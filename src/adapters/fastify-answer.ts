@@ -74,7 +74,7 @@ export class WatchedAnswer {
       // The stream is the answer, and Fastify takes no second one. But nothing may ever end that stream.
       const text = 'the handler has thrown behind its stream';
       this.#reply.log.error({ err: error }, text);
-      if (!(await endsInTime(this.delivered()))) this.#reply.raw.destroy(new Error(text));
+      if (!(await endsInTime(this.delivered()))) this.#reply.hijack().raw.destroy(new Error(text));
       return undefined;
     } finally {
       this.#isOver = true;
