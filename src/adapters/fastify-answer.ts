@@ -2,6 +2,7 @@ import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
 import { checkWorkResult } from '../api/locks/index.ts';
 import { type HttpCaller, whenDisconnected } from './disconnect.ts';
+import { isError } from './fastify-errors.ts';
 import { intercepted } from './intercepted.ts';
 import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
 import type { RequestLock } from './request-lock.ts';
@@ -41,7 +42,7 @@ export class WatchedAnswer {
     reply.send = intercepted(reply.send, ([payload]) => {
       const sent = vet(this.#follow(payload));
       this.#raw.noteAnswer();
-      if (payload instanceof Error) lock.fail(payload);
+      if (isError(payload)) lock.fail(payload);
       return [sent];
     });
     // An async handler that returns `reply` settles only with it.
@@ -64,7 +65,7 @@ export class WatchedAnswer {
       const given = checkWorkResult(await result, 'a handler');
       const value = this.#isSent ? given : this.#follow(given);
       if (!this.#isSent && this.#streams.has(value)) return void this.#reply.send(value);
-      if (value instanceof Error) throw value;
+      if (isError(value)) throw value;
       // In these cases Fastify sends no result. For any other async handler without one, it sends an empty answer.
       if (result === undefined || this.#isSent || (value === undefined && this.hasBegun)) await this.#raw.awaitAnswer();
       return value;

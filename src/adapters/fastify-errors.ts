@@ -11,6 +11,9 @@ export function neutralizeErrors(this: FastifyInstance, route: RouteOptions): vo
   this.after(() => wrapErrorHandler(route));
 }
 
+/** As Fastify decides it. Its own errors are not native ones. */
+export const isError = (value: unknown): boolean => value instanceof Error;
+
 function wrapErrorHandler(route: RouteOptions): void {
   const errorHandler = route.errorHandler ?? passOn;
   route.errorHandler = function (thrown, request, reply): unknown {
@@ -31,6 +34,6 @@ function neutralFor(reply: FastifyReply, thrown: unknown): unknown {
  * `reply.send(error)`. But Fastify would send any other thrown value as a success, so that one is a rejection.
  */
 function passOn(error: unknown): Promise<never> {
-  if (error instanceof Error) throw error;
+  if (isError(error)) throw error;
   return Promise.reject(error);
 }

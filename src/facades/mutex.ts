@@ -10,10 +10,9 @@ import {
   copyOptions,
   type DistributedLock,
   type LockHandle,
-  mayGoUnawaited,
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
-import { LockLostError, NotHeldError, wrongType } from '../errors.ts';
+import { LockLostError, NotHeldError, TimeoutError, wrongType } from '../errors.ts';
 import { BoundedMap, controllerFollowing, report, silentLogger, warnOfSurplus } from '../platform/index.ts';
 
 /**
@@ -149,7 +148,7 @@ export class Mutex {
   release(options?: SignalOptions): Promise<void> {
     // Not async: only the promise that is returned may go unawaited.
     const held = this.#oldest('acquire') ?? this.#oldest('runExclusive');
-    if (held !== undefined) return mayGoUnawaited(held.release(options), (error) => this.#warnOfLoss(error));
+    if (held !== undefined) return this.#release(held, options);
     if (this.#acquiring.values().every((signal) => signal?.aborted === true)) return Promise.resolve();
     const text = `mutex ${JSON.stringify(this.name)} cannot be released before it is granted: await its acquire, or cancel it`;
     return Promise.reject(new NotHeldError(text));
@@ -164,12 +163,18 @@ export class Mutex {
     return this.#holds.entries().find(([handle, by]) => by === taker && !handle.isReleased)?.[0];
   }
 
-  /** Returns whether the error of a release is a loss. */
-  #warnOfLoss(err: unknown): boolean {
-    if (!(err instanceof LockLostError)) return false;
-    const text = 'a mutex was lost before its release';
-    report(silentLogger, { logLevel: 'error', text, err, about: { lock: this.name } });
-    return true;
+  /** Neither a loss nor an unconfirmed release of a lock that ends by itself is an unhandled rejection. */
+  #release(handle: LockHandle, options: SignalOptions | undefined): Promise<void> {
+    const result: Promise<void> = handle.release(options).catch((err: unknown) => {
+      const isLoss = err instanceof LockLostError;
+      const text = 'a mutex was lost before its release';
+      if (isLoss) report(silentLogger, { logLevel: 'error', text, err, about: { lock: this.name } });
+      // `isHarmless` knows only the errors of this copy of the package, and the provider can be of another.
+      const endsByItself = err instanceof TimeoutError && handle.holds.every((hold) => hold.options?.sticky !== true);
+      if (isLoss || endsByItself) result.catch(() => undefined);
+      throw err;
+    });
+    return result;
   }
 
   async #cancellable<T>(options: AcquireOptions, ask: (options: AcquireOptions) => Promise<T>): Promise<T> {

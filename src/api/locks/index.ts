@@ -78,5 +78,4 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './semaphore.ts';
-export { mayGoUnawaited } from './unconfirmed-release.ts';
 export { abortReasonOf, beginWork, checkWork, checkWorkResult, type WorkFailure } from './work.ts';

@@ -39,13 +39,10 @@ export const isHarmless = (error: unknown): boolean => harmless.has(Object(error
  */
 export const stickyReleaseError = (hold: Hold): TimeoutError | undefined => stickyErrors.get(hold);
 
-/**
- * Settles like `release`. But a harmless error is no unhandled rejection, which would end the process. Nor is one for which
- * `reports` returns true, because it has made that error known in another way.
- */
-export function mayGoUnawaited(release: Promise<void>, reports?: (error: unknown) => boolean): Promise<void> {
+/** Settles like `release`. But a harmless error is no unhandled rejection, which would end the process. */
+export function mayGoUnawaited(release: Promise<void>): Promise<void> {
   const result: Promise<void> = release.catch((error: unknown) => {
-    if (isHarmless(error) || reports?.(error) === true) result.catch(() => undefined);
+    if (isHarmless(error)) result.catch(() => undefined);
     throw error;
   });
   return result;
