@@ -75,8 +75,11 @@ export class WatchedAnswer {
       // The stream is the answer, and Fastify takes no second one. But nothing may ever end that stream.
       const text = 'the handler has thrown behind its stream';
       this.#reply.log.error({ err: error }, text);
-      if (!(await endsInTime(this.delivered()))) this.#reply.hijack().raw.destroy(new Error(text));
-      return undefined;
+      if (await endsInTime(this.delivered())) return undefined;
+      this.#reply.raw.destroy(new Error(text));
+      // Before the close, `hijack` would keep `request.signal` from aborting.
+      await this.delivered();
+      return void this.#reply.hijack();
     } finally {
       this.#isOver = true;
       await Promise.all(this.#streams.values());

@@ -201,8 +201,9 @@ describe('reply.send', () => {
   it.each(['thrown', 'returned'])('with a stream has 10 s to end once the handler has %s an error', async (how) => {
     const [bug, begun] = [new Error('a bug'), latch()];
     let signal: AbortSignal | undefined;
-    const { app, isHeld, log } = await serving(async ({ lock }, reply) => {
-      signal = lock?.signal;
+    let ofRequest: AbortSignal | undefined;
+    const { app, isHeld, log } = await serving(async (request, reply) => {
+      [signal, ofRequest] = [request.lock?.signal, request.signal];
       const body = new PassThrough();
       void reply.send(body);
       body.write('part');
@@ -221,6 +222,7 @@ describe('reply.send', () => {
     vi.useRealTimers();
     expect(await text).toBe('cut off');
     await expect.poll(isHeld).toBe(false);
+    expect(ofRequest?.aborted).toBe(true);
   });
 
   it('with a stream that fails with its handler leaves the answer to the error handler', async () => {
