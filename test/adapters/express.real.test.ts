@@ -304,7 +304,8 @@ describe('the lock of a handler of Express', () => {
     let signal: AbortSignal | undefined;
     const { name, leave } = await serving((handle, response) => {
       ({ signal } = handle);
-      return pipeline(new PassThrough(), response);
+      // A throw would abort the signal by itself.
+      return pipeline(new PassThrough(), response).catch(() => response.end());
     });
 
     await leave();

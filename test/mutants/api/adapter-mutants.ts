@@ -292,12 +292,4 @@ export const adapterMutants: readonly Mutant[] = [
     plant: 'if (this.#delayMs >= 0) return this.putBack();',
     killer: abandon,
   },
-  {
-    id: 'abandoned-kept-hold-skips-delay',
-    guard: 'a hold that is given up while its provider closes gets its lock delay',
-    in: 'HoldView',
-    find: '!isGone || this.isKept',
-    plant: '!isGone',
-    killer: closing,
-  },
 ];

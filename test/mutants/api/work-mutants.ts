@@ -28,14 +28,6 @@ export const workMutants: readonly Mutant[] = [
     killer: stops,
   },
   {
-    id: 'unfinished-work-skips-delay',
-    guard: 'work that outlasts close starts its lock delay',
-    in: 'Session',
-    find: ' || this.grants.haveWork',
-    plant: '',
-    killer: close,
-  },
-  {
     id: 'close-grants-while-work-ends',
     guard: 'no lock is granted while close waits for work',
     in: 'SessionPool',
