@@ -17,10 +17,7 @@ const storedBounds: MsgpackBounds = { elementsMax: Number.POSITIVE_INFINITY, dep
  * a byte-order mark at the start of a long string, so two nodes could read different names from the same entry.
  */
 export function readMsgpack(bytes: Uint8Array, bounds: MsgpackBounds = storedBounds): MsgpackValue {
-  const reader = new MsgpackReader(bytes, bounds);
-  const value = reader.value(0);
-  if (!reader.isAtEnd) throw new Error('bytes after the end');
-  return value;
+  return reader.read(bytes, bounds);
 }
 
 /** Despite its name, `ignoreBOM` keeps a leading U+FEFF. */
@@ -31,26 +28,34 @@ const shortBytesMax = 40;
 
 const float = new DataView(new ArrayBuffer(8));
 
+const noBytes = new Uint8Array(0);
+
 class MsgpackReader {
-  readonly #bytes: Uint8Array;
-  readonly #bounds: MsgpackBounds;
+  #bytes: Uint8Array = noBytes;
+  #bounds = storedBounds;
   #at = 0;
   /** Binary values are views of it, because each `ArrayBuffer` takes long to allocate. */
   #copy: Uint8Array | undefined;
   /** The outermost value, and the elements of all arrays that have begun. */
   #elements = 1;
 
-  constructor(bytes: Uint8Array, bounds: MsgpackBounds) {
+  read(bytes: Uint8Array, bounds: MsgpackBounds): MsgpackValue {
     this.#bytes = bytes;
     this.#bounds = bounds;
-  }
-
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+    this.#at = 0;
+    this.#elements = 1;
+    try {
+      const value = this.#value(0);
+      if (this.#at !== bytes.length) throw new Error('bytes after the end');
+      return value;
+    } finally {
+      this.#bytes = noBytes;
+      this.#copy = undefined;
+    }
   }
 
   /** `depth` is the number of arrays around the value. */
-  value(depth: number): MsgpackValue {
+  #value(depth: number): MsgpackValue {
     const tag = this.#byte();
     if (tag <= 0x7f) return tag;
     if (tag >= 0xe0) return tag - 0x100;
@@ -112,7 +117,7 @@ class MsgpackReader {
     if (this.#elements > elementsMax) throw new Error(`more than ${elementsMax} elements`);
     if (count > 0 && depth >= depthMax) throw new Error(`nested deeper than ${depthMax}`);
     const array = new Array<MsgpackValue>(count);
-    for (let at = 0; at < count; at += 1) array[at] = this.value(depth + 1);
+    for (let at = 0; at < count; at += 1) array[at] = this.#value(depth + 1);
     return array;
   }
 
@@ -151,6 +156,12 @@ class MsgpackReader {
     return ((this.#uint16() << 16) | this.#uint16()) >>> 0;
   }
 }
+
+/**
+ * All calls share one reader. A full garbage collection discards the optimized code of a class that has no instance at that
+ * moment, and an idle node would then read its heartbeats with slow code.
+ */
+const reader = new MsgpackReader();
 
 /** Undefined if a byte is not ASCII. */
 function asciiAt(bytes: Uint8Array, start: number, length: number): string | undefined {
