@@ -138,8 +138,6 @@ async function run(
   try {
     return { text: (await change<Done>(operation, { ...body, ...by })).text, isDone: true };
   } catch (error) {
-    const { kind, message } = asServerError(error);
-    const doubt = kind === 'cluster' ? ' The change may have happened, or may still.' : '';
-    return { text: `${message}.${doubt}`, isDone: false };
+    return { text: `${asServerError(error).message}.`, isDone: false };
   }
 }

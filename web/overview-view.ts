@@ -95,6 +95,9 @@ const waitItem = (wait: LongWait, all: readonly LongWait[], asOf: AsOf): HTMLEle
       ),
       holdersOf(wait, asOf),
       wait.chain.length === 0 ? undefined : chainOf(wait, wait.chain),
+      wait.chainEnd === 'unknown'
+        ? quiet('The last holder may wait too: there are too many waits to check.')
+        : undefined,
     ),
   );
 
@@ -153,25 +156,24 @@ export const lifeOf = ({ session, lease }: Holder, { staleSince }: AsOf): HTMLEl
   return element('span', { class: 'mark good' }, 'session lives');
 };
 
-const chainOf = ({ name, holders, isChainLonger }: LongWait, chain: readonly ChainStep[]): HTMLElement => {
-  const [holder] = holders;
-  return element(
+/** Of several holders, it names the one that waits. */
+const chainOf = ({ name, chainEnd }: LongWait, chain: readonly ChainStep[]): HTMLElement =>
+  element(
     'p',
     { class: 'chain' },
     lockLink(name, 'chain'),
     ' is held by ',
-    nameText(holder?.owner ?? ''),
+    nameText(chain[0]?.owner ?? ''),
     chain.map(
-      ({ lock, heldBy }): Child => [
+      ({ lock, heldBy }, at): Child => [
         ', who waits for ',
         lockLink(lock, `chain/${name}`),
         ', held by ',
-        nameText(heldBy),
+        nameText(chain[at + 1]?.owner ?? heldBy),
       ],
     ),
-    isChainLonger ? ', who waits too' : undefined,
+    chainEnd === 'longer' ? ', who waits too' : undefined,
   );
-};
 
 /** The locks for which most requests had to wait. */
 export function contentionView({ contention, isReading, asOf: { now } }: Overview): HTMLElement {
@@ -208,7 +210,8 @@ const periodOf = ({ since, isPartial }: Contention, now: number): string => {
 };
 
 /** What happened to the cluster. */
-export function timelineView({ incidents, completeSince, watchedSince, isReading, asOf }: Overview): HTMLElement {
+export function timelineView(overview: Overview): HTMLElement {
+  const { incidents, hasOlderIncidents, completeSince, watchedSince, isReading, asOf } = overview;
   const { now } = asOf;
   const list = element(
     'ol',
@@ -233,7 +236,11 @@ export function timelineView({ incidents, completeSince, watchedSince, isReading
       : '';
   const content = [
     incidents.length === 0 ? quiet(`Nothing happened since ${since}.`) : list,
-    quiet(`Earlier events may be missing${leaders}.`),
+    quiet(
+      hasOlderIncidents
+        ? `Only the latest ${incidents.length} events are shown.`
+        : `Earlier events may be missing${leaders}.`,
+    ),
   ];
   return section('history', 'Timeline', { remark: `complete since ${since}`, content });
 }

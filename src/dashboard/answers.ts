@@ -73,8 +73,8 @@ export interface LongWait {
   /** If nobody holds the lock: what the first request in the queue waits for as well, because it needs several locks. */
   readonly together: readonly string[];
   readonly chain: readonly ChainStep[];
-  /** Whether the chain goes on after its last step. */
-  readonly isChainLonger: boolean;
+  /** Whether the last holder waits too. `unknown`: that would take too many reads. */
+  readonly chainEnd: 'complete' | 'longer' | 'unknown';
 }
 
 export interface ContendedLock {
@@ -145,6 +145,8 @@ export interface Overview {
   readonly contention: Contention;
   /** The newest first. */
   readonly incidents: readonly Incident[];
+  /** Whether `incidents` is shortened. */
+  readonly hasOlderIncidents: boolean;
   /** No incident after this time is missing, apart from changes of the leader. */
   readonly completeSince: number;
   /** Since when changes of the leader are recorded. */

@@ -88,11 +88,15 @@ export class ClusterRecord {
   }
 
   /** The newest incidents, and since when none is missing from them. */
-  get timeline(): Pick<Overview, 'incidents' | 'completeSince'> {
+  get timeline(): Pick<Overview, 'incidents' | 'hasOlderIncidents' | 'completeSince'> {
     const incidents = this.incidents.newest(incidentsMax + 1);
     const leftOutAt = incidents[incidentsMax]?.time ?? 0;
     const completeSince = Math.max(this.#completeSince, leftOutAt);
-    return { incidents: incidents.slice(0, incidentsMax), completeSince };
+    return {
+      incidents: incidents.slice(0, incidentsMax),
+      hasOlderIncidents: incidents.length > incidentsMax,
+      completeSince,
+    };
   }
 
   /** Why waits may be missing; empty if none are. */

@@ -14,7 +14,7 @@ const waitMsMin = 1_000;
 /** How many locks are read for them at most, with those of the chains. */
 const readsMax = 40;
 
-/** The most steps of a chain, and the most locks among which the next one is looked for. */
+/** The most steps of a chain, and the most locks that are read to find the next one. */
 const stepsMax = 5;
 const branchesMax = 5;
 
@@ -57,7 +57,6 @@ export class LongWaitSearch {
 
   async #describe(lock: LockInspection, ttls: SessionTtls): Promise<LongWait> {
     const first = lock.queue.reduce((oldest, waiter) => (waiter.since < oldest.since ? waiter : oldest));
-    const chain = await this.#chainFrom(lock);
     return {
       name: lock.name,
       waiter: waiterOf(first, lock.limit),
@@ -66,8 +65,7 @@ export class LongWaitSearch {
       holding: lock.holders.length,
       lockDelay: lock.lockDelay,
       together: lock.holders.length > 0 ? [] : this.#togetherWith(lock),
-      chain: chain.slice(0, stepsMax),
-      isChainLonger: chain.length > stepsMax,
+      ...(await this.#chainFrom(lock)),
     };
   }
 
@@ -78,35 +76,42 @@ export class LongWaitSearch {
     return this.#waits.namesOf(head, partsMax).filter((other) => other !== name);
   }
 
-  /** The owner of a hold may wait for a lock itself, which another owner holds, and so on. Finds one step more than is shown. */
-  async #chainFrom(start: LockInspection): Promise<readonly ChainStep[]> {
-    const steps: ChainStep[] = [];
+  /** The owner of a hold may wait for a lock itself, which another owner holds, and so on. */
+  async #chainFrom(start: LockInspection): Promise<Pick<LongWait, 'chain' | 'chainEnd'>> {
+    const chain: ChainStep[] = [];
     const seen = new Set([start.name]);
-    let lock: LockInspection | undefined = start;
-    while (lock !== undefined && steps.length <= stepsMax) {
+    for (let lock = start; ;) {
       const next = await this.#whatHoldersWaitFor(lock);
-      if (next === undefined || seen.has(next.lock.name)) break;
+      if (next === 'unknown') return { chain, chainEnd: 'unknown' };
+      if (next === 'nothing' || seen.has(next.lock.name)) return { chain, chainEnd: 'complete' };
+      if (chain.length === stepsMax) return { chain, chainEnd: 'longer' };
       const [holder] = next.lock.holders;
       const heldBy = holder === undefined ? 'nobody' : (holder.owner ?? (holder.label || `session ${holder.session}`));
-      steps.push({ owner: next.owner, lock: next.lock.name, heldBy });
+      chain.push({ owner: next.owner, lock: next.lock.name, heldBy });
       seen.add(next.lock.name);
       lock = next.lock;
     }
-    return steps;
   }
 
+  /** `unknown`: none was found, but there are too many holders or locks to look at all of them. */
   async #whatHoldersWaitFor(
     lock: LockInspection,
-  ): Promise<{ readonly owner: string; readonly lock: LockInspection } | undefined> {
-    for (const { owner, session } of lock.holders.slice(0, holdersMax)) {
-      if (owner === null) continue;
-      for (const name of this.#waits.locksOf(session, branchesMax)) {
+  ): Promise<{ readonly owner: string; readonly lock: LockInspection } | 'nothing' | 'unknown'> {
+    const holders = lock.holders.flatMap(({ owner, session }) => (owner === null ? [] : [{ owner, session }]));
+    let isComplete = holders.length <= holdersMax;
+    for (const { owner, session } of holders.slice(0, holdersMax)) {
+      // Only a read shows the owners in a queue. Locks that were read already cost nothing.
+      const names = this.#waits.locksOf(session, this.#read.size + branchesMax + 1);
+      const unread = names.filter((name) => !this.#read.has(name));
+      for (const name of [...names.filter((each) => this.#read.has(each)), ...unread.slice(0, branchesMax)]) {
         const other = await this.#inspect(name);
-        const isWaiting = other?.queue.some((waiter) => waiter.session === session && waiter.owner === owner);
-        if (other !== undefined && isWaiting === true) return { owner, lock: other };
+        if (other?.queue.some((waiter) => waiter.session === session && waiter.owner === owner))
+          return { owner, lock: other };
+        if (other === undefined || other.queue.length < other.waiting) isComplete = false;
       }
+      if (unread.length > branchesMax || this.#waits.isPartial) isComplete = false;
     }
-    return undefined;
+    return isComplete ? 'nothing' : 'unknown';
   }
 
   /** Undefined if too many locks have been read. */

@@ -82,16 +82,17 @@ export class OpenWaits {
     for (const waiter of [...queue].sort((a, b) => a.since - b.since)) this.#add(name, waiter, appliedIndex);
   }
 
-  /** The locks with the oldest waiting requests, the oldest first. */
+  /** The locks with the oldest waiting requests, the oldest first. Names decide a tie, so that `correct` keeps the order. */
   oldest(count: number): readonly BusyLock[] {
     const found: BusyLock[] = [];
     for (const [name, { waits }] of this.#locks) {
       const [first] = waits.values();
       if (first === undefined) continue;
       const { since } = first;
+      const isBefore = (other: BusyLock): boolean => (since === other.since ? name < other.name : since < other.since);
       const last = found.at(-1);
-      if (found.length === count && last !== undefined && last.since <= since) continue;
-      const at = found.findIndex((other) => other.since > since);
+      if (found.length === count && last !== undefined && !isBefore(last)) continue;
+      const at = found.findIndex(isBefore);
       found.splice(at < 0 ? found.length : at, 0, { name, since });
       if (found.length > count) found.pop();
     }

@@ -1,12 +1,24 @@
 import { validateActor, validateReason } from '../commands/index.ts';
+
 import type { Done } from './answers.ts';
-import { RefusedRequest } from './refusal.ts';
+import { hasUnknownOutcome } from './error-codes.ts';
+import { RefusedRequest, refusalOf } from './refusal.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
 /** Executes a change that an operator has confirmed. The provider checks its name, token and session. */
 export async function operate(provider: WatchedProvider, operation: string, body: Body): Promise<Done> {
+  try {
+    return await execute(provider, operation, body);
+  } catch (error) {
+    if (!hasUnknownOutcome(error)) throw error;
+    const { status, text } = refusalOf(error);
+    throw new RefusedRequest(status, `${text}. The change may have happened, or may still`);
+  }
+}
+
+async function execute(provider: WatchedProvider, operation: string, body: Body): Promise<Done> {
   const by = { actor: wordsIn(body, 'actor'), reason: wordsIn(body, 'reason') };
   checkWords('your name', validateActor(by.actor));
   checkWords('the reason', validateReason(by.reason));

@@ -120,3 +120,11 @@ it('forgets the waits of a cluster that another one has replaced', () => {
 
   expect(waits.oldest(5)).toEqual([{ name: 'b', since: 20 }]);
 });
+
+it('a read of a lock does not change its place among those whose waits began at the same time', () => {
+  const waits = waitsAfter(queued('a', 1, 1, 5), queued('b', 1, 2, 5), queued('c', 1, 3, 5));
+
+  waits.correct(lockWith('a', index, [[1, 5]]));
+
+  expect(waits.oldest(2).map(({ name }) => name)).toEqual(['a', 'b']);
+});

@@ -164,6 +164,45 @@ it('a long wait is shown with its cause and the chain of owners', async () => {
   });
 });
 
+describe('a chain of owners in one session', () => {
+  /** Each owner holds one lock, and waits for that of the next. Returns the shown waits once the first is among them. */
+  async function waitsInChainOf(count: number): Promise<Overview['waits']> {
+    const own = await startCluster();
+    const site = await serve(uiHandler(own.node('a')));
+    const client = own.client('shop');
+    const acquire = (owner: number, lock: number) =>
+      client.withOwner(`o${owner}`, () => client.acquireLock(`l${lock}`));
+    for (let at = 0; at <= count; at += 1) await acquire(at, at);
+    for (let at = 0; at < count; at += 1) acquire(at, at + 1).catch(() => undefined);
+    return await vi.waitFor(async () => {
+      const { waits } = await ask<Overview>(site, 'overview');
+      expect(waits).toHaveLength(Math.min(count, 10));
+      return waits;
+    }, polling);
+  }
+
+  it('is followed from each of its locks, and says if it goes on', async () => {
+    const waits = await waitsInChainOf(8);
+
+    expect(waits.map(({ name, chain, chainEnd }) => `${name} ${chain.length} ${chainEnd}`).sort()).toEqual([
+      'l1 5 longer',
+      'l2 5 longer',
+      'l3 5 complete',
+      'l4 4 complete',
+      'l5 3 complete',
+      'l6 2 complete',
+      'l7 1 complete',
+      'l8 0 complete',
+    ]);
+  });
+
+  it('does not look complete if there are too many waits to follow it', async () => {
+    const waits = await waitsInChainOf(100);
+
+    expect(waits.filter(({ chainEnd }) => chainEnd === 'complete')).toEqual([]);
+  });
+});
+
 it('a wait for a free lock is explained by the other locks that its first waiter requested', async () => {
   const node = cluster.node('b');
   await node.acquireLock('account/1');
