@@ -124,11 +124,11 @@ describe('the configuration page', () => {
 });
 
 describe('the table of test clusters', () => {
-  it('has a row for each option, and no other', () => {
+  it('has a row for each option that offers a choice, and no other', () => {
     const documented = [...document('docs/testing.md').text.matchAll(/^\| `(\w+)` \|(?:[^|]*\|){4}$/gm)].map(
       (match) => match[1],
     );
 
-    expect(documented).toEqual(membersOf('TestClusterOptions'));
+    expect(documented).toEqual(membersOf('TestClusterOptions').filter((name) => name !== 'level'));
   });
 });
