@@ -71,39 +71,39 @@ class MsgpackReader {
       case 0xc4:
         return this.#binary(this.#byte());
       case 0xc5:
-        return this.#binary(this.#uint16());
+        return this.#binary(this.#unsigned(2));
       case 0xc6:
-        return this.#binary(this.#uint32());
+        return this.#binary(this.#unsigned(4));
       case 0xcb:
-        float.setUint32(0, this.#uint32());
-        float.setUint32(4, this.#uint32());
+        float.setUint32(0, this.#unsigned(4));
+        float.setUint32(4, this.#unsigned(4));
         return float.getFloat64(0);
       case 0xcc:
         return this.#byte();
       case 0xcd:
-        return this.#uint16();
+        return this.#unsigned(2);
       case 0xce:
-        return this.#uint32();
+        return this.#unsigned(4);
       case 0xd0:
         return (this.#byte() << 24) >> 24;
       case 0xd1:
-        return (this.#uint16() << 16) >> 16;
+        return (this.#unsigned(2) << 16) >> 16;
       case 0xd2:
-        return this.#uint32() | 0;
+        return this.#unsigned(4) | 0;
       case 0xd4:
         // The only extension in use: type 0 with a single zero byte.
-        if (this.#uint16() === 0) return undefined;
+        if (this.#unsigned(2) === 0) return undefined;
         throw new Error('an extension');
       case 0xd9:
         return this.#text(this.#byte());
       case 0xda:
-        return this.#text(this.#uint16());
+        return this.#text(this.#unsigned(2));
       case 0xdb:
-        return this.#text(this.#uint32());
+        return this.#text(this.#unsigned(4));
       case 0xdc:
-        return this.#array(this.#uint16(), depth);
+        return this.#array(this.#unsigned(2), depth);
       case 0xdd:
-        return this.#array(this.#uint32(), depth);
+        return this.#array(this.#unsigned(4), depth);
       default:
         throw new Error(`an unsupported type (0x${tag.toString(16)})`);
     }
@@ -148,12 +148,11 @@ class MsgpackReader {
     return byte;
   }
 
-  #uint16(): number {
-    return (this.#byte() << 8) | this.#byte();
-  }
-
-  #uint32(): number {
-    return ((this.#uint16() << 16) | this.#uint16()) >>> 0;
+  /** A big-endian number of so many bytes. */
+  #unsigned(length: number): number {
+    let value = 0;
+    for (let at = this.#skip(length); at < this.#at; at += 1) value = value * 256 + (this.#bytes[at] ?? 0);
+    return value;
   }
 }
 
