@@ -4,6 +4,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { temporaryDirectory } from '../support/directory.ts';
+import { bareEnvironment } from '../support/environment.ts';
 import { until } from '../support/waiting.ts';
 
 const cli = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
@@ -20,8 +21,7 @@ export class Shell implements AsyncDisposable {
     const program = join(this.folder, 'holdfast');
     writeFileSync(program, `#!/bin/sh\nexec ${process.execPath} ${cli} "$@"\n`);
     chmodSync(program, 0o755);
-    const { PATH, HOME, TMPDIR } = process.env;
-    const env = { HOME, TMPDIR, PATH: `${this.folder}:${PATH}`, HOLDFAST_HEALTH_LISTEN: 'off' };
+    const env = { ...bareEnvironment(), PATH: `${this.folder}:${process.env['PATH']}`, HOLDFAST_HEALTH_LISTEN: 'off' };
     this.#child = spawn('bash', ['--norc'], { cwd: this.folder, env, stdio: ['pipe', 'pipe', 'pipe'] });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream.on('data', (bytes) => {

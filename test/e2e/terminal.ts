@@ -1,6 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { bareEnvironment } from '../support/environment.ts';
 import { until } from '../support/waiting.ts';
 import { needsLinux } from '../systems.ts';
 
@@ -20,9 +21,8 @@ export class Terminal implements AsyncDisposable {
   #seen = 0;
 
   private constructor(environment: NodeJS.ProcessEnv) {
-    const { PATH, HOME, TMPDIR } = process.env;
     this.#script = spawn('script', ['-qfc', 'bash --norc --noprofile --noediting -i', '/dev/null'], {
-      env: { PATH, HOME, TMPDIR, PS1: prompt, NODE: process.execPath, CLI: cli, ...environment },
+      env: { ...bareEnvironment(), PS1: prompt, NODE: process.execPath, CLI: cli, ...environment },
     });
     this.#script.stdout.setEncoding('utf8').on('data', (text: string) => {
       this.#shown += text;

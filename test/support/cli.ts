@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { bareEnvironment } from './environment.ts';
 import { type Ending, Subprocess } from './subprocess.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -9,8 +10,7 @@ export class Cli extends Subprocess {
   /** `root`: the folder with the `dist` to run. */
   constructor(args: readonly string[], environment: NodeJS.ProcessEnv = {}, root: string = repository) {
     const main = join(root, 'dist/src/cli/main.js');
-    const { PATH, HOME, TMPDIR } = process.env;
-    super([main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH, HOME, TMPDIR, ...environment } });
+    super([main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...bareEnvironment(), ...environment } });
   }
 }
 

@@ -19,10 +19,12 @@ export async function until<T>(
 ): Promise<T> {
   const giveUpAt = performance.now() + withinMs;
   for (;;) {
+    const from = performance.now();
     const found = await check();
     if (found !== undefined && found !== false) return found;
     if (performance.now() > giveUpAt) throw new Error(`timed out after ${withinMs} ms waiting for: ${what}`);
-    await pause(40);
+    // A check that connects or starts a process would take the processors from what it waits for.
+    await pause(Math.min(200, 40 + 5 * (performance.now() - from)));
   }
 }
 

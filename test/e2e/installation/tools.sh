@@ -15,7 +15,7 @@ setting() { sed -n "s/^$1=//p" "$MACHINE/etc/systemd/system/shop.service"; }
 # Like systemd, it passes on no setting of its caller.
 supervise() {
   cd "$(setting WorkingDirectory)"
-  env -i PATH="$PATH" $(cat $(setting EnvironmentFile)) $(setting ExecStart) 3>&- &
+  env -i PATH="$PATH" NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE-}" $(cat $(setting EnvironmentFile)) $(setting ExecStart) 3>&- &
   echo $! > "$MACHINE/pid"
   exec 3>&-
   wait $! || echo "exit code $?" >> "$MACHINE/failures"
