@@ -25,6 +25,7 @@ jobs:
         with:
           node-version: 26
           cache: npm
+      - run: sudo apt-get update && sudo apt-get install -y spin
       - run: npm run search -- --minutes 120
 
   mutants:

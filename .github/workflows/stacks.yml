@@ -28,3 +28,4 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: mkdir /tmp/tools && .ci/install-tools /tmp/tools && echo /tmp/tools/usr/bin >> "$GITHUB_PATH"
       - run: npm run test:stacks-nightly
+      - run: HOLDFAST_TEST_REPETITIONS=all npm run test:stacks

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { leasesLevel, servedLevel } from '../../src/commands/levels.ts';
 import {
   backupOf,
+  type Directories,
   DirectoriesCopy,
   fleetDirectories,
   levelOf,
@@ -11,6 +12,7 @@ import {
   recorded,
   releases,
 } from '../formats/golden.ts';
+import { withRepetitions } from '../repetitions.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { isFree } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
@@ -40,48 +42,58 @@ async function open(
 const whileTimeRuns = (answer: object): object =>
   JSON.parse(JSON.stringify(answer), (key, value) => (key === 'expiresIn' ? expect.closeTo(value, -5) : value));
 
+/** For a cluster, CI starts only the nodes that were killed. The tests in `formats/` open all directories. */
+const isTried = ({ name }: Directories): boolean =>
+  withRepetitions || name.endsWith('killed') || name.startsWith('one-node');
+
 describe('nodes on the data of a release', () => {
-  it.each(plainDirectories)('keep its holds, and continue with higher tokens: $release $name', async (directories) => {
-    using copy = new DirectoriesCopy(directories);
-    const { answers, ...cluster } = recorded(directories);
-    const nodes = await open({ answers, ...cluster }, copy);
-    const [node] = nodes;
-    if (node === undefined) throw new Error('no node');
+  it.each(plainDirectories.filter(isTried))(
+    'keep its holds, and continue with higher tokens: $release $name',
+    async (directories) => {
+      using copy = new DirectoriesCopy(directories);
+      const { answers, ...cluster } = recorded(directories);
+      const nodes = await open({ answers, ...cluster }, copy);
+      const [node] = nodes;
+      if (node === undefined) throw new Error('no node');
 
-    // What the nodes themselves held ends as soon as each of them has said that it began anew.
-    const { locks } = await until('the sessions of the release alone', async () => {
-      const found = await node.list();
-      return found.locks.length <= answers.locks.length && found;
-    });
-    expect(locks).toMatchObject(whileTimeRuns(answers.locks));
-    expect((await node.sessions()).sessions).toMatchObject(answers.sessions);
-    for (const [lock, inspection] of Object.entries(answers.inspections)) {
-      expect(await node.inspect(lock)).toMatchObject(whileTimeRuns(inspection));
-    }
-    const { value, version, token } = answers.register;
-    expect(await node.createRegister('kept').get()).toMatchObject({ value, version, token });
-    const tokens = answers.locks.flatMap(({ holders }) => holders.map((holder) => holder.token));
-    const handle = await node.acquireLock('new');
-    expect(handle.fencingToken).toBeGreaterThan(Math.max(...tokens));
-    expect((await node.status()).level).toBe(servedLevel);
-    await handle.release();
-    await Promise.all(nodes.map((each) => each.close()));
-  });
+      // What the nodes themselves held ends as soon as each of them has said that it began anew.
+      const { locks } = await until('the sessions of the release alone', async () => {
+        const found = await node.list();
+        return found.locks.length <= answers.locks.length && found;
+      });
+      expect(locks).toMatchObject(whileTimeRuns(answers.locks));
+      expect((await node.sessions()).sessions).toMatchObject(answers.sessions);
+      for (const [lock, inspection] of Object.entries(answers.inspections)) {
+        expect(await node.inspect(lock)).toMatchObject(whileTimeRuns(inspection));
+      }
+      const { value, version, token } = answers.register;
+      expect(await node.createRegister('kept').get()).toMatchObject({ value, version, token });
+      const tokens = answers.locks.flatMap(({ holders }) => holders.map((holder) => holder.token));
+      const handle = await node.acquireLock('new');
+      expect(handle.fencingToken).toBeGreaterThan(Math.max(...tokens));
+      expect((await node.status()).level).toBe(servedLevel);
+      await handle.release();
+      await Promise.all(nodes.map((each) => each.close()));
+    },
+  );
 
-  it.each(fleetDirectories)('keep the members, holds and registers of a fleet: $release $name', async (directories) => {
-    using copy = new DirectoriesCopy(directories);
-    const cluster = recorded(directories);
-    const nodes = await open(cluster, copy);
-    const [node] = nodes;
-    if (node === undefined) throw new Error('no node');
+  it.each(fleetDirectories.filter(isTried))(
+    'keep the members, holds and registers of a fleet: $release $name',
+    async (directories) => {
+      using copy = new DirectoriesCopy(directories);
+      const cluster = recorded(directories);
+      const nodes = await open(cluster, copy);
+      const [node] = nodes;
+      if (node === undefined) throw new Error('no node');
 
-    expect((await node.list()).locks).toMatchObject(cluster.answers.locks);
-    const { value, version, token } = cluster.answers.register;
-    expect(await node.createRegister('kept').get()).toMatchObject({ value, version, token });
-    expect((await node.members()).map(({ id }) => id).sort()).toEqual(Object.keys(cluster.addresses));
-    expect((await node.status()).level).toBe(servedLevel);
-    await Promise.all(nodes.map((each) => each.close()));
-  });
+      expect((await node.list()).locks).toMatchObject(cluster.answers.locks);
+      const { value, version, token } = cluster.answers.register;
+      expect(await node.createRegister('kept').get()).toMatchObject({ value, version, token });
+      expect((await node.members()).map(({ id }) => id).sort()).toEqual(Object.keys(cluster.addresses));
+      expect((await node.status()).level).toBe(servedLevel);
+      await Promise.all(nodes.map((each) => each.close()));
+    },
+  );
 });
 
 it.each(releases.filter((release) => release !== '0.1.0'))(

@@ -29,7 +29,7 @@ export const targets: readonly Target[] = [
     variables: { HOLDFAST_TEST_RUNS: '2' },
     roundsMax: Number.POSITIVE_INFINITY,
   }),
-  testTarget('repetitions', 3, {
+  testTarget('repetitions', 5, {
     files: testsWithRepetitions(),
     variables: { HOLDFAST_TEST_REPETITIONS: 'all' },
     roundsMax: 1,

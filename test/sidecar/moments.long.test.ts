@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import { withRepetitions } from '../repetitions.ts';
 import { Scene, type SimulatedSidecar } from './scene.ts';
 import { type Job, runJob } from './worker.ts';
 
@@ -59,12 +60,15 @@ async function play(job: (typeof jobs)[string], interrupt: Interruption | undefi
   return tookMs % 3_000;
 }
 
-describe.each(Object.entries(jobs))('a caller of the sidecar that %s', (_, job) => {
-  it.each(Object.entries(interruptions))(
+describe.each(Object.entries(jobs))('a caller of the sidecar that %s', (name, job) => {
+  // In CI, only the first job gets each interruption at each moment. For the others, the interruptions take turns.
+  const turns = withRepetitions || name === Object.keys(jobs)[0] ? 1 : Object.keys(interruptions).length;
+
+  it.each(Object.entries(interruptions).map(([title, interrupt], turn) => [title, interrupt, turn % turns] as const))(
     'gets an answer, keeps what was promised, and leaves nothing held, after %s at any moment',
-    async (_name, interrupt) => {
+    async (_name, interrupt, turn) => {
       const lastMs = await play(job, undefined, 0);
-      for (let atMs = 0; atMs <= lastMs; atMs += 0.5) await play(job, interrupt, atMs);
+      for (let atMs = turn / 2; atMs <= lastMs; atMs += turns / 2) await play(job, interrupt, atMs);
     },
   );
 });

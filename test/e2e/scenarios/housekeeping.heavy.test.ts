@@ -4,6 +4,7 @@ import { setTimeout as lasting } from 'node:timers/promises';
 import type { HoldfastClient } from 'holdfast';
 import { describe, expect, it, vi } from 'vitest';
 import { fleetTtlMsMax } from '../../../src/commands/index.ts';
+import { withRepetitions } from '../../repetitions.ts';
 import { Cli } from '../../support/cli.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { type Program, serve } from '../../support/program.ts';
@@ -202,7 +203,7 @@ const outcomes = {
 
 const programs = { 'fixed members': serve, 'a fleet': serveInFleet };
 
-type Row = readonly [keyof typeof programs, keyof typeof accidents, one: OutcomeName, all: OutcomeName];
+type Row = readonly [keyof typeof programs, keyof typeof accidents, one: OutcomeName, all: OutcomeName, inCi: string[]];
 type OutcomeName = keyof typeof outcomes;
 
 const [same, ends, replaced, waits, refused] = [
@@ -213,26 +214,30 @@ const [same, ends, replaced, waits, refused] = [
   'all stay live and refuse the copy, until their own files return',
 ] as const;
 
+const [one, all] = ['one node', 'all nodes'];
+
+/** CI has each outcome of each set-up, and each accident. */
 const table: readonly Row[] = [
-  ['a fleet', 'a slow deletion begins with lock/', replaced, waits],
-  ['a fleet', 'the folder is away for 10 s', same, same],
-  ['a fleet', 'the folder is away for 1.5 s', same, same],
-  ['a fleet', 'lock files are removed', same, same],
-  ['a fleet', 'an earlier copy is put in place', replaced, refused],
-  ['fixed members', 'the folder is away for 10 s', ends, ends],
-  ['fixed members', 'the folder is away for 1.5 s', ends, ends],
-  ['fixed members', 'a slow deletion begins with lock/', ends, ends],
-  ['fixed members', 'lock files are removed', same, same],
-  ['fixed members', 'an earlier copy is put in place', ends, ends],
+  ['a fleet', 'a slow deletion begins with lock/', replaced, waits, [one, all]],
+  ['a fleet', 'the folder is away for 10 s', same, same, [all]],
+  ['a fleet', 'the folder is away for 1.5 s', same, same, []],
+  ['a fleet', 'lock files are removed', same, same, [one]],
+  ['a fleet', 'an earlier copy is put in place', replaced, refused, [all]],
+  ['fixed members', 'the folder is away for 10 s', ends, ends, []],
+  ['fixed members', 'the folder is away for 1.5 s', ends, ends, [one]],
+  ['fixed members', 'a slow deletion begins with lock/', ends, ends, [all]],
+  ['fixed members', 'lock files are removed', same, same, [all]],
+  ['fixed members', 'an earlier copy is put in place', ends, ends, [one]],
 ];
 
 // Windows refuses to delete or move a directory with open files.
 describe.skipIf(process.platform === 'win32').concurrent('under the rules of the systemd unit', () => {
   it.each(
-    table.flatMap(([setup, accident, one, all]) => [
-      [setup, accident, 'one node', one, ['a']] as const,
-      [setup, accident, 'all nodes', all, ids] as const,
-    ]),
+    table.flatMap(([setup, accident, ofOne, ofAll, inCi]) =>
+      [[setup, accident, one, ofOne, ['a']] as const, [setup, accident, all, ofAll, ids] as const].filter(
+        ([, , where]) => withRepetitions || inCi.includes(where),
+      ),
+    ),
   )('with %s, if %s at %s, %s', async (setup, accident, _, outcome, victims) => {
     await using site = await Site.prepare(programs[setup]);
     await site.fill();

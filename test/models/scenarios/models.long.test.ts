@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import { missingPrograms, readModels, search } from '../spin.ts';
 
 const missing = missingPrograms();
@@ -21,7 +22,8 @@ describe.each(readModels())('the model $file', { timeout: 600_000 }, ({ file, ho
     expect(verdict, output).toBe('holds');
   });
 
-  it.for(fails)('fails without a rule: %s', async (flags, context) => {
+  // One is enough to show that the search finds faults.
+  it.for(withRepetitions ? fails : fails.slice(0, 1))('fails without a rule: %s', async (flags, context) => {
     context.skip(missing.length > 0, whySkipped);
 
     const { verdict, output } = await search(file, flags, '-O0');

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import { runWorld } from '../world/run-world.ts';
 import { drawMajorityConditions, type MajorityConditions } from './majority-conditions.ts';
 import { MajorityRun } from './majority-run.ts';
@@ -59,7 +60,7 @@ async function countsOf(nodes: number, plan: Pick<MajorityConditions, 'trouble' 
   return Object.fromEntries(counts);
 }
 
-describe.each([1, 3, 5])('if the disks of a majority of %i voters', { timeout }, (nodes) => {
+describe.each(withRepetitions ? [1, 3, 5] : [3])('if the disks of a majority of %i voters', { timeout }, (nodes) => {
   it('pause for 29 s, no lock is lost, and grants resume within 2 s', async () => {
     const counts = await countsOf(nodes, { trouble: { kind: 'paused', ms: 29_000, spreadMs: 500 }, isIdle: false });
 

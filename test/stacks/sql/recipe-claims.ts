@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { withRepetitions } from '../../repetitions.ts';
 import type { Server, ServerKind } from '../../support/servers.ts';
 import { type Accounts, Bank, sqlAccounts } from './bank.ts';
 import { createTables } from './connections.ts';
@@ -55,6 +56,9 @@ const throughPool: Readonly<Record<string, string>> = {
   MikroORM: 'db.em.getConnection().execute(sql)',
 };
 
+/** A control breaks the fence, to show that the other tests can fail. CI tries it only with the first recipe. */
+type WithEach = (claim: string, check: (recipe: string) => Promise<void>, options?: { isControl: boolean }) => void;
+
 /** What the recipes of the manual must do with a server. `buildRecipes` must have run. */
 export function describeRecipes(kind: ServerKind, recipes: readonly string[]): void {
   describe.skipIf(kind.missing)(`in ${kind.name}`, () => {
@@ -71,8 +75,9 @@ export function describeRecipes(kind: ServerKind, recipes: readonly string[]): v
       await bank?.close();
       await server?.close();
     });
-    const withEach = (claim: string, check: (recipe: string) => Promise<void>): void => {
-      describe(claim, () => it.concurrent.each(recipes)('with %s', check));
+    const withEach: WithEach = (claim, check, { isControl = false } = {}) => {
+      const tried = isControl && !withRepetitions ? recipes.slice(0, 1) : recipes;
+      describe(claim, () => it.concurrent.each(tried)('with %s', check));
     };
     const pausing = (recipe: string, before: RegExp, fault?: Fault) =>
       bank.depositWithPause(recipe, accounts, before, fault);
@@ -106,7 +111,7 @@ export function describeRecipes(kind: ServerKind, recipes: readonly string[]): v
 }
 
 function claims(
-  withEach: (claim: string, check: (recipe: string) => Promise<void>) => void,
+  withEach: WithEach,
   pausing: (recipe: string, before: RegExp, fault?: Fault) => ReturnType<Bank['depositWithPause']>,
   concurrently: (recipe: string, fault?: Fault) => ReturnType<Bank['depositConcurrently']>,
 ): void {
@@ -135,10 +140,14 @@ function claims(
     );
   }
 
-  withEach('if the fence does nothing, a stale holder writes, and an update is lost', async (recipe) => {
-    expect(await pausing(recipe, begin, noFence)).toMatchObject({ successor: 'done', balance: 11 });
-    expect(await pausing(recipe, write, noFence)).toMatchObject({ successor: 'done', balance: 1 });
-  });
+  withEach(
+    'if the fence does nothing, a stale holder writes, and an update is lost',
+    async (recipe) => {
+      expect(await pausing(recipe, begin, noFence)).toMatchObject({ successor: 'done', balance: 11 });
+      expect(await pausing(recipe, write, noFence)).toMatchObject({ successor: 'done', balance: 1 });
+    },
+    { isControl: true },
+  );
 
   withEach('if the fence is sent through the pool, every deposit is refused', async (recipe) => {
     const fault: Fault = [/(?<=fenceTransaction\(\(\w+\) => ).*(?=, \{ dialect)/, throughPool[recipe] ?? ''];
