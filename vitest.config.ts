@@ -11,6 +11,12 @@ const env = {
   NODE_ENV: 'test',
 };
 
+// Simulations create many short-lived objects. With V8's default they take a tenth more processor time.
+// All processors are busy, so more threads for garbage collection only add work.
+const flagsOfLongTests = ['--single-threaded-gc', '--min-semi-space-size=64', '--max-semi-space-size=64'];
+// Other tests are so short that inlining costs the compiler more time than it saves.
+const flags = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'];
+
 /** The tests that run the benchmarks. They are a step of a release, and `.ci/run` leaves them out. */
 const benchTests = ['test/bench/**/*.{real,heavy}.test.ts'];
 
@@ -21,7 +27,7 @@ const stackTier = { maxWorkers: 1, env, hookTimeout: 600_000 };
 
 /** The tiers beyond `npm test`. test/README.md says which one a new file belongs to. */
 const slowTiers = [
-  { name: 'long', include: ['test/**/*.long.test.ts'], maxWorkers: processors },
+  { name: 'long', include: ['test/**/*.long.test.ts'], maxWorkers: processors, execArgv: flagsOfLongTests },
   // These tests often wait, so more of them can run than there are processors.
   { name: 'real', include: ['test/**/*.real.test.ts'], exclude: benchTests, maxWorkers: 4, env },
   { name: 'heavy', include: ['test/**/*.heavy.test.ts'], exclude: benchTests, maxWorkers: 2, env },
@@ -49,7 +55,7 @@ const quickTier = {
 const projects = [quickTier, ...slowTiers].map(
   (tier, at): TestProjectInlineConfiguration => ({
     extends: true,
-    test: { ...tier, sequence: { groupOrder: at + 1 } },
+    test: { execArgv: flags, ...tier, sequence: { groupOrder: at + 1 } },
   }),
 );
 
@@ -79,10 +85,6 @@ export default defineConfig({
     pool: 'forks',
     // Files share the modules that they test, which keep no state but counters: loading them anew takes half a minute.
     isolate: false,
-    // Simulations create many short-lived objects. With V8's default they take a tenth more processor time.
-    // Most tests are so short that inlining costs the compiler more time than it saves.
-    // All processors are busy, so more threads for garbage collection only add work.
-    execArgv: ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'],
     // The built package is loaded as its users load it.
     server: { deps: { external: [/\/dist\//] } },
     setupFiles: ['test/leftover-processes.ts', 'test/seed.ts'],

@@ -18,7 +18,7 @@ import { expectKept } from './released.ts';
 // release has, name it in `announced.ts`. The surface in `test/golden` never changes.
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-it('keeps the exports, parameter types and return types of the last release', { timeout: 120_000 }, async () => {
+it('keeps the exports, parameter types and return types of the last release', async () => {
   const { entries, types } = declaredSurface(root);
   const errorCodes = (types['LockErrorCode']?.values ?? []).map((code): string => JSON.parse(code));
   expect(errorCodes).toContain('TIMEOUT');

@@ -12,7 +12,7 @@ it('scheduled jobs run even if a client cannot send all their reads within the t
   );
 
   expect((await cluster.settle(Promise.all(calls), 120_000)).filter(({ ran }) => ran)).toHaveLength(1_500);
-}, 60_000);
+});
 
 it('single flights send more reads at a time while those are answered quickly', async () => {
   const { cluster, simulation } = await startSimulated({ nodes: 1, networkDelay: 10 });

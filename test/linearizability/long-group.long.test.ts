@@ -5,7 +5,7 @@ import { checkHistory, describeVerdict } from './index.ts';
 
 const noCall = { f: 'release', name: 'b', client: 'none', token: 1 } as const;
 
-describe('thousands of calls on two locks that are requested together and separately', { timeout: 60_000 }, () => {
+describe('thousands of calls on two locks that are requested together and separately', () => {
   it('are accepted after visiting fewer than 20,000 states', () => {
     const generator = new GroupHistoryGenerator({ seed: 11, unheard: 20 });
     for (let acts = 0; acts < 4_000; acts += 1) generator.act();

@@ -37,8 +37,7 @@ describe('the repository', () => {
     }
   });
 
-  // It parses all sources, which takes a while beside other tests.
-  it('breaks no rule', { timeout: 180_000 }, () => {
+  it('breaks no rule', () => {
     expect(violationsIn(repository)).toEqual([]);
   });
 });

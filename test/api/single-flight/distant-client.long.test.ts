@@ -94,4 +94,4 @@ it('thousands of flights of a distant client settle', async () => {
   const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));
 
   expect((await cluster.settle(Promise.all(calls))).filter(({ ran }) => ran)).toHaveLength(3_000);
-}, 60_000);
+});

@@ -138,7 +138,7 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
     expect(verdict.passed, describeVerdict(verdict)).toBe(true);
   });
 
-  it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, async (_, bug) => {
+  it.each(Object.entries(plantedBugs))('are rejected when %s', async (_, bug) => {
     const result = await outcomeOf(
       fc.property(
         mixedScenarios,

@@ -13,4 +13,4 @@ it('nodes that have lost all disks grant no lock that a client holds, and otherw
   expect(events).toContain('holders that outlive all disks: 1');
   expect(events).toContain('holders that outlive all disks: 3');
   expect(events).toContain('foundings without former clients');
-}, 60_000);
+});

@@ -10,5 +10,4 @@ it.each([1, 2, 3])(
     expect(failure?.report).toBeUndefined();
     expect(counts.map(([event]) => event)).toContainEqual(expect.stringContaining('ends by counted downtime'));
   },
-  60_000,
 );

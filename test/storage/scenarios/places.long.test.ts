@@ -7,9 +7,7 @@ import { makeSampleDirectories } from '../consistency/sample-directories.ts';
 /** Without repetitions, one in six files and records is tested, a different part for each directory. */
 const oneIn = withRepetitions ? 1 : 6;
 
-test('a lost, repeated, exchanged or older file, record, block or directory is detected, or loses no acknowledged data (S96, S97)', {
-  timeout: 180_000,
-}, async () => {
+test('a lost, repeated, exchanged or older file, record, block or directory is detected, or loses no acknowledged data (S96, S97)', async () => {
   const results = new DamageResults();
 
   for (const [turn, sample] of (await makeSampleDirectories()).entries()) {

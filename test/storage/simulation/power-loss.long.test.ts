@@ -4,7 +4,7 @@ import { runSeeds } from './seeds.ts';
 import { Simulation } from './simulation.ts';
 import { storeLoader } from './store-code.ts';
 
-describe('the store on a simulated file system', { timeout: 120_000 }, () => {
+describe('the store on a simulated file system', () => {
   it('keeps its promises and stays healthy after kills and power losses, in seeds that reach every feature', async () => {
     expect((await runSeeds(1, 29, 'pool')).missed).toEqual([]);
   });
