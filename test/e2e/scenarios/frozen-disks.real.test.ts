@@ -1,7 +1,6 @@
 import { describe, it } from 'vitest';
 import { DiskImage } from '../../chaos/power/disk-image.ts';
 import { missingForPowerLoss } from '../../chaos/power/missing.ts';
-import { withRepetitions } from '../../repetitions.ts';
 import { run } from '../../support/cli.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
@@ -21,7 +20,7 @@ describe
   .concurrent('a file system that is frozen for longer than the session TTL', () => {
     it.for([
       { nodes: 'three nodes of serve', ids: three, program: serve },
-      ...(withRepetitions ? [{ nodes: 'three embedded nodes', ids: three, program: embedded(false) }] : []),
+      { nodes: 'three embedded nodes', ids: three, program: embedded(false) },
       { nodes: 'three embedded nodes with threads', ids: three, program: embedded(true) },
       { nodes: 'a single node', ids: ['a'], program: embedded(false) },
     ])('costs no lock under $nodes, and doctor names the disks', async ({ ids, program }, { expect }) => {

@@ -2,7 +2,6 @@ import type { HoldfastClient } from 'holdfast';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { levelOf } from '../../formats/golden.ts';
 import { lastRelease } from '../../formats/last-release.ts';
-import { withRepetitions } from '../../repetitions.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
@@ -44,11 +43,8 @@ async function locksOfOthers(client: HoldfastClient, id: string): Promise<readon
   return locks.filter(({ name }) => name !== `node/${id}`).map(({ name, holders }) => `${name} ${holders[0]?.token}`);
 }
 
-/** In CI, only the test of an installation upgrades once more after a rollback. */
-const versions = withRepetitions ? ['present', 'released', 'present'] : ['present', 'released'];
-
 /**
- * Upgrades one node at a time and rolls them back, while clients of both versions hold some locks and
+ * Upgrades one node at a time, rolls them back and upgrades them again, while clients of both versions hold some locks and
  * compete for others.
  */
 async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<void>): Promise<void> {
@@ -61,7 +57,7 @@ async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<vo
   };
   const load = new Load({ acquireLock }, { callers: 4, locks: 2 });
 
-  for (const version of versions) {
+  for (const version of ['present', 'released', 'present']) {
     for (const id of cluster.allIds) {
       const others = await locksOfOthers(client, id);
       expect(others).toHaveLength(cluster.allIds.length - 1);
@@ -86,7 +82,7 @@ async function expectEqualTables({ cluster, formerClient }: Running): Promise<vo
   expect(disagreementsIn(cluster)).toEqual([]);
 }
 
-it('a cluster of the last release is upgraded and rolled back under load, and keeps its leases and extended holds', async (context) => {
+it('a cluster of the last release is upgraded, rolled back and upgraded under load, and keeps its leases and extended holds', async (context) => {
   const running = await startRelease(context);
   const { client, formerClient } = running;
   const ttl = 600_000;
@@ -107,7 +103,7 @@ it('a cluster of the last release is upgraded and rolled back under load, and ke
   await expectEqualTables(running);
 });
 
-it('a fleet of the last release is upgraded and rolled back under load, and keeps its voters', async (context) => {
+it('a fleet of the last release is upgraded, rolled back and upgraded under load, and keeps its voters', async (context) => {
   const running = await startRelease(context, ['d']);
 
   await expectUpgrades(running);
