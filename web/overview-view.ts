@@ -95,9 +95,7 @@ const waitItem = (wait: LongWait, all: readonly LongWait[], asOf: AsOf): HTMLEle
       ),
       holdersOf(wait, asOf),
       wait.chain.length === 0 ? undefined : chainOf(wait, wait.chain),
-      wait.chainEnd === 'unknown'
-        ? quiet('The last holder may wait too: there are too many waits to check.')
-        : undefined,
+      wait.chainEnd === 'unknown' ? quiet('The last holder may wait too: there is too much to check.') : undefined,
     ),
   );
 
@@ -230,18 +228,14 @@ export function timelineView(overview: Overview): HTMLElement {
   }
   // Events earlier in the same second may be missing.
   const since = clockTime(Math.ceil(completeSince / 1_000) * 1_000, now);
+  const earlier = hasOlderIncidents
+    ? `Only the latest ${incidents.length} events are shown.`
+    : 'Earlier events may be missing.';
   const leaders =
     watchedSince > completeSince + 1_000
-      ? `, and so may changes of the leader before ${clockTime(watchedSince, now)}`
+      ? ` Changes of the leader before ${clockTime(watchedSince, now)} may be missing.`
       : '';
-  const content = [
-    incidents.length === 0 ? quiet(`Nothing happened since ${since}.`) : list,
-    quiet(
-      hasOlderIncidents
-        ? `Only the latest ${incidents.length} events are shown.`
-        : `Earlier events may be missing${leaders}.`,
-    ),
-  ];
+  const content = [incidents.length === 0 ? quiet(`Nothing happened since ${since}.`) : list, quiet(earlier + leaders)];
   return section('history', 'Timeline', { remark: `complete since ${since}`, content });
 }
 

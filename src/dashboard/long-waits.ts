@@ -97,8 +97,11 @@ export class LongWaitSearch {
   async #whatHoldersWaitFor(
     lock: LockInspection,
   ): Promise<{ readonly owner: string; readonly lock: LockInspection } | 'nothing' | 'unknown'> {
-    const holders = lock.holders.flatMap(({ owner, session }) => (owner === null ? [] : [{ owner, session }]));
-    let isComplete = holders.length <= holdersMax;
+    const owners = lock.holders.flatMap(({ owner, session }) => (owner === null ? [] : [{ owner, session }]));
+    if (owners.length === 0) return 'nothing';
+    const { sessions, isPartial } = this.#waits;
+    const holders = owners.filter(({ session }) => sessions.has(session));
+    let isComplete = holders.length <= holdersMax && !isPartial;
     for (const { owner, session } of holders.slice(0, holdersMax)) {
       // Only a read shows the owners in a queue. Locks that were read already cost nothing.
       const names = this.#waits.locksOf(session, this.#read.size + branchesMax + 1);
@@ -109,7 +112,7 @@ export class LongWaitSearch {
           return { owner, lock: other };
         if (other === undefined || other.queue.length < other.waiting) isComplete = false;
       }
-      if (unread.length > branchesMax || this.#waits.isPartial) isComplete = false;
+      if (unread.length > branchesMax) isComplete = false;
     }
     return isComplete ? 'nothing' : 'unknown';
   }

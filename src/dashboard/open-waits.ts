@@ -51,6 +51,13 @@ export class OpenWaits {
     return [...this.#locks.keys()];
   }
 
+  /** The sessions that wait for any lock. */
+  get sessions(): ReadonlySet<number> {
+    const sessions = new Set<number>();
+    for (const { waits } of this.#locks.values()) for (const { session } of waits.values()) sessions.add(session);
+    return sessions;
+  }
+
   take(event: ClusterEvent): void {
     this.#continueAt({ clusterId: event.clusterId, appliedIndex: event.index });
     if ('name' in event && event.index <= (this.#locks.get(event.name)?.index ?? 0)) return;

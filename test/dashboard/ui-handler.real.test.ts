@@ -164,6 +164,21 @@ it('a long wait is shown with its cause and the chain of owners', async () => {
   });
 });
 
+it('many readers that wait for nothing end a chain', async () => {
+  for (const name of ['r1', 'r2', 'r3', 'r4']) {
+    const reader = cluster.client(name);
+    await reader.withOwner(name, () => reader.acquireReadLock('catalogue'));
+  }
+  cluster
+    .client('writer')
+    .acquireWriteLock('catalogue')
+    .catch(() => undefined);
+
+  await expect
+    .poll(async () => (await ask<Overview>(base, 'overview')).waits.find(({ name }) => name === 'catalogue'))
+    .toMatchObject({ holding: 4, chain: [], chainEnd: 'complete' });
+});
+
 describe('a chain of owners in one session', () => {
   /** Each owner holds one lock, and waits for that of the next. Returns the shown waits once the first is among them. */
   async function waitsInChainOf(count: number): Promise<Overview['waits']> {
