@@ -27,7 +27,14 @@ const stackTier = { maxWorkers: 1, env, hookTimeout: 600_000 };
 
 /** The tiers beyond `npm test`. test/README.md says which one a new file belongs to. */
 const slowTiers = [
-  { name: 'long', include: ['test/**/*.long.test.ts'], maxWorkers: processors, execArgv: flagsOfLongTests },
+  {
+    name: 'long',
+    include: ['test/**/*.long.test.ts'],
+    maxWorkers: processors,
+    execArgv: flagsOfLongTests,
+    // `.ci/run` gives this tier a low priority, and its tests the same limit.
+    hookTimeout: 900_000,
+  },
   // These tests often wait, so more of them can run than there are processors.
   { name: 'real', include: ['test/**/*.real.test.ts'], exclude: benchTests, maxWorkers: 4, env },
   { name: 'heavy', include: ['test/**/*.heavy.test.ts'], exclude: benchTests, maxWorkers: 2, env },

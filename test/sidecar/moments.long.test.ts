@@ -65,7 +65,7 @@ describe.each(Object.entries(jobs))('a caller of the sidecar that %s', (name, jo
   const turns = withRepetitions || name === Object.keys(jobs)[0] ? 1 : Object.keys(interruptions).length;
 
   it.each(Object.entries(interruptions).map(([title, interrupt], turn) => [title, interrupt, turn % turns] as const))(
-    'gets an answer, keeps what was promised, and leaves nothing held, after %s at any moment',
+    `gets an answer, keeps what was promised, and leaves nothing held, after %s at ${turns === 1 ? 'any moment' : `one moment in ${turns}`}`,
     async (_name, interrupt, turn) => {
       const lastMs = await play(job, undefined, 0);
       for (let atMs = turn / 2; atMs <= lastMs; atMs += turns / 2) await play(job, interrupt, atMs);

@@ -29,7 +29,7 @@ beforeAll(() => {
   generation = run('typedoc/bin/typedoc', '--options', options, '--out', pages, '--json', model);
   if (generation.status !== 0) throw new Error(generation.output);
   all = describedIn(JSON.parse(readFileSync(model, 'utf8')));
-}, 180_000);
+});
 
 const filesIn = (path: string): Readonly<Record<string, string>> =>
   Object.fromEntries(readdirSync(path).map((name) => [name, readFileSync(join(path, name), 'utf8')]));

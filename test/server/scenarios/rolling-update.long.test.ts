@@ -430,7 +430,7 @@ describe('a served node with very many clients', () => {
       if (!fault.startsWith('second')) expect(holders(clients), `seed ${seed}`).toBe(size);
     }
     expect(Object.entries(counts).filter(([, count]) => count === 0)).toEqual([]);
-  }, 240_000);
+  });
 });
 
 /** The founders p0 to p2 and the standby p3. Eight clients use the node `name`. */

@@ -34,7 +34,7 @@ function planFor(sample: SampleDirectory, turn: number, seen: Map<string, Set<st
 }
 
 test('a damaged byte of any class loses no acknowledged data, or the directory is refused (S95, S96, S98, S105)', {
-  timeout: isExhaustive ? hour : 180_000,
+  timeout: hour,
 }, async () => {
   const results = new DamageResults();
   const seen = new Map<string, Set<string>>();

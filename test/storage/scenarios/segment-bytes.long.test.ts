@@ -21,7 +21,7 @@ function planFor(image: Image): readonly PlannedDamage[] {
 }
 
 test('a damaged byte of a segment loses no acknowledged data, or the directory is refused', {
-  timeout: isExhaustive ? 3_600_000 : 180_000,
+  timeout: 3_600_000,
 }, async () => {
   const member = await RecordedMember.with('segments');
   const earlier = member.image;
