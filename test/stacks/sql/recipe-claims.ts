@@ -57,7 +57,7 @@ const throughPool: Readonly<Record<string, string>> = {
 };
 
 /** A control breaks the fence, to show that the other tests can fail. CI tries it only with the first recipe. */
-type WithEach = (claim: string, check: (recipe: string) => Promise<void>, options?: { isControl: boolean }) => void;
+type WithEach = (claim: string, check: (recipe: string) => Promise<void>, options?: { isControl?: boolean }) => void;
 
 /** What the recipes of the manual must do with a server. `buildRecipes` must have run. */
 export function describeRecipes(kind: ServerKind, recipes: readonly string[]): void {
