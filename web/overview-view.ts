@@ -95,7 +95,9 @@ const waitItem = (wait: LongWait, all: readonly LongWait[], asOf: AsOf): HTMLEle
       ),
       holdersOf(wait, asOf),
       wait.chain.length === 0 ? undefined : chainOf(wait, wait.chain),
-      wait.chainEnd === 'unknown' ? quiet('The last holder may wait too: there is too much to check.') : undefined,
+      wait.chainEnd === 'unknown'
+        ? quiet('The last holder may also be waiting: there is too much to check.')
+        : undefined,
     ),
   );
 
@@ -170,7 +172,7 @@ const chainOf = ({ name, chainEnd }: LongWait, chain: readonly ChainStep[]): HTM
         nameText(chain[at + 1]?.owner ?? heldBy),
       ],
     ),
-    chainEnd === 'longer' ? ', who waits too' : undefined,
+    chainEnd === 'longer' ? ', who is also waiting' : undefined,
   );
 
 /** The locks for which most requests had to wait. */

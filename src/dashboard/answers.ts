@@ -73,7 +73,7 @@ export interface LongWait {
   /** If nobody holds the lock: what the first request in the queue waits for as well, because it needs several locks. */
   readonly together: readonly string[];
   readonly chain: readonly ChainStep[];
-  /** Whether the last holder waits too. `unknown`: that would take too many reads. */
+  /** Whether the last holder is also waiting. `unknown`: that would take too many reads. */
   readonly chainEnd: 'complete' | 'longer' | 'unknown';
 }
 
