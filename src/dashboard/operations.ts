@@ -1,5 +1,4 @@
 import { validateActor, validateReason } from '../commands/index.ts';
-
 import type { Done } from './answers.ts';
 import { hasUnknownOutcome } from './error-codes.ts';
 import { RefusedRequest, refusalOf } from './refusal.ts';
