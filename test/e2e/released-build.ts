@@ -21,6 +21,7 @@ export const commitOf: Readonly<Record<Release, string>> = {
   '0.8.0': '61d910ed',
   '0.9.0': '0daae859',
   '0.10.0': '50897609',
+  '0.11.0': 'e3997772',
 };
 
 /** The URL of the main entry of a build, by default that of this repository. */

@@ -17,6 +17,7 @@ export const releases = [
   '0.8.0',
   '0.9.0',
   '0.10.0',
+  '0.11.0',
 ] as const;
 
 export type Release = (typeof releases)[number];
@@ -33,6 +34,7 @@ export const levelOf: Readonly<Record<Release, number>> = {
   '0.8.0': 7,
   '0.9.0': 7,
   '0.10.0': 7,
+  '0.11.0': 7,
 };
 
 const fileOf = (release: Release, name: string): string =>
@@ -72,6 +74,8 @@ export const fleetDirectories: readonly Directories[] = [
   { release: '0.9.0', name: 'fleet-stopped' },
   { release: '0.10.0', name: 'fleet-killed' },
   { release: '0.10.0', name: 'fleet-stopped' },
+  { release: '0.11.0', name: 'fleet-killed' },
+  { release: '0.11.0', name: 'fleet-stopped' },
 ];
 
 /** What the release knew of a data directory that it had written. */
@@ -169,6 +173,8 @@ export const logs: readonly Log[] = [
   { release: '0.9.0', file: 'fleet-log.jsonl' },
   { release: '0.10.0', file: 'log.jsonl' },
   { release: '0.10.0', file: 'fleet-log.jsonl' },
+  { release: '0.11.0', file: 'log.jsonl' },
+  { release: '0.11.0', file: 'fleet-log.jsonl' },
 ];
 
 export const loggedEntries = ({ release, file }: Log): readonly LoggedEntry[] =>
