@@ -122,7 +122,7 @@ export interface RuntimeOptions {
   readonly foundsAfterMs?: number | undefined;
   /** Calls back when the port of `transport` is open, which begins that time. Default: it is open at once. */
   readonly whenPortIsOpen?: ((opened: () => void) => void) | undefined;
-  /** A new cluster begins with a token that follows from the time, not with 1. */
+  /** Tokens follow from the time, and do not begin at 1; see `TokenRaise`. */
   readonly hasTimedTokens?: boolean | undefined;
   /** A new cluster is sealed: it grants nothing until it is restored or unsealed. */
   readonly isSealed?: boolean | undefined;

@@ -6,7 +6,6 @@ import {
   fleetTtlMsMax,
   type SessionId,
   type TableEvent,
-  tokenFloor,
 } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../../gateway/index.ts';
 import type { Table } from '../../table/index.ts';
@@ -14,6 +13,7 @@ import type { LevelledRequest } from '../levels/levelled-changes.ts';
 import type { RuntimeOptions } from '../options.ts';
 import { FounderRecord } from './founder-record.ts';
 import { ReturnWait } from './return-wait.ts';
+import { clockToken } from './token-raise.ts';
 
 interface BootstrapDeps {
   readonly options: RuntimeOptions;
@@ -30,14 +30,13 @@ interface BootstrapDeps {
 }
 
 /**
- * What the leader of a new or returning cluster does before the first session: it seals the cluster, chooses the first token,
- * records the founders, and waits for the sessions of another cluster to end. This is no `Duty`, because a follower must
+ * What the leader of a new or returning cluster does before the first session: it seals the cluster, records the founders,
+ * and waits for the sessions of another cluster to end. This is no `Duty`, because a follower must
  * watch too, and because the waits go on when a node is elected again.
  */
 export class Bootstrap {
   readonly #deps: BootstrapDeps;
-  readonly #tokens: FirstChange | undefined;
-  readonly #seal: FirstChange | undefined;
+  readonly #seal: FirstSeal | undefined;
   readonly #founders: FounderRecord | undefined;
   readonly #wait: ReturnWait;
 
@@ -45,7 +44,7 @@ export class Bootstrap {
     const { options, table, status, isFounder, ask } = deps;
     const { clock, logger, founders } = options;
     this.#deps = deps;
-    if (options.isSealed === true) this.#seal = firstSeal(deps);
+    if (options.isSealed === true) this.#seal = new FirstSeal(deps);
     this.#wait = new ReturnWait({
       clock,
       table,
@@ -54,7 +53,7 @@ export class Bootstrap {
       hasFormed: isFounder,
       askMember: deps.askMember,
       isFounder: founders?.nodeIds.includes(options.nodeId) === true,
-      raise: (above, done) => ask({ kind: 'tokens', above }, done),
+      raise: (done) => ask({ kind: 'tokens', above: clockToken(options) }, done),
     });
     if (founders !== undefined) {
       this.#founders = new FounderRecord({
@@ -65,8 +64,6 @@ export class Bootstrap {
         failed: ({ text }) => logger.warn({}, `the founders of this cluster are not recorded yet: ${text}`),
       });
     }
-    // The record of the founders raises the tokens, too.
-    if (options.hasTimedTokens === true && founders === undefined) this.#tokens = firstTokens(deps);
   }
 
   /** Undefined unless this is the cluster of a fleet. A member of one can also have been started with `members`. */
@@ -97,7 +94,6 @@ export class Bootstrap {
 
   /** The commands that wait at the leader for a later turn; undefined if none does. */
   get delayed(): CommandFilter | undefined {
-    if (this.#tokens?.isPending === true) return ({ kind }) => kind === 'open';
     if (this.#return?.servesAll !== false) return undefined;
     return (command) => 'sequence' in command && !this.serves(command.session);
   }
@@ -127,13 +123,11 @@ export class Bootstrap {
 
   /** Call it at the end of each turn in which this node leads. */
   lead(): void {
-    this.#tokens?.lead();
     this.#seal?.lead();
   }
 
   /** Call it once per heartbeat interval. */
   sweep(now: number): void {
-    this.#tokens?.sweep();
     this.#seal?.sweep();
     if (this.#fleet === undefined) this.#wait.sweepWithoutFounders(this.#deps.status(), now);
     else this.#wait.sweep(this.#deps.status(), now);
@@ -143,51 +137,27 @@ export class Bootstrap {
 
 /**
  * Seals a new cluster before its first session, if its nodes were started with `sealed`. The seal is part of the lock table,
- * so a new leader has it too.
+ * so a new leader has it too. The leader tries it once per heartbeat interval.
  */
-const firstSeal = ({ table, ask }: BootstrapDeps): FirstChange =>
-  new FirstChange({
-    isNeeded: () => table().seal.phase === 'none' && !table().hasHadSessions,
-    ask: (done) => ask({ kind: 'seal' }, done),
-  });
-
-/**
- * Lets a new cluster begin with a token that follows from the time. So it is above all tokens of a cluster whose disks were
- * lost, and resources that remember those accept the new holders. The clock decides nothing else: if it is behind, the
- * resources reject the new tokens. Clusters that have had sessions keep their small tokens.
- */
-const firstTokens = ({ options, table, ask }: BootstrapDeps): FirstChange =>
-  new FirstChange({
-    isNeeded: () => table().lastToken === 0 && !table().hasHadSessions,
-    ask: (done) => ask({ kind: 'tokens', above: tokenFloor(options.clock.wall()) }, done),
-  });
-
-interface FirstChangeDeps {
-  /** Whether the lock table is new, and lacks the change. */
-  readonly isNeeded: () => boolean;
-  readonly ask: (done: (outcome: AdminOutcome) => void) => void;
-}
-
-/** A change that a new cluster needs before its first session. The leader tries it once per heartbeat interval. */
-class FirstChange {
-  readonly #deps: FirstChangeDeps;
+class FirstSeal {
+  readonly #deps: Pick<BootstrapDeps, 'table' | 'ask'>;
   #state: 'idle' | 'asked' | 'paused' = 'idle';
 
-  constructor(deps: FirstChangeDeps) {
+  constructor(deps: Pick<BootstrapDeps, 'table' | 'ask'>) {
     this.#deps = deps;
   }
 
   /** Whether sessions must wait, so that nothing is granted before. */
   get isPending(): boolean {
-    return this.#deps.isNeeded();
+    const { seal, hasHadSessions } = this.#deps.table();
+    return seal.phase === 'none' && !hasHadSessions;
   }
 
   /** Call it at the end of each turn in which this node leads. */
   lead(): void {
-    const { isNeeded, ask } = this.#deps;
-    if (this.#state !== 'idle' || !isNeeded()) return;
+    if (this.#state !== 'idle' || !this.isPending) return;
     this.#state = 'asked';
-    ask(() => {
+    this.#deps.ask({ kind: 'seal' }, () => {
       this.#state = 'paused';
     });
   }

@@ -1,5 +1,5 @@
 import { type CoreStatus, type MemberId, membersOf } from '../../../raft/index.ts';
-import { type Command, isLapsing, type SessionId, type TableEvent, tokenFloor } from '../../commands/index.ts';
+import { type Command, isLapsing, type SessionId, type TableEvent } from '../../commands/index.ts';
 import { type AdminOutcome, type AdminRequest, servesAllQuestion } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
@@ -15,7 +15,8 @@ interface ReturnWaitDeps {
   /** Whether this process has formed the cluster. */
   readonly hasFormed: boolean;
   readonly table: () => Table;
-  readonly raise: (above: number, done: (outcome: AdminOutcome) => void) => void;
+  /** Raises the tokens to the value of the clock. */
+  readonly raise: (done: (outcome: AdminOutcome) => void) => void;
   /** Sends a request to another member, whatever its role. */
   readonly askMember: (member: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void) => void;
 }
@@ -171,12 +172,9 @@ export class ReturnWait {
   }
 
   #raiseTokens(): void {
-    const { table, clock, raise } = this.#deps;
     const led = this.#led;
-    // A cluster that was founded with `members` may have small tokens, and resources that take no others.
-    const isTimed = (table().founders?.above ?? 0) > 0;
     this.#isRaising = true;
-    raise(isTimed ? tokenFloor(clock.wall()) : 0, ({ ok }) => {
+    this.#deps.raise(({ ok }) => {
       this.#isRaising = false;
       if (ok && led === this.#led) this.#state = 'over';
     });

@@ -54,6 +54,8 @@ export interface ProposalBatcherDeps {
   readonly lacksSpace: () => boolean;
   /** The commands that wait here for a later turn; undefined if none does. */
   readonly delayed: () => CommandFilter | undefined;
+  /** See `TokenRaise`. */
+  readonly tokenRaise: () => Command | undefined;
 }
 
 /** Gathers the commands of a turn, and proposes them together in as few log entries as possible. */
@@ -122,7 +124,8 @@ export class ProposalBatcher {
     const propose = (): void => {
       if (tuples.length === 0) return;
       const id = this.#register(handlers);
-      const payload = encodeBatch(stamp, tuples);
+      const raise = this.#deps.tokenRaise();
+      const payload = encodeBatch(stamp, raise === undefined ? tuples : [commandTuple(raise), ...tuples]);
       this.#deps.core.step({ kind: 'propose', id, payload, awaitedBy, leaderCommitsFirst }, now);
       tuples = [];
       handlers = [];

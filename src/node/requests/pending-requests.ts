@@ -156,6 +156,10 @@ export class PendingRequests {
     return this.#clock.now() - this.#noSpaceAt < retryBackoff.maxMs + retryBackoff.minMs;
   }
 
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
   get hasOutbox(): boolean {
     return this.#outbox.length > 0;
   }

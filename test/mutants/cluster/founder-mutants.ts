@@ -134,9 +134,9 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'return-with-old-tokens',
     guard: 'a cluster that comes back raises its tokens',
-    in: 'ReturnWait',
-    find: 'isTimed ? tokenFloor',
-    plant: '!isTimed ? tokenFloor',
+    in: 'Bootstrap',
+    find: 'above: clockToken(options)',
+    plant: 'above: 0',
     killer: two,
   },
   {
@@ -308,28 +308,12 @@ export const founderMutants: readonly Mutant[] = [
     killer: returning,
   },
   {
-    id: 'first-token-after-restart',
-    guard: 'a new cluster chooses its first token also if its first leader was restarted',
-    in: 'Bootstrap',
-    find: '=== true && founders === undefined',
-    plant: '=== true && isFounder && founders === undefined',
-    killer: { tests: ['test/node/bootstrap/first-tokens.test.ts'] },
-  },
-  {
-    id: 'first-token-from-a-small-raise',
-    guard: 'a raise to a small token does not replace the first token of a new cluster',
-    in: 'tokensCommand',
-    find: 'isFirst ? Math.max(above, firstToken()) : above',
-    plant: 'above',
-    killer: { tests: ['test/node/bootstrap/first-tokens.test.ts'] },
-  },
-  {
     id: 'raise-before-the-log-is-applied',
     guard: 'a new leader does not take an old cluster for a new one',
     in: 'LeaderDuties',
     find: 'if (this.#having === undefined || !this.#deps.core.leads) return;',
     plant: 'if (this.#having === undefined || !this.#deps.core.leads) return this.#levelled.flush(now);',
-    killer: { tests: ['test/node/bootstrap/first-tokens.test.ts'] },
+    killer: { tests: ['test/backup/nodes.test.ts', 'test/node/levels'] },
   },
   {
     id: 'session-lapses-at-once',

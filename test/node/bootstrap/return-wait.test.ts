@@ -30,7 +30,7 @@ function restarted(isFounder: boolean, nonces: readonly string[] = []) {
     isFounder,
     hasFormed: false,
     table: () => table,
-    raise: (_above, done) => done({ ok: true }),
+    raise: (done) => done({ ok: true }),
     askMember: (_member, _request, done) => questions.push(done),
   });
   const waitsAfterLeading = (ms: number): boolean => {

@@ -21,6 +21,7 @@ const batcherOf = (core: Core, clock: Clock, logger: Logger = silentLogger): Pro
     beforeProposing: () => undefined,
     lacksSpace: () => false,
     delayed: () => undefined,
+    tokenRaise: () => undefined,
   });
 
 it('a malformed command never enters the log, where it would stop every node, and others are not affected', () => {

@@ -85,6 +85,7 @@ describe('messages of a leader with the largest possible backlog (S114)', () => 
       beforeProposing: () => undefined,
       lacksSpace: () => false,
       delayed: () => undefined,
+      tokenRaise: () => undefined,
     });
     const long = Array.from({ length: 20_000 }, (_, at) => acquire([at + 1, at + 1], 'n'.repeat(512)));
     const short = Array.from({ length: 20_000 }, (_, at) => acquire([at + 1, at + 1], 'n'));

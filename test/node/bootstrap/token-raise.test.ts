@@ -1,6 +1,5 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { tokenFloor } from '../../../src/commands/index.ts';
-import { Bootstrap } from '../../../src/node/bootstrap/bootstrap.ts';
+import { describe, expect, it } from 'vitest';
+import { type LockView, tokenFloor } from '../../../src/commands/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { grantedTo, openOn, three } from '../client.ts';
 import { ask } from '../member-cluster.ts';
@@ -45,22 +44,6 @@ describe('the first token of a new cluster', () => {
     expect(firstToken(cluster)).toBeGreaterThan(before);
   });
 
-  it('follows from the time also if an operator asks for a small one before the leader has chosen it', () => {
-    // A leader with a slow disk can be refused its own raise, and then tries again only after a heartbeat interval.
-    const ownRaise = vi.spyOn(Bootstrap.prototype, 'lead').mockReturnValue();
-    onTestFinished(() => ownRaise.mockRestore());
-    const cluster = clusterOf(['a']);
-    const before = tokenFloor(cluster.clock('a').wall());
-    const answered = vi.fn();
-    cluster.runtime(cluster.untilReady()).administer({ kind: 'tokens', above: 323 }, answered);
-    cluster.time.advance(500);
-    expect(answered).toHaveBeenCalledWith({ ok: true });
-
-    ownRaise.mockRestore();
-
-    expect(firstToken(cluster)).toBeGreaterThan(before);
-  });
-
   it('is above all tokens of a cluster that was lost, however many those were', () => {
     const lost = clusterOf(three);
     const last = firstToken(lost) + 35_000 * 60;
@@ -79,27 +62,88 @@ describe('the first token of a new cluster', () => {
     expect(firstToken(cluster)).toBeGreaterThan(last);
     expect((cluster.time.wallAtStart % 1_000) + cluster.time.now).toBeLessThan(1_000);
   });
+});
 
-  it('does not change the small tokens of an old cluster whose new leader has not applied its log yet', () => {
-    const cluster = new SimulatedCluster(three);
-    // The last checkpoint has the feature level, and no session.
-    for (const id of three) cluster.limitsOf.set(id, { checkpointEntries: 1 });
+describe('the tokens of a cluster that exists', () => {
+  let numbers = 1;
+  const nextToken = (cluster: SimulatedCluster): number => {
+    const at = cluster.untilReady(three.filter((id) => cluster.isAlive(id)));
+    numbers += 1;
+    return grantedTo(cluster, openOn(cluster, at, numbers, { isHome: false, ttlMs: 600_000 }), `lock ${numbers}`);
+  };
+
+  function goBack(cluster: SimulatedCluster, meanwhile: () => void): void {
+    const images = three.map((id) => cluster.disks.get(id)?.image);
+    meanwhile();
+    for (const [at, id] of three.entries()) {
+      cluster.kill(id);
+      cluster.disks.get(id)?.restore(images[at] ?? expect.unreachable());
+    }
     cluster.startAll();
-    cluster.untilReady();
-    cluster.time.advance(1_000);
-    for (const id of three) cluster.kill(id);
-    cluster.limitsOf.clear();
+  }
+
+  it('rise after all disks have gone back, and the leader logs that', () => {
+    const cluster = clusterOf(three);
+    let last = firstToken(cluster);
+    const lines: string[] = [];
+
+    goBack(cluster, () => {
+      last = nextToken(cluster);
+      cluster.logged = (_, text) => lines.push(text);
+    });
+
+    expect(nextToken(cluster)).toBeGreaterThan(last);
+    expect(lines.filter((line) => line.includes('raises the fencing tokens'))).toHaveLength(1);
+  });
+
+  it('rise before a waiter of the older data gets its lock', () => {
+    const cluster = clusterOf(three);
+    const at = cluster.untilReady();
+    grantedTo(cluster, openOn(cluster, at, 1, { ttlMs: 600_000 }), 'wanted');
+    openOn(cluster, cluster.followers()[0] ?? '', 2, { isHome: false, ttlMs: 600_000 }).acquire('wanted');
+    cluster.time.advance(500);
+    let last = 0;
+
+    goBack(cluster, () => {
+      last = nextToken(cluster);
+    });
+
+    const tokens: number[] = [];
+    cluster
+      .runtime(cluster.untilReady())
+      .query({ kind: 'inspect', name: 'wanted', consistency: 'linearizable' }, (outcome) => {
+        if (outcome.ok) tokens.push(...(outcome.value as LockView).holders.map(({ token }) => token));
+      });
+    cluster.time.advance(100);
+    expect(tokens).toHaveLength(1);
+    expect(tokens[0]).toBeGreaterThan(last);
+  });
+
+  it('do not follow the fast clock of a later leader', () => {
+    const cluster = clusterOf(three);
+    const first = firstToken(cluster);
+    for (const id of three) cluster.clock(id).stepWall(3_600_000);
+
+    cluster.kill(cluster.untilReady());
+
+    expect(nextToken(cluster)).toBe(first + 1);
+  });
+
+  it('jump with the first upgraded leader if they are small, although its start was committed long before', () => {
+    const cluster = new SimulatedCluster(three);
     cluster.startAll();
     expect(firstToken(cluster)).toBe(1);
-    for (const id of three) cluster.kill(id);
+    const [upgraded = ''] = cluster.followers();
+    cluster.kill(upgraded);
     cluster.hasTimedTokens = true;
-    cluster.startAll();
-    cluster.time.until(() => cluster.leader() !== undefined, 20_000, 'an election');
+    cluster.start(upgraded);
+    expect(nextToken(cluster)).toBe(2);
+    const before = tokenFloor(cluster.clock(upgraded).wall());
 
-    expect(ask(cluster, { kind: 'tokens', above: 500 })).toEqual({ ok: true });
+    const { term } = cluster.runtime(upgraded).status();
+    expect(ask(cluster, { kind: 'transfer', term, to: upgraded })).toEqual({ ok: true });
 
-    const client = openOn(cluster, cluster.untilReady(), 2, { isHome: false, ttlMs: 600_000 });
-    expect(grantedTo(cluster, client, 'next')).toBe(501);
+    expect(nextToken(cluster)).toBeGreaterThan(before);
   });
 });
 
