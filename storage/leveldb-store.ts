@@ -9,7 +9,7 @@ import { DiskSpace, unitByDf } from './directory/disk-space.ts';
 import { writeIdentity } from './directory/identity.ts';
 import { KnownFiles } from './directory/known-files.ts';
 import { type Layout, layoutOf } from './directory/layout.ts';
-import { writeQuarantineReason } from './directory/quarantine.ts';
+import { writeVerdict } from './directory/quarantine.ts';
 import { StallWatch } from './directory/stall-watch.ts';
 import { assertContract, StorageError } from './errors.ts';
 import type { Files } from './files/files.ts';
@@ -255,10 +255,19 @@ export class LevelDbStore implements Store {
     this.#directory.start((error) => void report(error));
   }
 
+  /** The watermark needs no new space, so a full disk answers too. */
+  confirmDirectory(done: Callback<boolean>): void {
+    if (!this.#answers(done)) return;
+    // Writes go on into open files whose directory is gone.
+    const isOwn = async (): Promise<boolean> => (await this.#known.findLoss()) === undefined && !this.#failure;
+    this.#finish('confirmation', this.#living().watermark.rewrite().then(isOwn), done);
+  }
+
   quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = new StorageError('CORRUPT_STORAGE', reason);
-    toCallback(this.#tracked('quarantine', writeQuarantineReason(this.#layout, reason)), this.#layout.root, done);
+    const written = writeVerdict(this.#layout, { kind: 'outlived', reason });
+    toCallback(this.#tracked('quarantine', written), this.#layout.root, done);
   }
 
   close(done: Callback): void {

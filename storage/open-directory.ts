@@ -4,7 +4,7 @@ import type { Restored } from '../raft/index.ts';
 import { type DirectoryLock, lockDirectory } from './directory/directory-lock.ts';
 import { readIdentity, writeIdentity } from './directory/identity.ts';
 import { type Layout, prepareDirectory, syncAncestors } from './directory/layout.ts';
-import { readQuarantineReason, writeQuarantineReason } from './directory/quarantine.ts';
+import { readVerdict, writeVerdict } from './directory/quarantine.ts';
 import { isDamage } from './leveldb/preflight.ts';
 import type { WatermarkRecord } from './log/watermark-file.ts';
 import type { OwnFiles } from './own-files.ts';
@@ -85,8 +85,8 @@ async function recoverOrQuarantine(
 ): Promise<OpenedDirectory> {
   const { identity, lock, recovery, rows, acknowledged } = given;
   const { clusterId } = identity;
-  const verdict = await readQuarantineReason(layout);
-  if (verdict !== undefined) return { kind: 'quarantined', identity, lock, reason: verdict };
+  const verdict = await readVerdict(layout);
+  if (verdict !== undefined) return { kind: 'quarantined', identity, lock, reason: verdict.reason };
   try {
     if (clusterId === undefined) {
       await removePartialBootstrap(layout);
@@ -96,7 +96,7 @@ async function recoverOrQuarantine(
     return { kind: 'member', lock, ...found };
   } catch (error) {
     if (!isDamage(error)) throw error;
-    await writeQuarantineReason(layout, error.message);
+    await writeVerdict(layout, { kind: 'damaged', reason: error.message });
     return { kind: 'quarantined', identity, lock, reason: error.message };
   }
 }

@@ -169,7 +169,12 @@ export interface Store {
    */
   watchDirectory?(lost: (error: Error) => void): void;
   /**
-   * Marks the data as unusable, even if its checksums are correct: every later `open` reports a quarantine with
+   * Makes a synced write that begins after this call and changes no data. Then tells whether the directory is still the one
+   * that was opened. If so, no other process can have opened it before this call.
+   */
+  confirmDirectory(done: Callback<boolean>): void;
+  /**
+   * Marks sound data as outlived by another process of the member: every later `open` reports a quarantine with
    * `reason`. Durable when `done` reports success. From the call on, the store refuses everything except `close`.
    */
   quarantine(reason: string, done: Callback): void;

@@ -1,25 +1,33 @@
 import { chmod, copyFile, mkdir, readdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
+import { removePath } from '../busy-files.ts';
 import { StorageError } from '../errors.ts';
 import type { Callback } from '../store.ts';
 import { isDiskFull, messageOf, toStorageError } from '../translate-error.ts';
 import { type DirectoryLock, refuseIfInUse } from './directory-lock.ts';
 import { exists, type Layout, layoutOf, noNodeData, readText } from './layout.ts';
+import { readVerdict } from './quarantine.ts';
 import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.ts';
 
+export interface CopiedNode {
+  readonly nodeId: string;
+  /** The node is quarantined only because another process has gone on as its member. The copy is not quarantined. */
+  readonly isOutlived: boolean;
+}
+
 /**
- * Copies the data of a stopped node into the existing, empty directory `to`, and returns the id of the node. The data is
+ * Copies the data of a stopped node into the existing, empty directory `to`. The data is
  * not changed, and may be on a disk that is full or read-only. A copy must only be read: a node with it would be an old
  * copy of itself.
  */
-export function copyDataDir(dataDir: string, to: string, done: Callback<{ readonly nodeId: string }>): void {
+export function copyDataDir(dataDir: string, to: string, done: Callback<CopiedNode>): void {
   inStoppedDirectory(layoutOf(dataDir), (directory) => copy(directory, to)).then(
-    (nodeId) => done({ ok: true, value: { nodeId } }),
+    (value) => done({ ok: true, value }),
     (error: unknown) => done({ ok: false, error: toStorageError(error, dataDir) }),
   );
 }
 
-async function copy(directory: StoppedDirectory, to: string): Promise<string> {
+async function copy(directory: StoppedDirectory, to: string): Promise<CopiedNode> {
   const { layout } = directory;
   const isFile = (await exists(layout.identity)) && (await directory.inspect(layout.identity)).isFile();
   const nodeId = isFile ? nodeIdIn(await readText(layout.identity)) : undefined;
@@ -37,7 +45,10 @@ async function copy(directory: StoppedDirectory, to: string): Promise<string> {
   } finally {
     await lock?.close();
   }
-  return nodeId;
+  const copied = layoutOf(to);
+  const isOutlived = (await readVerdict(copied))?.kind === 'outlived';
+  if (isOutlived) await removePath(copied.verdict);
+  return { nodeId, isOutlived };
 }
 
 /** Says where the newest reset has put the data of a directory. Undefined if there was none. */

@@ -21,30 +21,42 @@ import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.t
 /** Total size of the copied files. Files beyond this limit are not copied and stay only in their original place. */
 const evidenceBytesMax = 64 * 1024 * 1024;
 
-/**
- * Why this node was quarantined earlier; undefined if it was not. The quarantine lasts until the directory is reset.
- */
-export async function readQuarantineReason(layout: Layout): Promise<string | undefined> {
-  const text = await readText(layout.verdict);
-  return text === undefined ? undefined : (reasonIn(text) ?? unreadableReason);
+/** Why a node is quarantined. `outlived`: the data were sound, but another process has gone on as their member. */
+export interface Verdict {
+  readonly kind: 'damaged' | 'outlived';
+  readonly reason: string;
 }
 
-/** An unreadable reason still means that the node is quarantined. */
-const unreadableReason = 'this node was quarantined earlier, for a reason that can no longer be read';
+/** Undefined unless this node was quarantined earlier. The quarantine lasts until the directory is reset. */
+export async function readVerdict(layout: Layout): Promise<Verdict | undefined> {
+  const text = await readText(layout.verdict);
+  return text === undefined ? undefined : (verdictIn(text) ?? unreadable);
+}
 
-function reasonIn(text: string): string | undefined {
+/** An unreadable verdict still means that the node is quarantined. */
+const unreadable: Verdict = {
+  kind: 'damaged',
+  reason: 'this node was quarantined earlier, for a reason that can no longer be read',
+};
+
+/** A verdict without a kind may be one of damage. */
+function verdictIn(text: string): Verdict | undefined {
   try {
-    const verdict: unknown = JSON.parse(text);
-    return typeof verdict === 'object' && verdict !== null && 'reason' in verdict ? String(verdict.reason) : undefined;
+    const found: unknown = JSON.parse(text);
+    if (typeof found !== 'object' || found === null || !('reason' in found)) return undefined;
+    return {
+      kind: 'kind' in found && found.kind === 'outlived' ? 'outlived' : 'damaged',
+      reason: String(found.reason),
+    };
   } catch {
     return undefined;
   }
 }
 
 /** Durably records that this node must not vote or answer any more. The data itself is not changed. */
-export async function writeQuarantineReason(layout: Layout, reason: string): Promise<void> {
+export async function writeVerdict(layout: Layout, verdict: Verdict): Promise<void> {
   await makeDirectory(layout.quarantine);
-  await replaceFile(layout.verdict, `${JSON.stringify({ reason }, null, 2)}\n`);
+  await replaceFile(layout.verdict, `${JSON.stringify(verdict, null, 2)}\n`);
 }
 
 /**

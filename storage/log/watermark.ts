@@ -72,6 +72,12 @@ export class Watermark {
     return this.#tail;
   }
 
+  /** Like `flush`, but also writes a mark that the file has already. */
+  rewrite(): Promise<void> {
+    this.#mark = { ...this.#mark };
+    return this.flush();
+  }
+
   /** Writes pending changes and closes the files. */
   async close(): Promise<void> {
     try {

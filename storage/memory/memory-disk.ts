@@ -26,7 +26,7 @@ export interface MemoryTable {
   readonly rows: MemoryRows;
 }
 
-export type MemoryWriteKind = 'open' | 'form' | 'write' | 'checkpoint' | 'level' | 'quarantine';
+export type MemoryWriteKind = 'open' | 'form' | 'write' | 'checkpoint' | 'level' | 'confirmation' | 'quarantine';
 
 /** A write that is not yet durable. */
 export interface MemoryWrite {

@@ -172,6 +172,11 @@ export class MemoryStore implements Store {
     return this.#disk.bytesFree;
   }
 
+  confirmDirectory(done: Callback<boolean>): void {
+    if (!this.#answers(done)) return;
+    this.#submit({ kind: 'confirmation', bytes: 64, change: (image) => image }, () => !this.#failure, done);
+  }
+
   quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = corrupt(reason);
@@ -211,7 +216,7 @@ export class MemoryStore implements Store {
    * Returns false if the call must not continue: it was answered with the earlier error, or the power is off and there
    * is no answer.
    */
-  #answers(done: Callback): boolean {
+  #answers(done: Callback<never>): boolean {
     if (this.#failure !== undefined) done({ ok: false, error: this.#failure });
     return this.#failure === undefined && this.#disk.isOwnedBy(this);
   }

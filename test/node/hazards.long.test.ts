@@ -97,6 +97,7 @@ function slowly(store: Store, cluster: SimulatedCluster, held: (() => void)[]): 
     receiveSnapshot: (head) => store.receiveSnapshot(head),
     rows,
     bytesFree: () => store.bytesFree(),
+    confirmDirectory: (done) => store.confirmDirectory(done),
     quarantine: (reason, done) => store.quarantine(reason, done),
     close: (done) => store.close(done),
   };

@@ -41,12 +41,13 @@ async function linesOfCluster(flags: BackupFlags): Promise<readonly string[]> {
 async function linesOnDisk(dataDir: string, path: string): Promise<readonly string[]> {
   const { backupOfStoppedNode } = await import('../../host/embedded/index.ts');
   const near = path === standardStream ? join(tmpdir(), 'backup') : path;
-  const { clusterId, page } = await backupOfStoppedNode(dataDir, near).catch((cause: unknown) => {
+  const { clusterId, page, nodeId, isOutlived } = await backupOfStoppedNode(dataDir, near).catch((cause: unknown) => {
     // Errors about the data have a code of the library. Those of the system are about the place for their copy.
     if (!isFileError(cause)) throw cause;
     const reason = codeOf(cause) === 'ENOENT' ? 'does not exist' : `cannot be written to (${codeOf(cause)})`;
     throw new CommandFailure(exitCodes.output, `the backup was not written: the directory ${dirname(near)} ${reason}`);
   });
+  if (isOutlived) printError(outlivedWarning(nodeId));
   return [...backupLines(headOf(page, { clusterId, writtenMs: Date.now() }), page.facts)];
 }
 
@@ -69,6 +70,10 @@ async function keep(path: string, lines: readonly string[], { json }: { readonly
     `${path}: ${registers} registers, ${limits} limits of semaphores${leased} and ${holds} sticky holds at term ${term}, index ${index}`,
   );
 }
+
+const outlivedWarning = (nodeId: string): string =>
+  `warning: these data are sound, but quarantined, because another process has gone on as node ${nodeId}. ` +
+  'Newer data may exist: compare the term and index with those of the other disks';
 
 const warningOf = (path: string, { file, clusterId }: PreviousFile, ownClusterId: string): string =>
   clusterId === null

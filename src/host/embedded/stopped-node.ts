@@ -1,6 +1,12 @@
 import { mkdtemp } from 'node:fs/promises';
 import { dirname, resolve as resolvePath } from 'node:path';
-import { copyDataDir, LevelDbStore, removePath, resetDataDir as reset } from '../../../storage/index.ts';
+import {
+  type CopiedNode,
+  copyDataDir,
+  LevelDbStore,
+  removePath,
+  resetDataDir as reset,
+} from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { BackendError, DataDirInUseError } from '../../errors.ts';
 import { readStoredBackup, type StoredBackup } from '../../node/index.ts';
@@ -11,16 +17,17 @@ import { codeOf, messageOf } from '../../platform/index.ts';
  * is written beside `near` and removed again. Rejects with `DATA_DIR_IN_USE` while a process has the directory open, and
  * with `BACKEND` if its data is damaged.
  */
-export async function backupOfStoppedNode(dataDir: string, near: string): Promise<StoredBackup> {
+export async function backupOfStoppedNode(dataDir: string, near: string): Promise<StoredBackup & CopiedNode> {
   const copy = await mkdtemp(resolvePath(dirname(near), '.holdfast-copy-'));
   try {
-    const { nodeId } = await new Promise<{ readonly nodeId: string }>((resolve, reject) =>
+    const copied = await new Promise<CopiedNode>((resolve, reject) =>
       copyDataDir(dataDir, copy, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
     );
-    const store = new LevelDbStore({ dataDir: copy, nodeId, levelMax: knownLevels.max });
-    return await new Promise<StoredBackup>((resolve, reject) =>
+    const store = new LevelDbStore({ dataDir: copy, nodeId: copied.nodeId, levelMax: knownLevels.max });
+    const backup = await new Promise<StoredBackup>((resolve, reject) =>
       readStoredBackup(store, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
     );
+    return { ...backup, ...copied };
   } catch (error) {
     const text = messageOf(error);
     // A message about the copy must name the directory that was given. The copy is removed, so the original message goes.

@@ -85,6 +85,10 @@ export class WatchedStore implements Store {
     return this.#store.bytesFree();
   }
 
+  confirmDirectory(done: Callback<boolean>): void {
+    this.#store.confirmDirectory(done);
+  }
+
   quarantine(reason: string, done: Callback): void {
     this.#store.quarantine(reason, done);
   }
