@@ -1,3 +1,4 @@
+import type { Started } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
 import type { LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
@@ -44,6 +45,8 @@ export interface MemberParts {
   readonly replica: Replica;
   /** What the stored log adds to the stored lock table. */
   readonly logged: LoggedBootstrap | undefined;
+  /** The starts of nodes that only the stored log had. */
+  readonly starts: readonly Started[];
   /** Whether the start of this process is committed and applied here. */
   hasBegun: boolean;
 }

@@ -1,10 +1,11 @@
 import type { Restored } from '../../raft/index.ts';
 import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
-import { type Founders, firstLevel, knownLevels, type Started } from '../commands/index.ts';
+import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
 import { Table } from '../table/index.ts';
-import { type LoggedBootstrap, scanLog } from './bootstrap/bootstrap-in-log.ts';
+import type { PeerTransport, Refused } from '../transport/index.ts';
+import { type LogFindings, type LoggedBootstrap, scanLog } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { lostClusterTtls, thresholdsFor } from './health/thresholds.ts';
 import { NewerRows } from './levels/newer-rows.ts';
@@ -14,7 +15,9 @@ import { recordStart } from './own-start.ts';
 import { PeerHandshakes } from './peer-handshakes.ts';
 import { warnOfOtherMembers } from './peers/first-members.ts';
 import { FormerClients } from './peers/former-clients.ts';
+import { isLoneCluster, loneWithoutJoin, loneWithRival } from './peers/lone-cluster.ts';
 import { LostCluster } from './peers/lost-cluster.ts';
+import { OriginalInquiry } from './peers/original-inquiry.ts';
 import { PeerRegistry } from './peers/peer-registry.ts';
 import { Replica } from './replica.ts';
 import type { ContentionWatches } from './requests/contention-watches.ts';
@@ -28,11 +31,15 @@ export type StartOutcome = { readonly ok: true } | { readonly ok: false; readonl
 type Done = (outcome: StartOutcome) => void;
 
 /** How a node has become a member. */
-interface Origin extends Pick<MemberParts, 'logged'> {
+interface Origin extends Pick<MemberParts, 'logged' | 'starts'> {
   /** This process has formed its cluster together with the other first members. */
   readonly isFounder: boolean;
-  /** The starts of nodes that only the stored log has. */
-  readonly starts: readonly Started[];
+}
+
+/** The data of a member, as its store has opened them. */
+interface StoredMember extends LogFindings {
+  readonly restored: Restored;
+  readonly table: ReturnType<TableLoader['finish']>;
 }
 
 /** The parts that keep the open requests of this node's sessions. */
@@ -63,6 +70,9 @@ export class NodeLifecycle {
   readonly #formerClients: FormerClients;
   #readyWaiters: Done[] = [];
   #state: LifecycleState = { kind: 'new' };
+  #inquiry: OriginalInquiry | undefined;
+  /** What this node tells every peer, once it dials and admits nobody any more. */
+  #withdrawal: Refused | undefined;
   #isStoreClosed = false;
   readonly #closeWaiters: (() => void)[] = [];
 
@@ -160,12 +170,16 @@ export class NodeLifecycle {
     };
     this.#options.store.open(take, (outcome) => {
       if (this.phase !== 'opening') return;
-      if (!outcome.ok) return this.#refuse(outcome.error, done);
+      if (!outcome.ok) return this.#refuse(failureOf(outcome.error), done);
       // Only the rows of a member have been read completely and verified.
       const found = outcome.value.kind === 'member' ? newer.found : undefined;
-      if (found !== undefined) return this.#refuse(new NewerFormatError(found), done);
+      if (found !== undefined) return this.#refuse(failureOf(new NewerFormatError(found)), done);
+      const stored = outcome.value.kind === 'member' ? readMember(outcome.value.restored, table) : undefined;
+      // Before the port opens: meeting this node would stop the one that has `join`.
+      if (stored !== undefined && lacksJoin(stored, this.#options))
+        return this.#refuse(loneWithoutJoin(this.#options), done);
       this.#options.store.watchDirectory?.((error) => this.#fail(failureOf(error)));
-      this.#opened(outcome.value, table, done);
+      this.#opened(outcome.value, stored, done);
     });
   }
 
@@ -225,15 +239,14 @@ export class NodeLifecycle {
   }
 
   /** Fails the start, and leaves the data unchanged. */
-  #refuse(error: Error, done: Done): void {
-    const failure = failureOf(error);
+  #refuse(failure: Failure, done: Done): void {
     this.#state = this.#ended('failed', failure);
     this.#endEverything(failure);
     this.#closeStore();
     done({ ok: false, failure });
   }
 
-  #opened(opened: Opened, table: TableLoader, done: Done): void {
+  #opened(opened: Opened, stored: StoredMember | undefined, done: Done): void {
     const { nodeId, address, clock, logger, members: given, levels = knownLevels } = this.#options;
     const { joins, isSealed, founders } = this.#options;
     const first = given ?? { [nodeId]: address };
@@ -255,7 +268,7 @@ export class NodeLifecycle {
     // A quarantined node answers handshakes too.
     const links = this.#connect(members);
     this.#state = 'failure' in this.#state ? { ...this.#state, links } : { kind: 'opened', members, links };
-    if (opened.kind === 'member') this.#load(opened.restored, table, members);
+    if (stored !== undefined) this.#load(stored, members);
     if (opened.kind === 'blank' && this.phase === 'opened') {
       this.#state = { kind: 'blank', members, links };
       // Only the members know whether it is new, or has lost its disk. Their refusals name the command.
@@ -276,6 +289,10 @@ export class NodeLifecycle {
       members,
       logger,
       replica: () => this.runningReplica,
+      inquiry: () => (this.#inquiry?.isOpen === true ? this.#inquiry : undefined),
+      withdrawal: () => this.#withdrawal,
+      ask: (...question) => transport.ask(...question),
+      metRival: (text) => this.#metRival(text),
       form: (genesis) => this.#form(genesis),
       moved: () => clock.soon(() => this.#clusterChanged()),
       outlived: (text) => this.#quarantineAndFail(text),
@@ -285,15 +302,14 @@ export class NodeLifecycle {
       graceMs: thresholdsFor(this.#options.timings.electionTimeoutMs).removedMs,
       electionTimeoutMs: this.#options.timings.electionTimeoutMs,
     });
-    return { handshakes, transport: this.#options.transport(handshakes), lostCluster };
+    const transport: PeerTransport = this.#options.transport(handshakes);
+    return { handshakes, transport, lostCluster };
   }
 
-  #load(restored: Restored, stored: TableLoader, members: PeerRegistry): void {
+  #load({ restored, table, bootstrap, starts }: StoredMember, members: PeerRegistry): void {
     warnOfOtherMembers(this.#options.members, restored, this.#options.logger);
-    const table = stored.finish();
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
     if (!table.ok) return this.#quarantine(table.error.message, members);
-    const { bootstrap, starts } = scanLog(restored);
     const logged = table.value.founders === undefined ? bootstrap : undefined;
     this.#join(restored, table.value, { isFounder: false, logged, starts });
   }
@@ -315,7 +331,7 @@ export class NodeLifecycle {
 
   #join(restored: Restored, table: Table, { isFounder, logged, starts }: Origin): void {
     if (this.#state.kind !== 'opened' && this.#state.kind !== 'forming') return;
-    const { members, links } = this.#state;
+    const { kind, members, links } = this.#state;
     const replica = new Replica(
       {
         options: this.#options,
@@ -335,12 +351,22 @@ export class NodeLifecycle {
       table,
     );
     invariant(this.failure === undefined, 'a node that has ended does not become a member');
-    const membership: MemberParts = { replica, logged, hasBegun: false };
+    const membership: MemberParts = { replica, logged, starts, hasBegun: false };
     this.#state = { kind: 'member', members, links, membership };
     members.logged(starts);
     this.#joined(replica);
+    this.#options.observer?.began(replica.status, restored, members.identity.run);
+    const peers = kind === 'opened' ? members.peers().map(({ nodeId }) => nodeId) : [];
+    if (peers.length === 0) return this.#run(membership, members);
+    const decided = (originalAt: string | undefined): void =>
+      originalAt === undefined ? this.#run(membership, members) : this.#failAsCopy(originalAt);
+    this.#inquiry = new OriginalInquiry({ clock: this.#options.clock, peers, decided });
+    this.#clusterChanged();
+  }
+
+  #run(membership: MemberParts, members: PeerRegistry): void {
+    const { replica } = membership;
     const { nodeId: node, incarnation, run } = members.identity;
-    this.#options.observer?.began(replica.status, restored, run);
     const started = { kind: 'started', node, incarnation, run, boot: this.#boot } as const;
     const deps = { replica, pendingRequests: this.#pendingRequests, statusWatchers: this.statusWatchers };
     recordStart(started, { ...deps, logger: this.#options.logger }, (isCurrent) => this.#begun(membership, isCurrent));
@@ -372,7 +398,27 @@ export class NodeLifecycle {
 
   #setPeers(): void {
     const { members } = this;
-    if (members !== undefined) this.#links?.transport.setPeers(members.peers());
+    if (members !== undefined) this.#links?.transport.setPeers(this.#withdrawal === undefined ? members.peers() : []);
+  }
+
+  /** The process of a node that has ended can live on, and its handshakes would still have an effect on others. */
+  #withdraw(code: Refused['code'], why: string): void {
+    this.#withdrawal = { code, text: `node ${this.#options.nodeId} at ${this.#options.address} ${why}` };
+    this.#setPeers();
+  }
+
+  #failAsCopy(originalAt: string): void {
+    this.#withdraw('QUARANTINED', 'is quarantined: it runs on a copy');
+    const finding = `another process answers as node ${this.#options.nodeId} at ${originalAt}, so this one runs on a copy of its data`;
+    this.#quarantineAndFail(`${finding} (see "Copies and snapshots" in docs/backup.md)`);
+  }
+
+  #metRival(rival: string): void {
+    if (this.#state.kind !== 'member') return;
+    const { replica, starts } = this.#state.membership;
+    if (!isLoneCluster(this.#options, replica.configuration.configuration, replica.views, starts)) return;
+    this.#withdraw('SHUTTING_DOWN', 'has stopped');
+    this.#fail(loneWithRival(this.#options, rival));
   }
 
   #quarantine(reason: string, members: PeerRegistry): void {
@@ -452,6 +498,11 @@ export class NodeLifecycle {
   /** Ends all sessions and requests of this node, before anything else happens to it. */
   #endEverything(failure: Failure): void {
     this.#links?.lostCluster?.close();
+    if (this.#inquiry?.isOpen === true) {
+      // Nothing shows yet that this process is no copy.
+      if (this.#withdrawal === undefined) this.#withdraw('SHUTTING_DOWN', 'has stopped');
+      this.#inquiry.close();
+    }
     this.#pendingRequests.endAll({ ok: false, failure });
     this.#queries.close({ ok: false, failure });
     this.#notifyReady({ ok: false, failure });
@@ -479,3 +530,12 @@ export class NodeLifecycle {
     if (!isClosing) this.#closeStore();
   }
 }
+
+const readMember = (restored: Restored, rows: TableLoader): StoredMember => ({
+  restored,
+  table: rows.finish(),
+  ...scanLog(restored),
+});
+
+const lacksJoin = ({ table, configuration, starts }: StoredMember, options: RuntimeOptions): boolean =>
+  options.joins !== true && table.ok && isLoneCluster(options, configuration, table.value.views, starts);

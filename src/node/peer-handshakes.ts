@@ -1,22 +1,37 @@
 import { type MemberId, nodeIdOf } from '../../raft/index.ts';
 import type { Genesis } from '../../storage/index.ts';
 import type { Logger } from '../platform/index.ts';
-import type { Hello, Packet, PeerHandlers, Refused, Rejection } from '../transport/index.ts';
+import type {
+  Hello,
+  Inquiry,
+  Packet,
+  PeerAnswer,
+  PeerHandlers,
+  PeerQuestion,
+  Refused,
+  Rejection,
+} from '../transport/index.ts';
 import { BlankWait } from './peers/blank-wait.ts';
 import type { LostCluster } from './peers/lost-cluster.ts';
 import { OneWayPeers } from './peers/one-way-peers.ts';
+import { answerQuestion, type PeerAnswersDeps } from './peers/peer-answers.ts';
 import type { PeerRegistry } from './peers/peer-registry.ts';
 import { RefusalLog } from './peers/refusal-log.ts';
 import type { Replica } from './replica.ts';
 
-interface AdmissionDeps {
+interface AdmissionDeps extends Pick<PeerAnswersDeps, 'ask'> {
   readonly members: PeerRegistry;
   readonly logger: Logger;
   readonly replica: () => Replica | undefined;
+  readonly inquiry: () => Inquiry | undefined;
+  /** Set once this node admits nobody any more. */
+  readonly withdrawal: () => Refused | undefined;
   /** There is a new peer, or a peer has a new address. */
   readonly moved: () => void;
   /** A peer knows a later run of this data directory, so this one is an old copy. */
   readonly outlived: (text: string) => void;
+  /** A peer belongs to another cluster, or a node with data has the id of this one. */
+  readonly metRival: (text: string) => void;
   readonly now: () => number;
   /** How long a peer must refuse this node before that counts as a removal, in milliseconds. */
   readonly graceMs: number;
@@ -61,8 +76,29 @@ export class PeerHandshakes implements PeerHandlers {
     return this.#deps.members.hello();
   }
 
+  inquiry(): Inquiry | undefined {
+    return this.#deps.inquiry();
+  }
+
+  answer(question: PeerQuestion, done: (answer: PeerAnswer | Refused) => void): void {
+    const { members, ask, replica, withdrawal } = this.#deps;
+    const refused = withdrawal();
+    if (refused !== undefined) return done(refused);
+    const isLeader = (): boolean => replica()?.status.leads === true;
+    const confirmDirectory: PeerAnswersDeps['confirmDirectory'] = (confirmed) => {
+      const running = replica();
+      if (running === undefined) confirmed(false);
+      else running.confirmDirectory(confirmed);
+    };
+    answerQuestion(question, { members, ask, isLeader, confirmDirectory }, done);
+  }
+
   judge(hello: Hello, weDialled: boolean): Refused | undefined {
-    const { members, moved, lostCluster } = this.#deps;
+    const { members, moved, lostCluster, withdrawal, metRival } = this.#deps;
+    const withdrawn = withdrawal();
+    if (withdrawn !== undefined) return withdrawn;
+    const isNamesake = hello.nodeId === members.identity.nodeId && hello.boot !== members.boot;
+    if (isNamesake && hello.clusterId !== undefined) metRival(`the node at ${hello.address} has the same id`);
     lostCluster?.met(hello);
     const [before] = members.addressesOf(hello.nodeId);
     const wasPeer = members.isPeer(hello.nodeId);
@@ -113,7 +149,10 @@ export class PeerHandshakes implements PeerHandlers {
     // In a fleet, no administrator has replaced this disk, so none knows that its node must start anew.
     const isReplaced = code === 'OTHER_INCARNATION' && this.#deps.lostCluster !== undefined;
     if (isReplaced && by === 'peer' && this.#isRemoved(nodeId, rejection)) return this.#deps.removed(text);
-    if (code === 'WRONG_CLUSTER') this.#deps.lostCluster?.isElsewhere(nodeId);
+    if (code === 'WRONG_CLUSTER') {
+      this.#deps.lostCluster?.isElsewhere(nodeId);
+      this.#deps.metRival(text);
+    }
     // If this node refused the peer as an old copy, that says nothing about this node's own data.
     if (code === 'OLD_RUN' && by === 'peer') return this.#deps.outlived(`node ${nodeId} refuses it: ${text}`);
     // In a fleet, the leader admits a blank node by itself. `BlankWait` warns if that takes long.

@@ -12,7 +12,7 @@ import type { NodeClock } from './node-clock.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-type ListeningProcess = Pick<SimulatedProcess, 'nodeId' | 'clock' | 'clients' | 'queue' | 'isAlive'> & {
+type ListeningProcess = Pick<SimulatedProcess, 'host' | 'clock' | 'clients' | 'queue' | 'isAlive'> & {
   readonly service: ClientAcceptor;
 };
 
@@ -93,7 +93,7 @@ class SimulatedStream {
     this.#client = client;
     this.#options = options;
     this.#dialTimeoutMs = options.dialTimeoutMs ?? dialTimeoutMs;
-    this.#server = endOf(process?.nodeId ?? options.endpoint, process?.clock ?? client.clock);
+    this.#server = endOf(process?.host ?? options.endpoint, process?.clock ?? client.clock);
     this.channel = this.#channelOf(client, this.#server);
     if (process === undefined) {
       client.clock.soon(() => this.#finish(client, `nobody listens at ${options.endpoint}`));

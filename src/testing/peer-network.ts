@@ -1,11 +1,21 @@
 import { type MemberId, memberId, nodeIdOf } from '../../raft/index.ts';
-import type { Hello, Packet, PeerAddress, PeerHandlers, PeerTransport, Refused } from '../transport/index.ts';
+import type {
+  Hello,
+  Packet,
+  PeerAddress,
+  PeerAnswer,
+  PeerHandlers,
+  PeerQuestion,
+  PeerTransport,
+  Refused,
+} from '../transport/index.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /** What links between nodes need from the simulated network. */
 export interface PeerNetworkDeps {
   readonly time: VirtualTime;
+  /** By host. */
   readonly processes: ReadonlyMap<string, SimulatedProcess>;
   /** The running process that listens on this address, if any. */
   processAt(address: string): SimulatedProcess | undefined;
@@ -48,6 +58,8 @@ interface DialledPeer {
   /** Where the peer was last reached, or else its preferred address. */
   home: string;
   failureReportedAt: number;
+  /** Whether the question of the inquiry has reached it. */
+  isAsked: boolean;
 }
 
 /** `unanswered`: there was no handshake. */
@@ -70,8 +82,10 @@ export class PeerNetwork {
     process.handlers = handlers;
     const dial = (): void => {
       if (!process.isAlive) return;
+      for (const dialled of this.#dialled.get(process)?.values() ?? []) this.#inquire(process, dialled);
       for (const [nodeId, dialled] of this.#dialled.get(process) ?? []) {
-        if (process.links.has(nodeId)) this.#ping(process, nodeId);
+        const linked = process.links.get(nodeId);
+        if (linked !== undefined) this.#ping(process, linked);
         else if (!process.breaking.has(nodeId)) this.#poll(process, dialled);
       }
       this.#deps.time.at(this.#deps.redialMs ?? redialMs, dial);
@@ -81,6 +95,8 @@ export class PeerNetwork {
       setPeers: (peers) => this.#setPeers(process, peers),
       disconnect: (member) => this.#disconnect(member, process),
       send: (to, packets) => this.#send(process, to, packets),
+      ask: (nodeId, question, limitMs, done) =>
+        this.#ask(process, process.links.get(nodeId), { question, limitMs }, done),
     };
   }
 
@@ -95,9 +111,11 @@ export class PeerNetwork {
 
   /** Breaks the link that `process` has dialled. Packets in flight may still arrive. */
   breakLink(process: SimulatedProcess, nodeId: string, wasRefused: boolean): boolean {
-    if (!process.links.delete(nodeId)) return false;
+    const peer = process.links.get(nodeId);
+    if (peer === undefined) return false;
+    process.links.delete(nodeId);
     process.breaking.add(nodeId);
-    const [delay = 1] = this.#deps.arrivals(nodeId, process.nodeId, undefined);
+    const [delay = 1] = this.#deps.arrivals(peer.host, process.host, undefined);
     this.#deps.time.at(delay, () =>
       process.clock.deliver(() => {
         process.breaking.delete(nodeId);
@@ -112,7 +130,13 @@ export class PeerNetwork {
     const next = new Map<string, DialledPeer>();
     for (const peer of peers) {
       const known = former?.get(peer.nodeId);
-      const fresh = { peer, member: undefined, home: peer.address, failureReportedAt: Number.NEGATIVE_INFINITY };
+      const fresh = {
+        peer,
+        member: undefined,
+        home: peer.address,
+        failureReportedAt: Number.NEGATIVE_INFINITY,
+        isAsked: false,
+      };
       next.set(peer.nodeId, known?.peer.address === peer.address ? known : fresh);
     }
     for (const nodeId of process.links.keys()) {
@@ -123,22 +147,75 @@ export class PeerNetwork {
 
   /** Breaks the link that a node has dialled which is no peer of `process` any more. */
   #disconnect(member: MemberId, process: SimulatedProcess): void {
-    const former = this.#deps.processes.get(nodeIdOf(member));
+    const former = this.#latest(process.callers.get(nodeIdOf(member)));
     if (former?.member === member && former.links.get(process.nodeId) === process)
       this.breakLink(former, process.nodeId, false);
   }
 
   /** A link whose port hangs breaks even if it is idle: after the pause before a ping, and the wait for its reply. */
-  #ping(process: SimulatedProcess, nodeId: string): void {
-    if (!this.#deps.isCut(process.nodeId, nodeId, 'dial')) return;
+  #ping(process: SimulatedProcess, { nodeId, host }: SimulatedProcess): void {
+    if (!this.#deps.isCut(process.host, host, 'dial')) return;
     this.#deps.time.at(2 * keepaliveMs, () => {
-      if (process.isAlive && this.#deps.isCut(process.nodeId, nodeId, 'dial')) this.breakLink(process, nodeId, false);
+      if (process.isAlive && this.#deps.isCut(process.host, host, 'dial')) this.breakLink(process, nodeId, false);
     });
+  }
+
+  /** Undefined if another process has been started on its host since. */
+  #latest(process: SimulatedProcess | undefined): SimulatedProcess | undefined {
+    return process !== undefined && this.#deps.processes.get(process.host) === process ? process : undefined;
+  }
+
+  /** Asks at the addresses of a peer in order, until one does not refuse. Like a handshake, that takes no time. */
+  #inquire(process: SimulatedProcess, dialled: DialledPeer): void {
+    const { handlers, clock } = process;
+    const inquiry = handlers?.inquiry();
+    if (handlers === undefined || inquiry === undefined || dialled.isAsked || clock.isStopped) return;
+    const { nodeId, address, alternatives } = dialled.peer;
+    const question: PeerQuestion = { about: 'original', to: nodeId, from: handlers.hello() };
+    for (const each of new Set([address, ...(alternatives?.() ?? [])])) {
+      const peer = this.#deps.processAt(each);
+      if (peer?.handlers === undefined || this.#cannotDial(process, peer)) continue;
+      if (peer.clock.isStopped) return;
+      dialled.isAsked = true;
+      peer.handlers.answer(question, (answer) => {
+        if ('code' in answer) {
+          dialled.isAsked = false;
+          handlers.refused(nodeId, { code: answer.code, text: answer.text, by: 'peer' });
+        } else if (!this.#cannotDial(process, peer)) clock.deliver(() => inquiry.heard(nodeId, answer));
+      });
+      if (dialled.isAsked) return;
+    }
+    inquiry.heard(nodeId, undefined);
+  }
+
+  #ask(
+    process: SimulatedProcess,
+    peer: SimulatedProcess | undefined,
+    { question, limitMs }: { readonly question: PeerQuestion; readonly limitMs: number },
+    done: (answer: PeerAnswer | undefined) => void,
+  ): void {
+    if (peer === undefined) return done(undefined);
+    let isOver = false;
+    const end = (answer?: PeerAnswer | Refused): void => {
+      if (!isOver) done(answer === undefined || 'code' in answer ? undefined : answer);
+      isOver = true;
+    };
+    const carry = (from: SimulatedProcess, to: SimulatedProcess, arrive: () => void): void => {
+      const [delay = 1] = this.#deps.arrivals(from.host, to.host, undefined);
+      this.#deps.time.at(delay, () => this.#cannotDial(process, peer) || to.clock.deliver(arrive));
+    };
+    process.clock.after(limitMs, end);
+    carry(process, peer, () => peer.handlers?.answer(question, (answer) => carry(peer, process, () => end(answer))));
+  }
+
+  #cannotDial(process: SimulatedProcess, peer: SimulatedProcess): boolean {
+    if (this.#isCutBetween(process, peer) || this.#isCutBetween(process, peer, 'control')) return true;
+    return this.#deps.isCut(process.host, peer.host, 'dial');
   }
 
   /** Dials the addresses of a peer in order until one succeeds. */
   #poll(process: SimulatedProcess, dialled: DialledPeer): void {
-    if (process.clock.isStopped) return;
+    if (process.clock.isStopped || process.handlers?.inquiry() !== undefined) return;
     const { nodeId, address, alternatives } = dialled.peer;
     const { now } = this.#deps.time;
     const isReportDue = now - dialled.failureReportedAt >= failureReportMs;
@@ -147,7 +224,7 @@ export class PeerNetwork {
       if (outcome === 'linked') return;
       if (outcome === 'refused' || !isReportDue) continue;
       dialled.failureReportedAt = now;
-      const isCut = this.#deps.isCut(process.nodeId, nodeId) || this.#deps.isCut(nodeId, process.nodeId);
+      const isCut = this.#deps.isCut(process.host, nodeId) || this.#deps.isCut(nodeId, process.host);
       const isGone = each === dialled.home && !isCut && this.#deps.processAt(each) === undefined;
       process.handlers?.linkDown(nodeId, dialled.member, isGone);
     }
@@ -157,8 +234,8 @@ export class PeerNetwork {
     const { nodeId } = dialled.peer;
     const peer = this.#deps.processAt(address);
     if (peer === undefined || process.handlers === undefined || peer.handlers === undefined) return 'unanswered';
-    if (this.#isCutBetween(process, peer) || this.#isCutBetween(process, peer, 'control')) return 'unanswered';
-    if (peer.clock.isStopped || this.#deps.isCut(process.nodeId, peer.nodeId, 'dial')) return 'unanswered';
+    if (this.#cannotDial(process, peer) || peer.clock.isStopped || peer.handlers.inquiry() !== undefined)
+      return 'unanswered';
     const ours = process.handlers.hello();
     const refusedThere = peer.handlers.judge(ours, false);
     if (refusedThere !== undefined) {
@@ -174,6 +251,11 @@ export class PeerNetwork {
       process.handlers.refused(nodeId, { ...refusedHere, by: 'us' });
       return 'refused';
     }
+    const former = peer.callers.get(process.nodeId);
+    // A node keeps only the newest streams of each member.
+    if (former?.isAlive === true && former !== process && former.links.get(nodeId) === peer)
+      this.breakLink(former, nodeId, false);
+    peer.callers.set(process.nodeId, process);
     process.links.set(nodeId, peer);
     process.redialled.delete(nodeId);
     if (this.#isCutBetween(process, peer, 'bulk')) process.withoutBulk.add(nodeId);
@@ -189,18 +271,17 @@ export class PeerNetwork {
 
   #send(process: SimulatedProcess, to: string, packets: readonly Packet[]): void {
     const nodeId = nodeIdOf(to);
-    const peer = this.#deps.processes.get(nodeId);
     const sender = process.member;
-    if (!process.isAlive || peer === undefined || sender === undefined || peer.member !== to) return;
-    const mayRequest = process.links.get(nodeId) === peer;
-    const mayReply = peer.links.get(process.nodeId) === process;
+    if (!process.isAlive || sender === undefined) return;
     for (const packet of packets) {
-      if (!(classify(packet).isReply ? mayReply : mayRequest)) continue;
-      this.#deps.leaving(process.nodeId, nodeId, packet);
-      for (const delay of this.#deps.arrivals(process.nodeId, nodeId, packet)) {
+      const { isReply } = classify(packet);
+      const peer = this.#latest((isReply ? process.callers : process.links).get(nodeId));
+      if (peer?.member !== to || (isReply && peer.links.get(process.nodeId) !== process)) continue;
+      this.#deps.leaving(process.host, peer.host, packet);
+      for (const delay of this.#deps.arrivals(process.host, peer.host, packet)) {
         this.#deps.time.at(delay, () => {
-          if (!peer.isAlive || this.#deps.isCut(process.nodeId, nodeId) || this.#isLost(process, peer, packet)) return;
-          this.#deps.arriving(process.nodeId, nodeId, packet, () =>
+          if (!peer.isAlive || this.#deps.isCut(process.host, peer.host) || this.#isLost(process, peer, packet)) return;
+          this.#deps.arriving(process.host, peer.host, packet, () =>
             peer.clock.deliver(() => peer.handlers?.receive(sender, this.#deps.inTransit(packet))),
           );
         });
@@ -209,20 +290,20 @@ export class PeerNetwork {
   }
 
   #isCutBetween(one: SimulatedProcess, other: SimulatedProcess, path?: Path): boolean {
-    return this.#deps.isCut(one.nodeId, other.nodeId, path) || this.#deps.isCut(other.nodeId, one.nodeId, path);
+    return this.#deps.isCut(one.host, other.host, path) || this.#deps.isCut(other.host, one.host, path);
   }
 
   /** Whether the connection that carries `packet` is cut. The node that opened it notices that. */
   #isLost(from: SimulatedProcess, to: SimulatedProcess, packet: Packet): boolean {
     const { isReply, isLog } = classify(packet);
     const [opener, other] = isReply ? [to, from] : [from, to];
-    if (this.#deps.isCut(opener.nodeId, other.nodeId, 'dial')) return true;
+    if (this.#deps.isCut(opener.host, other.host, 'dial')) return true;
     const paths: readonly Path[] = !isLog
       ? ['control']
       : opener.withoutBulk.has(other.nodeId)
         ? ['log']
         : ['log', 'bulk'];
-    if (!paths.some((path) => this.#deps.isCut(from.nodeId, to.nodeId, path))) return false;
+    if (!paths.some((path) => this.#deps.isCut(from.host, to.host, path))) return false;
     this.#deps.time.at(keepaliveMs, () => {
       const isSame = opener.isAlive && opener.links.get(other.nodeId) === other;
       if (isSame && paths.some((path) => this.#isCutBetween(opener, other, path))) {

@@ -67,6 +67,8 @@ export class SimulatedCluster {
   readonly members: Record<string, string>;
   /** The address on which each node listens from its next start. A test may change it. */
   readonly addresses: Map<string, string>;
+  /** The node ids of the hosts that run clones. Any other host has the name of its node. */
+  readonly nodeIdsOf: Map<string, string> = new Map();
   /** Returns the option `members` for a node that starts. */
   membersFor: (nodeId: string) => Readonly<Record<string, string>> = () => this.members;
   readonly random: Random;
@@ -121,7 +123,7 @@ export class SimulatedCluster {
   loadLimits: LoadLimits | undefined;
   /** The permissions of clients at the nodes that start from now on. Default: everybody may do everything. */
   access: ConstructorParameters<typeof LockService>[0]['access'];
-  /** Whether a new cluster begins with a token that follows from the time. */
+  /** Whether tokens follow from the time. */
   hasTimedTokens = false;
   /** Nodes that start record these founders, and their cluster admits members by itself. */
   founders: Founders | undefined;
@@ -177,39 +179,40 @@ export class SimulatedCluster {
     return this.start(nodeId);
   }
 
-  start(nodeId: string): Runtime {
-    const clock = new NodeClock(this.time, this.clockRates.get(nodeId));
-    const logger = this.#loggerOf(nodeId);
+  start(host: string): Runtime {
+    const nodeId = this.nodeIdsOf.get(host) ?? host;
+    const clock = new NodeClock(this.time, this.clockRates.get(host));
+    const logger = this.#loggerOf(host);
     const failures: Failure[] = [];
-    const address = this.addresses.get(nodeId) ?? `${nodeId}:7400`;
+    const address = this.addresses.get(host) ?? `${host}:7400`;
     const deafUntil = clock.now() + this.portDelayMs;
     const runtime = new Runtime({
       nodeId,
-      store: this.#storeOf(nodeId, clock),
+      store: this.#storeOf(host, nodeId, clock),
       chainOf,
       transport: (handlers) => this.#peers.transportOf(process, handlers),
       clock,
       random: this.random,
-      members: this.membersFor(nodeId),
-      joins: this.joining.has(nodeId),
+      members: this.membersFor(host),
+      joins: this.joining.has(host),
       hasTimedTokens: this.hasTimedTokens,
       isSealed: this.isSealed,
-      avoidsLeadership: this.avoidingLeadership.has(nodeId),
+      avoidsLeadership: this.avoidingLeadership.has(host),
       founders: this.founders,
-      onlyFoundersVote: this.withOnlyFoundersVote.has(nodeId),
+      onlyFoundersVote: this.withOnlyFoundersVote.has(host),
       foundsAfterMs: this.foundsAfterMs,
       whenPortIsOpen: (opened) => (clock.now() < deafUntil ? clock.after(deafUntil - clock.now(), opened) : opened()),
       address,
       timings: this.timings,
-      limits: { ...this.#limits, ...this.limitsOf.get(nodeId) },
-      levels: this.levelsOf.get(nodeId),
-      servedLevel: this.servedLevelOf(nodeId),
+      limits: { ...this.#limits, ...this.limitsOf.get(host) },
+      levels: this.levelsOf.get(host),
+      servedLevel: this.servedLevelOf(host),
       logger,
       onFailed: (failure) => {
         failures.push(failure);
-        this.failed(nodeId, failure);
+        this.failed(host, failure);
       },
-      observer: this.observerOf(nodeId),
+      observer: this.observerOf(host),
       checkMemo: this.checkMemo,
     });
     const service = new LockService({
@@ -221,22 +224,24 @@ export class SimulatedCluster {
     });
     const process: SimulatedProcess = {
       nodeId,
+      host,
       address,
       runtime,
       clock,
       service,
-      queue: new AcceptQueue(clock, () => this.acceptMs.get(nodeId) ?? 0),
+      queue: new AcceptQueue(clock, () => this.acceptMs.get(host) ?? 0),
       failures,
       handlers: undefined,
       member: undefined,
       isAlive: true,
       links: new Map(),
+      callers: new Map(),
       breaking: new Set(),
       redialled: new Set(),
       withoutBulk: new Set(),
       clients: new Set(),
     };
-    this.processes.set(nodeId, process);
+    this.processes.set(host, process);
     runtime.start(() => {});
     return runtime;
   }
@@ -394,7 +399,7 @@ export class SimulatedCluster {
       (process) => process.isAlive && process.runtime.status().role === 'leader',
     );
     leaders.sort((a, b) => b.runtime.status().term - a.runtime.status().term);
-    return leaders[0]?.nodeId;
+    return leaders[0]?.host;
   }
 
   /**
@@ -417,16 +422,16 @@ export class SimulatedCluster {
     return Object.keys(this.members).filter((id) => id !== leader);
   }
 
-  #storeOf(nodeId: string, clock: NodeClock): Store {
-    const disk = this.disks.get(nodeId) ?? new MemoryDisk();
-    this.disks.set(nodeId, disk);
+  #storeOf(host: string, nodeId: string, clock: NodeClock): Store {
+    const disk = this.disks.get(host) ?? new MemoryDisk();
+    this.disks.set(host, disk);
     const store = new MemoryStore(disk, {
       nodeId,
       incarnation: this.random.hex(16),
-      levelMax: (this.levelsOf.get(nodeId) ?? knownLevels).max,
-      schedule: (bytes, run) => this.time.at(this.writeMs(nodeId, bytes), () => clock.deliver(run)),
+      levelMax: (this.levelsOf.get(host) ?? knownLevels).max,
+      schedule: (bytes, run) => this.time.at(this.writeMs(host, bytes), () => clock.deliver(run)),
     });
-    return this.wrapStore(nodeId, store);
+    return this.wrapStore(host, store);
   }
 
   #at(address: string): SimulatedProcess | undefined {

@@ -9,6 +9,8 @@ import type { NodeClock } from './node-clock.ts';
 /** One process of a simulated node, from start to end. */
 export interface SimulatedProcess {
   readonly nodeId: string;
+  /** The name of its machine and disk. It differs from the node id only for a clone. */
+  readonly host: string;
   /** The address on which it listens. No other running process has it. */
   readonly address: string;
   readonly runtime: Runtime;
@@ -23,6 +25,8 @@ export interface SimulatedProcess {
   member: MemberId | undefined;
   /** Established links that this process has dialled, by node id. */
   readonly links: Map<string, SimulatedProcess>;
+  /** The last process of each node that has dialled this one with success. */
+  readonly callers: Map<string, SimulatedProcess>;
   /**
    * Peers whose link is broken, but for which this process has not been notified yet. It does not dial them again
    * before that.

@@ -18,7 +18,15 @@ import { ReceiveWindows } from './streams/receive-windows.ts';
 import type { StreamContext } from './streams/stream-context.ts';
 import { closeDistrusted } from './tls/close-distrusted.ts';
 import { refuseExposure, type TlsSecurity } from './tls/security.ts';
-import type { ClientAcceptor, Packet, PeerAddress, PeerHandlers, PeerTransport } from './transport.ts';
+import type {
+  ClientAcceptor,
+  Packet,
+  PeerAddress,
+  PeerAnswer,
+  PeerHandlers,
+  PeerQuestion,
+  PeerTransport,
+} from './transport.ts';
 
 export interface GrpcTransportOptions {
   /** `host:port` on which to accept peers and clients. Port 0 selects a free port. Undefined accepts no connections. */
@@ -111,6 +119,12 @@ export class GrpcTransport implements PeerTransport {
     const [first] = packets;
     if (first !== undefined && packets.length === 1) return this.#offer(to, routeOf(first), packets);
     for (const [route, group] of byRoute(packets)) this.#offer(to, route, group);
+  }
+
+  ask(nodeId: string, question: PeerQuestion, limitMs: number, done: (answer: PeerAnswer | undefined) => void): void {
+    const link = this.#links.get(nodeId);
+    if (link === undefined) done(undefined);
+    else link.ask(question, limitMs, done);
   }
 
   /**

@@ -96,6 +96,31 @@ export interface PeerAddress {
   readonly alternatives?: (() => readonly string[]) | undefined;
 }
 
+/** What a process asks another beside their links. The asked one does not admit or record it for that. */
+export interface PeerQuestion {
+  /**
+   * `original`: does another process run with the data of the sender's member?
+   * `directory`: can you still make a synced write to your data directory?
+   */
+  readonly about: 'original' | 'directory';
+  /** Who must answer: a node id for `original`, and the `boot` of a process for `directory`. */
+  readonly to: string;
+  readonly from: Hello;
+}
+
+export interface PeerAnswer {
+  /** The address of the process that has made the write. Undefined means no. */
+  readonly runsAt: string | undefined;
+  readonly isLeader: boolean;
+}
+
+/** While a process asks its peers whether its original runs, it opens no link, and lets those that dial it wait. */
+export interface Inquiry {
+  /** Undefined if the peer was not reached at any of its addresses. */
+  heard(nodeId: string, answer: PeerAnswer | undefined): void;
+  whenOver(run: () => void): { cancel(): void };
+}
+
 /** Processes events of the transport. Called from the event loop, never within `send`. */
 export interface PeerHandlers {
   /** The introduction of this node, requested for each handshake. */
@@ -105,6 +130,10 @@ export interface PeerHandlers {
    * thereby accepted it. From that, a blank node learns that it has become a member.
    */
   judge(hello: Hello, weDialled: boolean): Refused | undefined;
+  /** Undefined once this process may link. Until then, the transport asks each peer about the `original`. */
+  inquiry(): Inquiry | undefined;
+  /** Calls `done` at most once. It refuses a question that is meant for another node or cluster. */
+  answer(question: PeerQuestion, done: (answer: PeerAnswer | Refused) => void): void;
   receive(from: MemberId, packet: Packet): void;
   /** The control stream that this node opened to the member is ready. */
   linkUp(member: MemberId, hello: Hello): void;
@@ -135,6 +164,8 @@ export interface PeerTransport {
    * queue is full.
    */
   send(to: MemberId, packets: readonly Packet[]): void;
+  /** Asks on the link to this peer. The answer is undefined if there is no link, if that breaks, or after `limitMs`. */
+  ask(nodeId: string, question: PeerQuestion, limitMs: number, done: (answer: PeerAnswer | undefined) => void): void;
 }
 
 /** The stream of a remote client, on either side. */
@@ -200,6 +231,8 @@ export interface ServerHello {
   readonly levels?: LevelRange | undefined;
   /** Whether the node lets a write carry a release. One that does not would end the stream at such a request. */
   readonly carriesReleases?: boolean | undefined;
+  /** Whether `attach` may name the last answers. A node that does not check them would end the stream. */
+  readonly checksAnswers?: boolean | undefined;
 }
 
 export interface ClientAcceptor {

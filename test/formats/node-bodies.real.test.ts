@@ -30,6 +30,8 @@ class Sent implements PeerTransport {
   }
 
   setPeers(): void {}
+
+  ask(): void {}
   disconnect(): void {}
 
   send(_to: string, packets: readonly Packet[]): void {

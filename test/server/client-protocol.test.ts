@@ -109,6 +109,8 @@ describe('a client that accepts any node', () => {
         throw new Error('no peer is dialled here');
       },
       judge: () => ({ code: 'NOT_READY', text: 'no peers here' }),
+      inquiry: () => undefined,
+      answer: () => {},
       receive: () => {},
       linkUp: () => {},
       linkDown: () => {},

@@ -5,6 +5,7 @@ import {
   type ClientAcceptor,
   GrpcTransport,
   type Hello,
+  type Inquiry,
   type Packet,
   type PeerHandlers,
   type Refused,
@@ -69,6 +70,8 @@ export class TestNode extends Waitable implements PeerHandlers {
   port = 0;
   /** May be changed during the test. */
   judging: (hello: Hello, weDialled: boolean) => Refused | undefined;
+  answer: PeerHandlers['answer'] = (_, done) => done({ runsAt: undefined, isLeader: false });
+  inquiry: () => Inquiry | undefined = () => undefined;
   readonly #hello: Hello;
   readonly #host: string;
 

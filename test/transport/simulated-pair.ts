@@ -59,6 +59,7 @@ export class SimulatedPair {
     const node = new TestNode(nodeId);
     const process = {
       nodeId,
+      host: nodeId,
       address: `${nodeId}:1`,
       clock: new NodeClock(this.#time),
       isAlive: true,
@@ -66,6 +67,7 @@ export class SimulatedPair {
       handlers: undefined,
       member: memberId(nodeId, node.hello().incarnation),
       links: new Map(),
+      callers: new Map(),
       breaking: new Set(),
       redialled: new Set(),
       withoutBulk: new Set(),

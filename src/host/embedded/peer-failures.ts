@@ -23,6 +23,8 @@ export class PeerFailures {
     return {
       hello: () => handlers.hello(),
       judge: (hello, weDialled) => handlers.judge(hello, weDialled),
+      inquiry: () => handlers.inquiry(),
+      answer: (question, done) => handlers.answer(question, done),
       receive: (from, packet) => handlers.receive(from, packet),
       linkUp: (member, hello) => {
         this.#linked.add(nodeIdOf(member));

@@ -1,4 +1,4 @@
-import type { Entry, Restored } from '../../../raft/index.ts';
+import { type Configuration, decodeConfiguration, type Entry, type Restored } from '../../../raft/index.ts';
 import type { Command, RecordedFounders, Started } from '../../commands/index.ts';
 import { decodeBatch } from '../state/batch-codec.ts';
 
@@ -14,20 +14,24 @@ export interface LogFindings {
   readonly bootstrap: LoggedBootstrap;
   /** The starts of nodes that the log has and the stored lock table does not, in the order of the log. */
   readonly starts: readonly Started[];
+  /** The newest one, committed or not. */
+  readonly configuration: Configuration;
 }
 
 export function scanLog(restored: Restored): LogFindings {
   let founders: RecordedFounders | undefined;
   let hasSessions = false;
   const starts: Started[] = [];
+  let { configuration } = restored.checkpoint.configuration;
   for (const entry of entriesAfterCheckpoint(restored)) {
+    if (entry.kind === 'configuration') configuration = decodeConfiguration(entry.payload);
     for (const command of commandsIn(entry)) {
       if (command.kind === 'founders') founders ??= command;
       else if (command.kind === 'open') hasSessions = true;
       else if (command.kind === 'started') starts.push(command);
     }
   }
-  return { bootstrap: { founders, isUsed: hasSessions || founders !== undefined }, starts };
+  return { bootstrap: { founders, isUsed: hasSessions || founders !== undefined }, starts, configuration };
 }
 
 /** The table has the effects of the earlier ones, which can have a million commands. */

@@ -84,7 +84,8 @@ export class Driver {
   readonly #commitNotices: CommitNotices;
   #sources: readonly RequestSource[] = [];
   #mailbox: Input[] = [];
-  #isScheduled = false;
+  /** The first turn waits for `start`. */
+  #isScheduled = true;
   #isInTurn = false;
   #isTickDue = false;
   #applyMax = appliedPerTurn.first;
@@ -119,6 +120,7 @@ export class Driver {
     this.#tickedAt = this.#deps.clock.now();
     // A cluster of one node elects it at once.
     this.#isTickDue = true;
+    this.#isScheduled = false;
     this.wake();
   }
 

@@ -132,6 +132,14 @@ export class PeerRegistry {
     return undefined;
   }
 
+  /** Undefined unless this node and the peer are members of different clusters. */
+  refusalOfCluster(hello: Hello): Refused | undefined {
+    const { nodeId, clusterId } = this.#identity;
+    if (clusterId === undefined || hello.clusterId === undefined || hello.clusterId === clusterId) return undefined;
+    const text = `node ${nodeId} belongs to cluster ${clusterId}, ${hello.nodeId} to ${hello.clusterId}`;
+    return { code: 'WRONG_CLUSTER', text };
+  }
+
   /** The cluster id and configuration with which this blank node can become a member; undefined if it cannot yet. */
   genesisFrom(hello: Hello | undefined, weDialled: boolean): Genesis | undefined {
     if (!this.isBlank) return undefined;
@@ -336,14 +344,7 @@ export class PeerRegistry {
       return { code: 'PROTOCOL', text: tooOld(`node ${hello.nodeId}`) };
     }
     if (this.isBlank) return this.#refusalOfBlank(hello, weDialled);
-    if (hello.clusterId !== undefined && hello.clusterId !== this.#identity.clusterId) {
-      const ours = this.#identity.clusterId ?? '';
-      return {
-        code: 'WRONG_CLUSTER',
-        text: `node ${nodeId} belongs to cluster ${ours}, ${hello.nodeId} to ${hello.clusterId}`,
-      };
-    }
-    const refused = refusalOfLevels(hello, this.#deps.level());
+    const refused = this.refusalOfCluster(hello) ?? refusalOfLevels(hello, this.#deps.level());
     if (refused !== undefined) return refused;
     const proof = this.#runs.proofOfCopy(hello);
     if (proof !== undefined) {

@@ -2,8 +2,18 @@ import { type Codec, nested, nullable, omitted, record, repeated } from '../../c
 import { field } from '../../commands/index.ts';
 import { isAddress } from '../../platform/index.ts';
 import { printable } from '../rate-limited-log.ts';
-import type { ClientHello, Hello, NamedLeader, RefusalCode, Refused, ServerHello, Value } from '../transport.ts';
-import { count, flag, reading, refuse, text } from './message-fields.ts';
+import type {
+  ClientHello,
+  Hello,
+  NamedLeader,
+  PeerAnswer,
+  PeerQuestion,
+  RefusalCode,
+  Refused,
+  ServerHello,
+  Value,
+} from '../transport.ts';
+import { count, flag, oneOf, reading, refuse, text } from './message-fields.ts';
 import { type CodecBounds, decodeValue, encodeValue } from './msgpack.ts';
 
 /** Incremented when older nodes could misinterpret the messages of newer ones. */
@@ -34,6 +44,10 @@ export const encodeClientHello = (hello: ClientHello): Buffer => encode('client'
 
 export const encodeServerHello = (hello: ServerHello): Buffer => encode('server', serverHello, hello);
 
+export const encodeQuestion = (question: PeerQuestion): Buffer => encode('question', peerQuestion, question);
+
+export const encodeAnswer = (answer: PeerAnswer): Buffer => encode('answer', peerAnswer, answer);
+
 export const encodeRefusal = (refused: Refused): Buffer =>
   encodeValue(['refused', refused.code, refused.text.slice(0, textCharsMax)]);
 
@@ -58,7 +72,12 @@ export const decodeClientHello = (bytes: Uint8Array): HandshakeMessage<ClientHel
 export const decodeServerHello = (bytes: Uint8Array): HandshakeMessage<ServerHello> =>
   decode(bytes, 'server', serverHello);
 
-type Role = 'peer' | 'client' | 'server';
+export const decodeQuestion = (bytes: Uint8Array): HandshakeMessage<PeerQuestion> =>
+  decode(bytes, 'question', peerQuestion);
+
+export const decodeAnswer = (bytes: Uint8Array): HandshakeMessage<PeerAnswer> => decode(bytes, 'answer', peerAnswer);
+
+type Role = 'peer' | 'client' | 'server' | 'question' | 'answer';
 
 const encode = <T>(role: Role, codec: Codec<T>, hello: T): Buffer =>
   encodeValue(['hello', protocolVersion, role, ...codec.cells(hello)]);
@@ -132,6 +151,14 @@ const peerHello = record<Hello>({
   levels: omitted(),
 });
 
+const peerQuestion = record<PeerQuestion>({
+  about: oneOf(['original', 'directory']),
+  to: printableId,
+  from: peerHello,
+});
+
+const peerAnswer = record<PeerAnswer>({ runsAt: nullable(address), isLeader: flag });
+
 const clientHello = record<ClientHello>({
   clusterId: nullable(id),
   label,
@@ -145,6 +172,7 @@ const serverHello = record<ServerHello>({
   nodeId: id,
   levels: omitted(),
   carriesReleases: omitted(),
+  checksAnswers: omitted(),
 });
 
 export const refusalCodes: Readonly<Record<RefusalCode, RefusalCode>> = {

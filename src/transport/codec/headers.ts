@@ -61,15 +61,17 @@ export function leaderTermIn(headers: Metadata): number | undefined {
 export const announceBulk = (headers: Metadata): void => headers.set(names.bulk, bulkVersion);
 
 /** The headers of a node that accepts a client. */
-export function headersOfServer({ levels, carriesReleases }: ServerHello): Metadata {
+export function headersOfServer({ levels, carriesReleases, checksAnswers }: ServerHello): Metadata {
   const headers = headersWith(levels);
   if (carriesReleases === true) headers.set(names.carriesReleases, '1');
+  if (checksAnswers === true) headers.set(names.checksAnswers, '1');
   return headers;
 }
 
-export const serverFactsIn = (headers: Metadata): Pick<ServerHello, 'levels' | 'carriesReleases'> => ({
+export const serverFactsIn = (headers: Metadata): Omit<ServerHello, 'clusterId' | 'nodeId'> => ({
   levels: levelsIn(headers),
   carriesReleases: headers.get(names.carriesReleases)[0] === '1',
+  checksAnswers: headers.get(names.checksAnswers)[0] === '1',
 });
 
 /** Names the process that the caller hopes to have reached. */
@@ -88,6 +90,7 @@ const names = {
   leader: 'holdfast-leader-bin',
   leaderTerm: 'holdfast-leader-term',
   carriesReleases: 'holdfast-carries-releases',
+  checksAnswers: 'holdfast-checks-answers',
   bulk: 'holdfast-bulk',
   process: 'holdfast-process-bin',
 } as const;

@@ -24,6 +24,8 @@ export class InboundStream implements PeerStream {
   #hello: Hello | undefined;
   /** Undefined before the handshake. */
   #ends: Ends | undefined;
+  /** Set while the introduction waits for the end of the inquiry of this process. */
+  #wait: Timer | undefined;
   #isClosed = false;
 
   constructor(call: IncomingCall, streamClass: StreamClass, context: StreamContext, events: PeerStreamEvents) {
@@ -73,8 +75,13 @@ export class InboundStream implements PeerStream {
 
   #read(bytes: Buffer): void {
     if (this.#isClosed) return;
-    if (this.#ends === undefined) this.#greet(bytes);
-    else this.#receive(bytes, this.#ends);
+    if (this.#ends !== undefined) return this.#receive(bytes, this.#ends);
+    if (this.#wait !== undefined) return this.#fail('a message before the answer to its introduction');
+    const inquiry = this.#context.handlers.inquiry();
+    if (inquiry === undefined) return this.#greet(bytes);
+    // After a refusal, the peer would pause before it dials again.
+    this.#events.recognised();
+    this.#wait = inquiry.whenOver(() => this.#greet(bytes));
   }
 
   #greet(bytes: Buffer): void {
@@ -128,6 +135,7 @@ export class InboundStream implements PeerStream {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#limit.cancel();
+    this.#wait?.cancel();
     this.#events.closed(this);
   }
 }

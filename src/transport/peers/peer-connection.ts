@@ -9,12 +9,13 @@ import type { ReachedAddress } from '../dial/reach.ts';
 import { dial } from '../streams/grpc.ts';
 import type { Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
-import type { Hello, Refused, Rejection } from '../transport.ts';
+import type { Hello, Inquiry, PeerAnswer, PeerQuestion, Refused, Rejection } from '../transport.ts';
 import { OutboundStream } from './outbound-stream.ts';
+import { askOn } from './questions.ts';
 
 export interface ConnectionEvents {
-  /** The peer has accepted the control stream. */
-  answered(): void;
+  /** The peer has accepted the control stream. `idleMs`: how long this connection has waited for other peers before. */
+  answered(idleMs: number): void;
   /** Messages and log entries can be sent. */
   up(member: MemberId, hello: Hello): void;
   /**
@@ -46,6 +47,11 @@ export class PeerConnection {
   #member: MemberId | undefined;
   #hello: Hello | undefined;
   #grace: Timer | undefined;
+  /** Set while the streams wait for the end of the inquiry of this process. */
+  #wait: Timer | undefined;
+  #idleMs = 0;
+  /** Each ends a question that has no answer yet. */
+  readonly #questions = new Set<() => void>();
   #state: 'open' | 'ending' | 'closed' = 'open';
   #isUp = false;
   /** The last request that prefers the bulk connection has used gRPC. */
@@ -69,7 +75,25 @@ export class PeerConnection {
       unavailable: () => this.#openBulkStreams(),
       broken: () => this.#broken(undefined),
     });
-    for (const streamClass of streamClasses) if (!isBulk(streamClass)) this.#open(streamClass, this.#client);
+    const inquiry = context.handlers.inquiry();
+    if (inquiry === undefined) this.#greet();
+    else this.#inquire(inquiry);
+  }
+
+  /** See `PeerTransport.ask`. */
+  ask(question: PeerQuestion, limitMs: number, done: (answer: PeerAnswer | undefined) => void): void {
+    const { clock } = this.#context;
+    const end = (answer?: PeerAnswer): void => {
+      this.#questions.delete(end);
+      limit.cancel();
+      asked.cancel();
+      done(answer);
+    };
+    const limit = clock.after(limitMs, () => end());
+    const asked = askOn(this.#client, question, clock, (outcome) =>
+      end(outcome.kind === 'answered' ? outcome.answer : undefined),
+    );
+    this.#questions.add(end);
   }
 
   /**
@@ -91,6 +115,7 @@ export class PeerConnection {
    */
   end(): void {
     if (this.#state !== 'open') return;
+    if (this.#wait !== undefined) return this.close();
     this.#state = 'ending';
     this.#cancelReopenings();
     this.#grace = this.#context.clock.after(this.#context.timing.closeGraceMs, () => this.close());
@@ -104,6 +129,8 @@ export class PeerConnection {
     this.#state = 'closed';
     this.#cancelReopenings();
     this.#grace?.cancel();
+    this.#wait?.cancel();
+    for (const end of [...this.#questions]) end();
     this.#bulk.close();
     for (const stream of [...this.#streams.values()]) stream.cancel();
     for (const [stream, timer] of this.#leaving) {
@@ -112,6 +139,33 @@ export class PeerConnection {
     }
     this.#client.close();
     this.#bulkClient?.close();
+  }
+
+  #greet(): void {
+    for (const streamClass of streamClasses) if (!isBulk(streamClass)) this.#open(streamClass, this.#client);
+  }
+
+  /** The streams follow on the same connection, so the question costs one round trip. */
+  #inquire(inquiry: Inquiry): void {
+    const { clock, handlers } = this.#context;
+    let answeredAt: number | undefined;
+    const question: PeerQuestion = { about: 'original', to: this.#nodeId, from: handlers.hello() };
+    const asked = askOn(this.#client, question, clock, (outcome) => {
+      if (outcome.kind === 'failed') return this.#broken(outcome.rejection);
+      answeredAt = clock.now();
+      inquiry.heard(this.#nodeId, outcome.answer);
+    });
+    const cancel = (): void => {
+      this.#wait = undefined;
+      asked.cancel();
+      waiting.cancel();
+    };
+    const waiting = inquiry.whenOver(() => {
+      cancel();
+      this.#idleMs = answeredAt === undefined ? 0 : clock.now() - answeredAt;
+      this.#greet();
+    });
+    this.#wait = { cancel };
   }
 
   #dial(): Client {
@@ -161,7 +215,7 @@ export class PeerConnection {
    */
   #opened(streamClass: StreamClass): void {
     if (streamClass === 'control' && this.#hello !== undefined) {
-      this.#events.answered();
+      this.#events.answered(this.#idleMs);
       this.#bulk.open(this.#hello);
     }
     this.#reportUp();

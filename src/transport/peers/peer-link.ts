@@ -11,7 +11,7 @@ import type { Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
 import type { SecuredConnection } from '../tls/close-distrusted.ts';
 import { nodeRefusal } from '../tls/node-identity.ts';
-import type { Hello, PeerAddress, Rejection } from '../transport.ts';
+import type { Hello, PeerAddress, PeerAnswer, PeerQuestion, Rejection } from '../transport.ts';
 import { LinkTiming } from './link-timing.ts';
 import { type Origin, searchAt } from './origin-search.ts';
 import { PeerConnection } from './peer-connection.ts';
@@ -98,6 +98,12 @@ export class PeerLink {
     return this.#phase.kind === 'connected' ? this.#phase.connection.outboxOf(member, route) : undefined;
   }
 
+  /** See `PeerTransport.ask`. */
+  ask(question: PeerQuestion, limitMs: number, done: (answer: PeerAnswer | undefined) => void): void {
+    if (this.#phase.kind === 'connected' && this.#phase.isUp) this.#phase.connection.ask(question, limitMs, done);
+    else done(undefined);
+  }
+
   /**
    * The peer has just connected to this node, so it is running. Connects at once instead of waiting for the back-off.
    */
@@ -140,8 +146,9 @@ export class PeerLink {
 
   /** Tries the next address of the round at once. After the last one, waits before the next round. */
   #goOn(): void {
-    if (this.#untried.length > 0) this.#attempt();
-    else this.#phase = this.#wait(this.#redialPause.next());
+    if (this.#untried.length > 0) return this.#attempt();
+    this.#phase = this.#wait(this.#redialPause.next());
+    this.#context.handlers.inquiry()?.heard(this.peer.nodeId, undefined);
   }
 
   #attempt(): void {
@@ -252,9 +259,9 @@ export class PeerLink {
     const startedAt = context.clock.now();
     let isAnswered = false;
     const connection = new PeerConnection(this.peer.nodeId, address, context, this.#bulkRetries, {
-      answered: () => {
+      answered: (idleMs) => {
         isAnswered = true;
-        this.#timing.answered(context.clock.now() - startedAt);
+        this.#timing.answered(context.clock.now() - startedAt - idleMs);
       },
       up: (member, hello) => this.#up(member, hello),
       down: (rejection) => {

@@ -7,7 +7,7 @@ import { InboundBulk } from '../bulk/inbound-bulk.ts';
 import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
 import type { ConnectionListener } from '../listen/connection-listener.ts';
 import { type Caller, nameOf } from '../streams/connection-names.ts';
-import { hostOf, type IncomingCall, peerService } from '../streams/grpc.ts';
+import { hostOf, type IncomingCall, peerService, questionService } from '../streams/grpc.ts';
 import type { Outbox } from '../streams/outbox.ts';
 import type { PeerStream, PeerStreamEvents } from '../streams/peer-stream.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
@@ -15,6 +15,7 @@ import { nodeRefusal } from '../tls/node-identity.ts';
 import type { Hello, Refused } from '../transport.ts';
 import { InboundStream } from './inbound-stream.ts';
 import { answerSearches, type Origin } from './origin-search.ts';
+import { answerOn } from './questions.ts';
 
 export interface PeerStreamsDeps {
   /** The hosts where the cluster knows this node. Empty if it is not a member. */
@@ -52,6 +53,7 @@ export class PeerStreams {
         streamClasses.map((streamClass) => [streamClass, (call: IncomingCall) => this.#accept(call, streamClass)]),
       ),
     );
+    server.addService(questionService, { question: (call: IncomingCall) => this.#answer(call) });
     answerSearches(server, this.#context);
     this.#listener.serveBulk((socket) => this.#acceptBulk(socket));
   }
@@ -89,6 +91,11 @@ export class PeerStreams {
     this.#add(new InboundStream(call, streamClass, this.#context, { ...events, opened }));
   }
 
+  #answer(call: IncomingCall): void {
+    const events = this.#eventsOf(call, (hello) => this.#distrust(call, hello));
+    answerOn(call, this.#context, events);
+  }
+
   #noteOrigin(call: IncomingCall, hello: Hello): void {
     // A listener on `::` sees IPv4 addresses in their IPv6 form.
     const host = hostOf(call).replace(/^::ffff:(?=\d+\.)/, '');
@@ -109,6 +116,7 @@ export class PeerStreams {
   #eventsOf(caller: Caller, distrust: PeerStreamEvents['distrust']): PeerStreamEvents {
     return {
       distrust,
+      recognised: () => this.#listener.recognise(caller),
       accepted: (stream) => this.#endCallbacks.set(stream, this.#listener.welcome(caller)),
       opened: (stream, hello) => this.#opened(stream, hello),
       refused: (hello, refused) => {

@@ -28,6 +28,7 @@ const peerMethods: Readonly<Record<StreamClass, string>> = {
   snapshot: '/holdfast.v1.Peer/Snapshot',
   forward: '/holdfast.v1.Peer/Forward',
 };
+const questionMethod = '/holdfast.v1.Peer/Question';
 const identifyMethod = '/holdfast.v1.Process/Identify';
 export const clientMethod = '/holdfast.v1.Client/Session';
 
@@ -54,12 +55,17 @@ export const peerService: ServiceDefinition = Object.fromEntries(
   streamClasses.map((streamClass) => [streamClass, method(peerMethods[streamClass])]),
 );
 
+export const questionService: ServiceDefinition = { question: method(questionMethod) };
+
 export const identifyService: ServiceDefinition = { identify: method(identifyMethod) };
 
 export const clientService: ServiceDefinition = { session: method(clientMethod) };
 
 export const openPeerStream = (client: Client, streamClass: StreamClass, headers: Metadata): OutgoingCall =>
   client.makeBidiStreamRequest(peerMethods[streamClass], asIs, asIs, headers);
+
+export const openQuestionStream = (client: Client): OutgoingCall =>
+  client.makeBidiStreamRequest(questionMethod, asIs, asIs);
 
 export const openIdentifyStream = (client: Client, headers: Metadata): OutgoingCall =>
   client.makeBidiStreamRequest(identifyMethod, asIs, asIs, headers);

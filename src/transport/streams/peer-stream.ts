@@ -19,6 +19,8 @@ export interface PeerStream {
 export interface PeerStreamEvents {
   /** Why the connection does not prove that the other side is this process; undefined if it does. */
   distrust(hello: Hello): Refused | undefined;
+  /** The other side speaks this protocol, so an early end of its connection needs no warning. */
+  recognised(): void;
   /** The peer has introduced itself and was accepted. */
   accepted(stream: PeerStream): void;
   /** The peer has accepted this node, too, and uses the stream. Replies can be sent. */

@@ -3,7 +3,15 @@ import { Forwarder } from '../../../src/node/forwarding/forwarder.ts';
 import { IncomingSnapshot } from '../../../src/node/snapshots/receiver.ts';
 import { systemClock } from '../../../src/platform/index.ts';
 import { decodeFrame, type Route } from '../../../src/transport/codec/frame-codec.ts';
-import { decodeLeader, decodePeerHello, encodeLeader } from '../../../src/transport/codec/handshake.ts';
+import {
+  decodeAnswer,
+  decodeLeader,
+  decodePeerHello,
+  decodeQuestion,
+  encodeAnswer,
+  encodeLeader,
+  encodeQuestion,
+} from '../../../src/transport/codec/handshake.ts';
 import type { PeerTransport, Value } from '../../../src/transport/index.ts';
 import { defaultTransportLimits } from '../../../src/transport/limits.ts';
 import { MemoryDisk, MemoryStore } from '../../../storage/index.ts';
@@ -16,7 +24,7 @@ const raftRoutes: readonly Route[] = (['control', 'append'] as const).flatMap((s
 );
 
 const ignore = (): void => undefined;
-const transport: PeerTransport = { setPeers: ignore, disconnect: ignore, send: ignore };
+const transport: PeerTransport = { setPeers: ignore, disconnect: ignore, send: ignore, ask: ignore };
 
 function bodiesIn(bytes: Buffer, streamClass: 'forward' | 'snapshot'): readonly Value[] | undefined {
   const frame = decodeFrame(bytes, { streamClass, isReply: false }, defaultTransportLimits);
@@ -61,6 +69,19 @@ export const peer: Target = {
     greetings: {
       seeds: () => wireSeeds('peer-hello', 'refusal'),
       accepts: (bytes) => decodePeerHello(bytes).kind !== 'bad',
+    },
+    questions: {
+      seeds: () =>
+        wireSeeds('peer-hello')
+          .map((bytes) => decodePeerHello(bytes))
+          .flatMap((read) =>
+            read.kind === 'hello' ? encodeQuestion({ about: 'original', to: 'a', from: read.hello }) : [],
+          ),
+      accepts: (bytes) => decodeQuestion(bytes).kind !== 'bad',
+    },
+    'answers to questions': {
+      seeds: () => [encodeAnswer({ runsAt: '[::1]:7411', isLeader: true })],
+      accepts: (bytes) => decodeAnswer(bytes).kind !== 'bad',
     },
     'names of leaders': {
       seeds: () => [encodeLeader({ nodeId: 'a', address: '[::1]:7411' })],

@@ -39,7 +39,7 @@ function simulated(service: ClientAcceptor, isCut: (from: string) => boolean = (
   const clock = new NodeClock(time);
   const nodeClock = new NodeClock(time);
   const queue = new AcceptQueue(nodeClock);
-  const node = { nodeId: 'a', clock: nodeClock, queue, service, clients: new Set<() => void>(), isAlive: true };
+  const node = { host: 'a', clock: nodeClock, queue, service, clients: new Set<() => void>(), isAlive: true };
   const processAt = (): typeof node | undefined => (node.isAlive ? node : undefined);
   const dial = clientDial({ time, processAt, isCut, delayMs: () => 1 }, 'client', clock);
   return {

@@ -168,7 +168,7 @@ const program = `
   const client = { receive() {}, drained() {}, closed() {} };
   const open = async (nodeId) => {
     const hello = { clusterId: 'c', nodeId, incarnation: 'i', run: 1, boot: 'b', configIndex: 0, membersHash: '', address: '', genesis: [] };
-    const handlers = { hello: () => hello, judge() {}, receive() {}, linkUp: happened, linkDown() {}, refused() {} };
+    const handlers = { hello: () => hello, judge() {}, receive() {}, inquiry() {}, linkUp: happened, linkDown() {}, refused() {} };
     const clients = { accept: () => ({ hello: { clusterId: 'c', nodeId }, handlers: client }) };
     const transport = new GrpcTransport({ listen: '127.0.0.1:0', selfNodeId: nodeId, handlers, clients, clock, insecure: false });
     return { transport, address: '127.0.0.1:' + (await transport.listen()).port };

@@ -22,6 +22,7 @@ const transport = new GrpcTransport({
     hello: () => hello,
     judge: () => undefined,
     receive: () => undefined,
+    inquiry() {},
     linkUp: () => process.send('linked'),
     linkDown: () => undefined,
     refused: () => undefined,
