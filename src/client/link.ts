@@ -107,6 +107,7 @@ export class Link {
   #facts: ClusterFacts | undefined;
   #levels: LevelRange | undefined;
   #carriesReleases = false;
+  #checksAnswers = false;
   /** Takes the place of the ticker after a ping, whose answer gets a whole interval. */
   #timer: Timer | undefined;
   #isClosed = false;
@@ -143,11 +144,12 @@ export class Link {
       answerTimeoutMs: options.answerTimeoutMs,
       progressed: () => options.progressed?.(this),
       attempt: options.attempt,
-      opened: ({ clusterId, nodeId, levels, carriesReleases = false }) => {
+      opened: ({ clusterId, nodeId, levels, carriesReleases = false, checksAnswers = false }) => {
         if ((levels?.max ?? firstLevel) < servedLevel) return this.#closeIncompatible(tooOld(`node ${nodeId}`));
         this.#clusterId = clusterId;
         this.#levels = levels;
         this.#carriesReleases = carriesReleases;
+        this.#checksAnswers = checksAnswers;
         this.#ping = { id: statusId, sentAt: this.#clock.now() };
         this.#schedulePing();
         this.send({ kind: 'query', id: statusId, query: { kind: 'status' } });
@@ -237,6 +239,8 @@ export class Link {
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
     if (message.kind === 'submit' && message.carriedBy !== undefined && !this.#carriesReleases) return;
+    if (message.kind === 'attach' && message.last !== undefined && !this.#checksAnswers)
+      return this.send({ ...message, last: undefined });
     this.#askedAt ??= this.#clock.now();
     // Only requests wait here, and the close of a session, which would void them. Heartbeats and other messages go first.
     const mayWait = message.kind === 'submit' || (message.kind === 'end' && this.#waiting.length > 0);

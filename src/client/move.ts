@@ -1,4 +1,5 @@
 import type { SessionId } from '../commands/index.ts';
+import type { LastAnswers } from '../gateway/index.ts';
 import type { ServerMessage } from '../protocol/index.ts';
 import type { MoveReason, Sickness } from './choice/decision.ts';
 import type { Link } from './link.ts';
@@ -7,6 +8,7 @@ import type { Link } from './link.ts';
 export interface SessionKey {
   readonly id: SessionId;
   readonly nonce: string;
+  readonly last?: LastAnswers | undefined;
 }
 
 /** The most messages that are kept. A node sends fewer than 1,000 revocations when it attaches a session. */
@@ -35,7 +37,7 @@ export class Move {
     this.reason = reason;
     this.sessions = new Set(sessions.map(({ id }) => id));
     this.#unattached = new Set(this.sessions);
-    for (const { id, nonce } of sessions) target.send({ kind: 'attach', session: id, nonce });
+    for (const { id, nonce, last } of sessions) target.send({ kind: 'attach', session: id, nonce, last });
   }
 
   get outcome(): 'open' | 'attached' | 'refused' {

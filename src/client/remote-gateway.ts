@@ -12,6 +12,7 @@ import {
   type QueryOutcome,
   type Route,
   type SessionListener,
+  withAnswer,
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
 import type { ClusterView, ServerMessage } from '../protocol/index.ts';
@@ -386,7 +387,7 @@ export class RemoteGateway implements Gateway {
     for (const session of this.#sessions.values()) {
       session.isAttached = false;
       if (attaching?.has(session.id) === true) continue;
-      this.#connection.send({ kind: 'attach', session: session.id, nonce: session.nonce });
+      this.#connection.send({ kind: 'attach', session: session.id, nonce: session.nonce, last: session.last });
     }
     // Readers of events start ahead of the openings, whose events they must see.
     this.#queries.connected();
@@ -501,6 +502,7 @@ export class RemoteGateway implements Gateway {
     const known = this.#sessions.get(session);
     if (known === undefined || !(known.carried.delete(sequence) || known.open.has(sequence))) return;
     if (answer.kind !== 'queued') known.open.delete(sequence);
+    known.last = withAnswer(known.last, sequence, answer);
     if (answer.kind === 'granted' || answer.kind === 'already-granted' || answer.kind === 'leased')
       this.#connection.replacement.granted(answer.token);
     known.listener.answered(sequence, answer);

@@ -1,5 +1,5 @@
 import { ChurnMap, type HoldName, type Sequence, type SessionId, type SessionRequest } from '../commands/index.ts';
-import type { OpenOutcome, OpenRequest, SessionListener } from '../gateway/index.ts';
+import type { LastAnswers, OpenOutcome, OpenRequest, SessionListener } from '../gateway/index.ts';
 import { BoundedMap } from '../platform/index.ts';
 
 /** A request without a final answer. */
@@ -36,6 +36,8 @@ export class RemoteSession {
   readonly carried: Set<Sequence> = new Set();
   /** By token: holds whose handles listen for `contended`. */
   readonly watched: Map<number, HoldName> = new Map();
+  /** Undefined before the first answer that counts. */
+  last: LastAnswers | undefined = undefined;
   /** Whether the session is attached to the node that serves this client. */
   isAttached: boolean = false;
   /** The last heartbeat, until it is acknowledged. The next node gets it at once, because little time may be left. */

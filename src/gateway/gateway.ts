@@ -153,8 +153,11 @@ export interface SessionListener {
    */
   contended(hold: HoldName): void;
   /** The session has ended. This is the last call. `by`: the administrator who closed it, if that is known. */
-  ended(end: SessionEnd, by?: OperatorAction): void;
+  ended(end: ReportedEnd, by?: OperatorAction): void;
 }
+
+/** `forgotten`: the lock table lacks the `LastAnswers` of a remote client. The session then expires. */
+export type ReportedEnd = SessionEnd | 'forgotten';
 
 /**
  * `linearizable`: includes everything that was acknowledged before the query. `local`: the current state of the node

@@ -94,10 +94,12 @@ export type {
   OpenRequest,
   Query,
   QueryOutcome,
+  ReportedEnd,
   Route,
   SessionHeartbeat,
   SessionListener,
 } from './gateway.ts';
+export { type LastAnswers, lacksAnswers, withAnswer } from './last-answers.ts';
 export { leaveCluster } from './leave-cluster.ts';
 export { leftoverLocksIn, withoutLeftovers } from './leftover-locks.ts';
 export {

@@ -9,11 +9,11 @@ import {
   type Release,
   type RevokedHold,
   type Sequence,
-  type SessionEnd,
   type SessionId,
   type SessionRequest,
   servedLevel,
 } from '../commands/index.ts';
+import type { LastAnswers, ReportedEnd } from '../gateway/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
@@ -22,6 +22,7 @@ import {
   type Failure,
   fullLeader,
   type Gateway,
+  lacksAnswers,
   type NodeStatus,
   type NodeSummary,
   nodeFull,
@@ -462,15 +463,25 @@ export class Runtime implements Gateway {
   /**
    * Attaches the listener of a remote client to its session, which may have been opened at another node. Returns
    * `unknown` if this node's table does not have the session, or if the nonce is wrong; the client cannot tell which.
-   * The same goes for a session that may have missed a revocation.
+   * The same goes for a session that may have missed a revocation. Returns `forgotten` if the table lacks `last`.
    */
-  attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined {
+  attach(session: SessionId, nonce: string, listener: SessionListener, last?: LastAnswers): ReportedEnd | undefined {
+    if (last !== undefined && this.#lacks(session, nonce, last)) return 'forgotten';
     const views = this.#replica?.views;
     if (views?.session(session)?.nonce !== nonce || views.mayLackRevocations(session)) return 'unknown';
     // The client registers its watches again on the new stream.
     this.#watches.dropAll(session);
     this.#pendingRequests.attach(session, nonce, listener);
     return undefined;
+  }
+
+  #lacks(session: SessionId, nonce: string, last: LastAnswers): boolean {
+    const replica = this.#replica;
+    // While its disk hangs, this node cannot catch up, but must still pass heartbeats on.
+    if (replica === undefined || replica.fitness.stall !== undefined) return false;
+    const { views, lastSession } = replica.applier.table;
+    if (views.session(session)?.nonce !== nonce) return session > lastSession;
+    return lacksAnswers(last, (sequence) => views.answerOf(session, sequence));
   }
 
   /** The revoked holds that a newly attached session has not acknowledged. Listeners only receive later revocations. */

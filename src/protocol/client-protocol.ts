@@ -4,11 +4,10 @@ import type {
   OperatorAction,
   RevokedHold,
   Sequence,
-  SessionEnd,
   SessionId,
   SessionRequest,
 } from '../commands/index.ts';
-import type { Failure, GeneralAdminRequest, NodeStatus, Query } from '../gateway/index.ts';
+import type { Failure, GeneralAdminRequest, LastAnswers, NodeStatus, Query, ReportedEnd } from '../gateway/index.ts';
 
 /** The messages of a client after the handshake. The client chooses each `id`, and the answer repeats it. */
 export type ClientMessage =
@@ -19,8 +18,16 @@ export type ClientMessage =
       readonly ttlMs: number;
       readonly label: string;
     }
-  /** Continues a session that was opened on another stream. The nonce proves that it belongs to this client. */
-  | { readonly kind: 'attach'; readonly session: SessionId; readonly nonce: string }
+  /**
+   * Continues a session that was opened on another stream. The nonce proves that it belongs to this client.
+   * `last` is only for nodes that announce `checksAnswers`.
+   */
+  | {
+      readonly kind: 'attach';
+      readonly session: SessionId;
+      readonly nonce: string;
+      readonly last?: LastAnswers | undefined;
+    }
   /** `carriedBy`: see `Gateway.submitWith`. That field is only for nodes that announce `carriesReleases`. */
   | { readonly kind: 'submit'; readonly request: SessionRequest; readonly carriedBy?: Sequence }
   | { readonly kind: 'forget'; readonly session: SessionId; readonly sequence: Sequence }
@@ -62,7 +69,7 @@ export type ServerMessage =
   | {
       readonly kind: 'ended';
       readonly session: SessionId;
-      readonly end: SessionEnd;
+      readonly end: ReportedEnd;
       readonly by?: OperatorAction | undefined;
     }
   /** `json` is the result as text, so that new fields can be added without changing the protocol. */

@@ -23,6 +23,7 @@ import {
   type Failure,
   failureCodes,
   kindCells,
+  type LastAnswers,
 } from '../gateway/index.ts';
 import { count, flag, oneOf, reading, refuse, shortText, text, tuples } from '../transport/codec/message-fields.ts';
 import type { Value } from '../transport/index.ts';
@@ -114,7 +115,7 @@ const adminRequest = cell(
 
 const clientMessages = namedUnion<ClientMessage>({
   open: { id, nonce, ttlMs: count, label: shortText },
-  attach: { session, nonce },
+  attach: { session, nonce, last: trailing(record<LastAnswers>({ grant: sequence, token: count, change: sequence })) },
   submit: { request: cell<SessionRequest>(readRequest, commandTuple), carriedBy: trailing(sequence) },
   forget: { session, sequence },
   beat: { session, counter: count },
@@ -179,7 +180,7 @@ const sentMessages = namedUnion<SentMessage>({
   taken: { session, taken: record<RevokedHold>({ ...revoked, isHandedOver }) },
   revoke: { session, taken: record<RevokedHold>({ ...revoked, isHandedOver: omitted() }) },
   contended: { session, hold },
-  ended: { session, end: oneOf(['closed', 'expired', 'superseded', 'unknown']), by: trailing(by) },
+  ended: { session, end: oneOf(['closed', 'expired', 'superseded', 'unknown', 'forgotten']), by: trailing(by) },
   result: { id, json: text(), appliedIndex: count },
   replaced: { id },
   pong: { id },

@@ -1,13 +1,13 @@
+import type { Answer, Release, RevokedHold, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
 import type {
-  Answer,
-  Release,
-  RevokedHold,
-  Sequence,
-  SessionEnd,
-  SessionId,
-  SessionRequest,
-} from '../commands/index.ts';
-import type { Failure, Gateway, NodeStatus, NodeSummary, SessionListener } from '../gateway/index.ts';
+  Failure,
+  Gateway,
+  LastAnswers,
+  NodeStatus,
+  NodeSummary,
+  ReportedEnd,
+  SessionListener,
+} from '../gateway/index.ts';
 
 /** What the server needs of its node. */
 export interface ServerNode extends SessionNode, AnnouncedNode, Pick<Gateway, 'beat' | 'fleetTtlMs'> {
@@ -44,7 +44,7 @@ export interface SessionNode
   /** The listener no longer waits for the outcome of `open`. */
   forgetOpening(nonce: string, listener: SessionListener): void;
   /** Takes over a session that may have been opened elsewhere. Returns undefined if that succeeds. */
-  attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined;
+  attach(session: SessionId, nonce: string, listener: SessionListener, last?: LastAnswers): ReportedEnd | undefined;
   /** The revoked holds that a newly attached session has not acknowledged. */
   takenFrom(session: SessionId): readonly RevokedHold[];
   /** `isOwn`: the client runs in the process of the node. */

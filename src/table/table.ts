@@ -135,6 +135,11 @@ export class Table {
     return this.#state.counters.sessions > 0;
   }
 
+  /** The highest id of a session so far; 0 before the first. */
+  get lastSession(): SessionId {
+    return this.#state.counters.sessions;
+  }
+
   /** Whether the cluster is sealed, and how far a restore has come. */
   get seal(): Readonly<Seal> {
     return this.#state.seal;

@@ -5,11 +5,10 @@ import type {
   Release,
   RevokedHold,
   Sequence,
-  SessionEnd,
   SessionId,
   SessionRequest,
 } from '../commands/index.ts';
-import type { AdminRequest, Failure, Gateway, OpenRequest, Query, Route } from '../gateway/index.ts';
+import type { AdminRequest, Failure, Gateway, OpenRequest, Query, ReportedEnd, Route } from '../gateway/index.ts';
 
 /** One end of a channel between two threads. It copies what it sends, and keeps the order. */
 export interface Port<Sent, Received> {
@@ -52,7 +51,7 @@ export type Reply =
   | { readonly kind: 'keptAlive'; readonly slot: Slot; readonly sentAt: number }
   | { readonly kind: 'holdRevoked' | 'revokeRequested'; readonly slot: Slot; readonly hold: RevokedHold }
   | { readonly kind: 'contended'; readonly slot: Slot; readonly hold: HoldName }
-  | { readonly kind: 'ended'; readonly slot: Slot; readonly end: SessionEnd; readonly by: OperatorAction | undefined }
+  | { readonly kind: 'ended'; readonly slot: Slot; readonly end: ReportedEnd; readonly by: OperatorAction | undefined }
   | { readonly kind: 'tick' }
   | { readonly kind: 'rerouted' }
   | { readonly kind: 'done'; readonly slot: Slot; readonly ok: boolean; readonly outcome: unknown };

@@ -1,5 +1,4 @@
-import type { SessionEnd } from '../../src/commands/index.ts';
-import type { Gateway, Query, SessionListener } from '../../src/gateway/index.ts';
+import type { Gateway, Query, ReportedEnd, SessionListener } from '../../src/gateway/index.ts';
 import type { Host } from '../../src/host/contract/index.ts';
 import type { Observer } from '../../src/node/observer.ts';
 import type { Table } from '../../src/table/index.ts';
@@ -16,7 +15,7 @@ export class ClusterProbe implements HostWrappers {
   /** The tokens of the holds whose process was told that somebody has ended them, their session or their cluster. */
   readonly toldRevoked: Set<number> = new Set();
   /** By token: how the session of a hold has ended, once the cluster has told its process. */
-  readonly toldEnds: Map<number, SessionEnd> = new Map();
+  readonly toldEnds: Map<number, ReportedEnd> = new Map();
   /** The hosts whose process has asked for the close of a session that it had not lost. */
   readonly closingSessionsAt: Set<string> = new Set();
   readonly #inner: HostWrappers;

@@ -3,7 +3,6 @@ import type {
   HoldName,
   OperatorAction,
   Sequence,
-  SessionEnd,
   SessionId,
   SessionRequest,
 } from '../../src/commands/index.ts';
@@ -16,6 +15,7 @@ import type {
   OpenRequest,
   Query,
   QueryOutcome,
+  ReportedEnd,
   SessionListener,
 } from '../../src/gateway/index.ts';
 import type { CallToWrite, Recorder, ResultToWrite } from './index.ts';
@@ -201,7 +201,7 @@ export class RecordingGateway implements Gateway {
     this.#listeners.get(session)?.beatAcknowledged(counter);
   }
 
-  #ended(session: SessionId, end: SessionEnd, by?: OperatorAction): void {
+  #ended(session: SessionId, end: ReportedEnd, by?: OperatorAction): void {
     const closing = this.#closings.get(session);
     // A stopped node no longer knows its sessions, which says nothing about the cluster.
     if (end !== 'unknown') {

@@ -6,9 +6,8 @@ import type {
   OperatorAction,
   OperatorRequest,
   RevokedHold,
-  SessionEnd,
 } from '../../src/commands/index.ts';
-import type { Gateway, OpenOutcome, SessionListener } from '../../src/gateway/index.ts';
+import type { Gateway, OpenOutcome, ReportedEnd, SessionListener } from '../../src/gateway/index.ts';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../../src/testing/index.ts';
 
 type WithoutHeader<T> = T extends unknown ? Omit<T, 'session' | 'sequence' | 'mark'> : never;
@@ -21,7 +20,7 @@ export class TestClient implements SessionListener {
   readonly takenAway: RevokedHold[] = [];
   readonly revokes: RevokedHold[] = [];
   readonly contentions: HoldName[] = [];
-  ended_: SessionEnd | undefined;
+  ended_: ReportedEnd | undefined;
   endedBy: OperatorAction | undefined;
   session = 0;
   opening: OpenOutcome | undefined;
@@ -90,7 +89,7 @@ export class TestClient implements SessionListener {
     this.contentions.push(hold);
   }
 
-  ended(end: SessionEnd, by?: OperatorAction): void {
+  ended(end: ReportedEnd, by?: OperatorAction): void {
     this.endedBy = by;
     this.ended_ = end;
   }

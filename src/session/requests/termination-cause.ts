@@ -1,5 +1,6 @@
-import type { OperatorAction, RevokedHold, SessionEnd } from '../../commands/index.ts';
+import type { OperatorAction, RevokedHold } from '../../commands/index.ts';
 import { type LockOutcome, SessionExpiredError } from '../../errors.ts';
+import type { ReportedEnd } from '../../gateway/index.ts';
 import type { TerminationCause } from './reply-handler.ts';
 
 const askFirst = 'Asking first, as with "holdfast release --ask", lets a holder finish';
@@ -52,7 +53,7 @@ export const replacedCluster: TerminationCause = {
 };
 
 /** Why a session ended that the cluster has ended. `by`: the administrator who closed it, if any. */
-export const sessionEndCause = (end: SessionEnd, by: OperatorAction | undefined): TerminationCause =>
+export const sessionEndCause = (end: ReportedEnd, by: OperatorAction | undefined): TerminationCause =>
   by === undefined ? { reason: 'session', text: endTexts[end] } : byForce(by, 'an administrator closed its session');
 
 /** Makes the error for requests that waited in a session that has ended. */
@@ -71,9 +72,11 @@ const byForce = ({ actor, reason }: OperatorAction, what: string): TerminationCa
   by: { actor, reason },
 });
 
-const endTexts: Readonly<Record<SessionEnd, string>> = {
+const endTexts: Readonly<Record<ReportedEnd, string>> = {
   expired: 'the cluster heard no heartbeat for the session TTL',
   closed: 'the session was closed',
   superseded: 'a newer run of this node took over. Run only one process with this nodeId',
   unknown: 'the cluster does not know the session',
+  forgotten:
+    'the cluster has forgotten requests that it had answered, so its nodes run on older data. See "Copies and snapshots" in docs/backup.md',
 };
