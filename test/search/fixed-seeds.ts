@@ -45,5 +45,6 @@ export const fixedSeeds: Readonly<Record<string, FixedSeeds>> = {
   limits: { seeds: [1, 2, 3, 977050212], required: ['maxHold ends', 'lockDelay ends', 'keepFor ends', 'lease ends'] },
   downtime: { seeds: [4, 5, 6, 7], required: ['lease ends by counted downtime', 'keepFor ends by counted downtime'] },
   blank: { seeds: [25, 26, 27, 28], required: [] },
+  copies: { seeds: [7, 8, 9, 10], required: [] },
   overload: { seeds: [1], required: ['calls that ended unsent'] },
 };

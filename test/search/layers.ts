@@ -1,5 +1,6 @@
 import { combinationsLayer } from '../combinations/run.ts';
 import { blankLayer } from '../sim/blank/simulate.ts';
+import { copiesLayer } from '../sim/copies/simulate.ts';
 import { coreLayer } from '../sim/core-layer.ts';
 import { fleetLayer } from '../sim/fleet/simulate.ts';
 import type { Layer } from '../sim/layer.ts';
@@ -41,6 +42,7 @@ export const layers: readonly Layer[] = [
   limitsLayer,
   downtimeLayer,
   blankLayer,
+  copiesLayer,
   overloadLayer,
   storageLayer,
 ];
