@@ -463,10 +463,9 @@ export class Runtime implements Gateway {
   /**
    * Attaches the listener of a remote client to its session, which may have been opened at another node. Returns
    * `unknown` if this node's table does not have the session, or if the nonce is wrong; the client cannot tell which.
-   * The same goes for a session that may have missed a revocation. Returns `forgotten` if the table lacks `last`.
+   * The same goes for a session that may have missed a revocation.
    */
-  attach(session: SessionId, nonce: string, listener: SessionListener, last?: LastAnswers): ReportedEnd | undefined {
-    if (last !== undefined && this.#lacks(session, nonce, last)) return 'forgotten';
+  attach(session: SessionId, nonce: string, listener: SessionListener): ReportedEnd | undefined {
     const views = this.#replica?.views;
     if (views?.session(session)?.nonce !== nonce || views.mayLackRevocations(session)) return 'unknown';
     // The client registers its watches again on the new stream.
@@ -475,11 +474,9 @@ export class Runtime implements Gateway {
     return undefined;
   }
 
-  #lacks(session: SessionId, nonce: string, last: LastAnswers): boolean {
-    const replica = this.#replica;
-    // While its disk hangs, this node cannot catch up, but must still pass heartbeats on.
-    if (replica === undefined || replica.fitness.stall !== undefined) return false;
-    const { views, lastSession } = replica.applier.table;
+  lacksAnswers(session: SessionId, nonce: string, last: LastAnswers): boolean {
+    if (this.#replica === undefined) return false;
+    const { views, lastSession } = this.#replica.applier.table;
     if (views.session(session)?.nonce !== nonce) return session > lastSession;
     return lacksAnswers(last, (sequence) => views.answerOf(session, sequence));
   }

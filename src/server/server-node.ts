@@ -44,7 +44,9 @@ export interface SessionNode
   /** The listener no longer waits for the outcome of `open`. */
   forgetOpening(nonce: string, listener: SessionListener): void;
   /** Takes over a session that may have been opened elsewhere. Returns undefined if that succeeds. */
-  attach(session: SessionId, nonce: string, listener: SessionListener, last?: LastAnswers): ReportedEnd | undefined;
+  attach(session: SessionId, nonce: string, listener: SessionListener): ReportedEnd | undefined;
+  /** Whether this node's table lacks these answers, or has never opened the session. It may only lag. */
+  lacksAnswers(session: SessionId, nonce: string, last: LastAnswers): boolean;
   /** The revoked holds that a newly attached session has not acknowledged. */
   takenFrom(session: SessionId): readonly RevokedHold[];
   /** `isOwn`: the client runs in the process of the node. */

@@ -1,7 +1,8 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Answer } from '../../src/commands/index.ts';
 import { type LastAnswers, lacksAnswers, withAnswer } from '../../src/gateway/index.ts';
 import type { HoldfastClient } from '../../src/index.ts';
+import { Runtime } from '../../src/node/index.ts';
 import { three } from '../node/client.ts';
 import { World } from '../sim/world/world.ts';
 
@@ -54,6 +55,26 @@ describe('after all disks have gone back, a holder', () => {
     expect(handle.signal.reason).toMatchObject(forgotten);
   });
 
+  it('learns of its loss although it sends a request while the check takes long', async () => {
+    const { world, provider, goBack } = await setUp();
+    await world.settle(provider.acquireLock('kept'));
+    await world.advance(500);
+    const restore = goBack();
+    const handle = await world.settle(provider.acquireLock('later'));
+    const query = Runtime.prototype.query;
+    using _slow = vi.spyOn(Runtime.prototype, 'query').mockImplementation(function (this: Runtime, asked, done) {
+      const isCheck = asked.kind === 'inspect' && asked.name === 'barrier';
+      world.time.at(isCheck ? 3_000 : 0, () => query.call(this, asked, done));
+    });
+    await restore();
+
+    const next = world.call('holder', 'acquire', provider.acquireLock('next'));
+    await world.advance(3_000);
+
+    expect(handle.signal.reason).toMatchObject(forgotten);
+    expect(await world.settle(next)).toBeUndefined();
+  });
+
   it('keeps its locks if nothing of its own is missing', async () => {
     const { world, provider, goBack } = await setUp();
     const handle = await world.settle(provider.acquireLock('kept'));
@@ -91,7 +112,7 @@ describe('a client that must attach at a follower without its last grant', () =>
     expect(handle.isHeld).toBe(true);
   });
 
-  it('is not checked while the disk of that node hangs', async () => {
+  it('keeps its lock while the disk of that node hangs', async () => {
     const { world, handle } = await attachAtLagging(({ faults }, follower) => faults.stall(follower, 60_000));
 
     await world.advance(30_000);
