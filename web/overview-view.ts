@@ -38,7 +38,7 @@ const advice: Readonly<Record<ServerError['kind'] | 'overdue', string>> = {
   silence: 'Check the process that serves this page. "holdfast doctor" asks the nodes themselves.',
   cluster: 'The server of this page works. Run "holdfast doctor" to check the nodes.',
   secret:
-    'Open the whole address that the dashboard printed at its latest start, or enter its secret. "holdfast serve" logs which file has it.',
+    'Each start of the dashboard makes a new secret. The new link is on the terminal that started it. Without a terminal, "holdfast ui" prints the path of a file with the link, and "holdfast serve" writes the secret to .ui-token in its data directory. To watch nodes restart, use "holdfast ui", or keep one secret with --ui-token-file.',
   permission:
     'The nodes refuse the process that serves this page. Check its certificate or token: it needs a rule with "inspect": ["*"].',
   login: '',

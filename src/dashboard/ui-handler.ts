@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { checkKeys } from '../api/arguments.ts';
 import { wrongType } from '../errors.ts';
-import { systemClock } from '../platform/index.ts';
+import { systemClock, warnOnce } from '../platform/index.ts';
 import { ownAnswerHeader, type Refusal } from './answers.ts';
 import { Dashboard } from './dashboard.ts';
 import { jsonBody } from './json-body.ts';
@@ -22,7 +22,8 @@ export interface UiOptions {
   readonly operate?: boolean | undefined;
   /**
    * The names under which the page is opened, without scheme and port, as in `ops.example.org`. `localhost`, `127.0.0.1`
-   * and `[::1]` are always allowed. Requests for other hosts are refused.
+   * and `[::1]` are always allowed. Requests for other hosts are refused. Passing it to `uiHandler`, even empty, states
+   * that the handler is behind your login. Without it, the handler answers 403.
    */
   readonly hosts?: readonly string[] | undefined;
 }
@@ -32,6 +33,11 @@ export type UiHandler = (request: IncomingMessage, response: ServerResponse) => 
 
 /** The most requests that are answered at the same time. */
 const openMax = 64;
+
+const loginNotStated =
+  'Passing hosts to uiHandler states that it is behind your login. This handler got none, so it answers 403: it has no ' +
+  'login of its own, and would show all locks to anybody. Put it behind your login and pass { hosts: [] }, with the ' +
+  'names under which the page is opened. Or use serveUi, which has a secret';
 
 const securityHeaders = {
   'content-security-policy': [
@@ -49,20 +55,25 @@ const securityHeaders = {
 
 /**
  * Returns a request handler that serves a web page with the locks, waits, events, sessions and members of the cluster.
- * It works under any path, and has no login of its own: put it behind yours. It stops with its provider, and costs next
- * to nothing while the page is closed. See docs/monitoring.md#dashboard.
+ * It works under any path, and has no login of its own: put it behind yours, and state that by passing `hosts`. It stops
+ * with its provider, and costs next to nothing while the page is closed. See docs/monitoring.md#dashboard.
  *
  * @example
  * ```ts
- * import { createServer } from 'node:http';
  * import { uiHandler } from 'holdfast/dashboard';
  *
- * createServer(uiHandler(holdfast)).listen(9400, '127.0.0.1');
+ * const ui = uiHandler(holdfast, { hosts: ['ops.example.org'] }); // for app.use('/locks', requireLogin, ui)
  * ```
  * @throws Synchronously: a TypeError for invalid arguments.
  */
 export function uiHandler(provider: WatchedProvider, options: UiOptions = {}): UiHandler {
-  return pageHandler(provider, options, { isAnyHost: false, secret: undefined });
+  checkArguments(provider, options);
+  if (options.hosts !== undefined) return pageHandler(provider, options, { isAnyHost: false, secret: undefined });
+  // A request through a proxy on this machine looks like a local one, so no request can be trusted.
+  warnOnce(loginNotStated);
+  return (_request, response) => {
+    if (!response.headersSent) sendJson(response, 403, { error: loginNotStated } satisfies Refusal);
+  };
 }
 
 /** `isAnyHost`: answers under every name, which is safe only with a `secret`. */
@@ -71,12 +82,17 @@ export function pageHandler(
   options: UiOptions,
   { isAnyHost, secret }: { readonly isAnyHost: boolean } & Pick<SiteOptions, 'secret'>,
 ): UiHandler {
+  checkArguments(provider, options);
+  const { operate: canOperate = false } = options;
+  const site = new Site(provider, { canOperate, secret, hosts: isAnyHost ? 'any' : checkHosts(options.hosts) });
+  return (request, response) => void site.answer(request, response);
+}
+
+function checkArguments(provider: WatchedProvider, options: UiOptions): void {
   checkProvider(provider, 'uiHandler');
   checkKeys(options, ['operate', 'hosts'], 'uiHandler');
   const { operate: canOperate = false } = options;
   if (typeof canOperate !== 'boolean') throw wrongType('uiHandler({ operate }) must be true or false');
-  const site = new Site(provider, { canOperate, secret, hosts: isAnyHost ? 'any' : checkHosts(options.hosts) });
-  return (request, response) => void site.answer(request, response);
 }
 
 interface SiteOptions {
@@ -154,10 +170,7 @@ class Site {
   async #operate(operation: string, request: IncomingMessage): Promise<object> {
     checkChange(request);
     if (!this.#options.canOperate) {
-      throw new RefusedRequest(
-        403,
-        'this page is read-only. It can make changes with uiHandler(provider, { operate: true })',
-      );
+      throw new RefusedRequest(403, 'this page is read-only. It can make changes with the option { operate: true }');
     }
     const done = await operate(this.#provider, operation, await jsonBody(request));
     this.#dashboard.forgetAnswers();

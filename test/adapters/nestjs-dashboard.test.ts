@@ -15,7 +15,7 @@ it('the dashboard works behind Nest on Fastify, including operator actions', asy
   class App {}
   Module({})(App);
   const app = await NestFactory.create(App, new FastifyAdapter(), { logger: false });
-  app.use('/locks', uiHandler(cluster.node('a'), { operate: true }));
+  app.use('/locks', uiHandler(cluster.node('a'), { operate: true, hosts: [] }));
   await app.listen(0, '127.0.0.1');
   const url = (await app.getUrl()).replace('[::1]', '127.0.0.1');
   const { fencingToken } = await cluster.node('b').acquireLock('x');

@@ -4,6 +4,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { until } from '../support/waiting.ts';
 import { isPosix } from '../systems.ts';
 import { type Answer, send, withSecretOf } from './site.ts';
+import { linkOf } from './ui-command.ts';
 
 it.runIf(isPosix)('holdfast ui says that a blank node has no locks to show, and leaves it for a survivor', async () => {
   await using cluster = await ProcessCluster.start(['a', 'b', 'c']);
@@ -26,7 +27,7 @@ it.runIf(isPosix)('holdfast ui says that a blank node has no locks to show, and 
     await until(`blank ${id}`, () => cluster.status(id));
   }
   await using ui = new Cli(['ui', '--listen', '127.0.0.1:0', '--endpoints', cluster.endpoints.join(',')]);
-  const url = await until('the address', () => /http:\S+/.exec(ui.out.join(''))?.[0]);
+  const url = await linkOf(ui);
   const get = (question: string): Promise<Answer> =>
     send(new URL(`api/${question}`, url).href, { headers: withSecretOf(url) });
   const textOf = (question: string) => async (): Promise<string> => (await get(question)).text;

@@ -15,8 +15,24 @@ let operating: string;
 
 beforeAll(async () => {
   cluster = await startCluster(1);
-  readOnly = await serve(uiHandler(cluster.node('a')));
+  readOnly = await serve(uiHandler(cluster.node('a'), { hosts: [] }));
   operating = await serve(uiHandler(cluster.node('a'), { operate: true, hosts: ['ops.example.org'] }));
+});
+
+it('without hosts, a handler answers everything with 403, and warns that hosts stands for a login', async () => {
+  using emit = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const handle = await cluster.node('a').acquireLock('payroll');
+  const base = await serve(uiHandler(cluster.node('a'), { operate: true, hosts: undefined }));
+
+  const answers = await Promise.all([
+    ...['', 'main.js', 'api/locks', 'api/overview'].map((path) => send(`${base}/${path}`)),
+    post(base, 'release', { name: 'payroll', token: handle.fencingToken, ...by }),
+  ]);
+
+  const text = expect.stringMatching(/^Passing hosts to uiHandler states that it is behind your login\./);
+  expect(answers.map((answer) => [answer.status, errorOf(answer)])).toEqual(Array(5).fill([403, text]));
+  expect(emit.mock.calls).toEqual([[text, { type: 'HoldfastWarning' }]]);
+  expect(handle.isHeld).toBe(true);
 });
 
 describe('a request for another host', () => {

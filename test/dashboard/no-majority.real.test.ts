@@ -14,7 +14,7 @@ it.each([
 ])('a %s without a quorum shows its last known state, with the time if known, until it recovers', async (_, leader) => {
   const cluster = await startCluster();
   await cluster.node('b').transferLeader(leader);
-  const base = await serve(uiHandler(cluster.node('b')));
+  const base = await serve(uiHandler(cluster.node('b'), { hosts: [] }));
   await cluster.node('b').acquireLock('ledger');
   await ask<Overview>(base, 'overview');
   const before = Date.now();
@@ -34,7 +34,7 @@ it.each([
   }, polling);
   expect(asOf.staleSince).toBeGreaterThan(before - 6_000);
   expect(asOf.staleSince).toBeLessThan(asOf.now);
-  const startedLate = await serve(uiHandler(cluster.node('b')));
+  const startedLate = await serve(uiHandler(cluster.node('b'), { hosts: [] }));
   expect((await ask<Overview>(startedLate, 'overview')).asOf.staleSince).toBe('unknown');
   const startedAt = performance.now();
   expect((await ask<LockPage>(base, 'locks')).locks).toMatchObject([{ name: 'ledger' }]);

@@ -32,7 +32,7 @@ let base: string;
 
 beforeAll(async () => {
   cluster = await startCluster();
-  base = await serve(uiHandler(cluster.node('a')));
+  base = await serve(uiHandler(cluster.node('a'), { hosts: [] }));
 });
 
 describe('the page', () => {
@@ -106,7 +106,7 @@ describe('a lock with any name', () => {
 });
 
 it('HTTP/2 works too', async () => {
-  const handler = uiHandler(cluster.node('a'));
+  const handler = uiHandler(cluster.node('a'), { hosts: [] });
   const server = createServer((request, response) => Reflect.apply(handler, undefined, [request, response]));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   closeAtEnd(() => new Promise((resolve) => void server.close(() => resolve())));
@@ -183,7 +183,7 @@ describe('a chain of owners in one session', () => {
   /** Each owner holds one lock, and waits for that of the next. Returns the shown waits once the first is among them. */
   async function waitsInChainOf(count: number): Promise<Overview['waits']> {
     const own = await startCluster();
-    const site = await serve(uiHandler(own.node('a')));
+    const site = await serve(uiHandler(own.node('a'), { hosts: [] }));
     const client = own.client('shop');
     const acquire = (owner: number, lock: number) =>
       client.withOwner(`o${owner}`, () => client.acquireLock(`l${lock}`));
@@ -299,7 +299,7 @@ it('a client that may not inspect is told so, and shows no quiet cluster', async
   });
   const client = await guarded.connect();
 
-  const { status, text } = await send(`${await serve(uiHandler(client))}/api/overview`);
+  const { status, text } = await send(`${await serve(uiHandler(client, { hosts: [] }))}/api/overview`);
 
   expect([status, text]).toEqual([403, expect.stringContaining('may not inspect')]);
 });

@@ -24,7 +24,7 @@ it('a free lock whose only waiter was killed is shown, backed up, and loaded aft
   const { out } = await run(['locks', 'job', ...endpoints]);
   expect(out).toMatch(/^job +free +nobody +1$/m);
   expect(out).toMatch(/^1 +exclusive .* disconnected, passed over$/m);
-  const page = await ask<LockDetails>(await serve(uiHandler(client)), 'lock', { name: 'job' });
+  const page = await ask<LockDetails>(await serve(uiHandler(client, { hosts: [] })), 'lock', { name: 'job' });
   expect(page).toMatchObject({ holders: [], queue: [{ disconnected: 'passed-over' }] });
 
   expect(await run(['backup', join(cluster.folder, 'live.jsonl'), ...endpoints])).toMatchObject({ code: 0 });

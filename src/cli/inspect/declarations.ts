@@ -167,7 +167,7 @@ export function addUi(root: Command): void {
     .command('ui')
     .description('serve the dashboard of a running cluster on this machine until interrupted')
     .option('--listen <host:port>', 'a loopback address', uiListenDefault)
-    .option('--ui-token-file <file>', 'file with the secret of the dashboard; default: a new secret')
+    .option('--ui-token-file <file>', 'file with the secret of the dashboard; default: a new secret at each start')
     .option('--operate', 'let the dashboard release locks and close sessions')
     .addHelpText(
       'after',

@@ -1,7 +1,10 @@
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { homePath } from '../../config/index.ts';
 import { serveUi } from '../../dashboard/index.ts';
-import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
+import { codeOf, isLoopback, messageOf, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { foregroundStopSignals } from '../common/stop-signals.ts';
 import { tokenIn } from '../common/token-file.ts';
@@ -31,8 +34,25 @@ export async function showUi(flags: UiFlags): Promise<void> {
       ? usageFailure('--ui-token-file: expected 16 to 256 printable ASCII characters, without spaces')
       : error;
   });
-  // The output of a service is a log, and an operator who has given the secret knows it.
-  const isSecretShown = token === undefined || process.stdout.isTTY;
-  print(`the dashboard is open at ${isSecretShown ? server.url : new URL('/', server.url).href}`);
+  using removals = new DisposableStack();
+  // Output that goes to no terminal is often a log, which others read.
+  if (process.stdout.isTTY) print(`the dashboard is open at ${server.url}`);
+  else if (token !== undefined) print(`the dashboard is open at ${new URL('/', server.url).href}`);
+  else print(`the dashboard is open, and its link is in ${writeLink(server.url, removals)}`);
   await Promise.race(foregroundStopSignals().map((signal) => once(process, signal)));
+}
+
+/** Writes the link into a temporary file that only this user can read, and returns its path. */
+function writeLink(url: string, removals: DisposableStack): string {
+  try {
+    const folder = mkdtempSync(join(tmpdir(), 'holdfast-ui-'));
+    removals.defer(() => rmSync(folder, { recursive: true, force: true }));
+    const path = join(folder, 'link');
+    writeFileSync(path, `${url}\n`, { mode: 0o600 });
+    return path;
+  } catch (error) {
+    throw usageFailure(
+      `there is no terminal to show the link on, and no file can be written for it: ${messageOf(error)}. Give the dashboard a secret with --ui-token-file`,
+    );
+  }
 }

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { messageOf } from '../../platform/index.ts';
 import { tokenIn } from '../common/token-file.ts';
-import { messageFor } from '../output/exit-codes.ts';
+import { messageFor, usageFailure } from '../output/exit-codes.ts';
 import type { ServedProcess } from './node-opener.ts';
 import type { UiSettings } from './settings.ts';
 import type { NodeLog } from './terminal-log.ts';
@@ -19,10 +20,17 @@ export async function openDashboard(
   if (settings === undefined) return async () => undefined;
   const { listen, tokenFile, isOwnFile, hosts, operate } = settings;
   try {
-    if (isOwnFile) keepSecretIn(tokenFile);
-    const token = tokenIn(tokenFile, isOwnFile ? '--ui' : '--ui-token-file');
+    // An open page sends its secret to whoever has the port of a stopped dashboard, so no secret is used twice.
+    const token = isOwnFile ? randomBytes(32).toString('base64url') : tokenIn(tokenFile, '--ui-token-file');
     const { serveUi } = await import('../../dashboard/index.ts');
     const server = await serveUi(node, { listen, token, hosts, operate });
+    try {
+      // Not earlier: a second start that fails to get the port must not replace the secret of the first.
+      if (isOwnFile) writeSecret(tokenFile, token);
+    } catch (error) {
+      await server.close();
+      throw usageFailure(`cannot write its secret: ${messageOf(error)}. Give it one with --ui-token-file`);
+    }
     logger.info({ url: isTerminal ? server.url : new URL('/', server.url).href, tokenFile }, 'the dashboard is open');
     return () => server.close();
   } catch (error) {
@@ -31,12 +39,11 @@ export async function openDashboard(
   }
 }
 
-/** Makes a secret unless the file has one, so that open pages survive a restart. A crash leaves no half of a file. */
-function keepSecretIn(path: string): void {
-  if (existsSync(path)) return chmodSync(path, 0o600);
+/** Replaces the file by one that only this user can read. A crash leaves no half of a file. */
+function writeSecret(path: string, secret: string): void {
   // A process of a fleet that hosts no node has no data directory yet.
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporary = `${path}.${randomBytes(4).toString('hex')}.new`;
-  writeFileSync(temporary, `${randomBytes(32).toString('base64url')}\n`, { flag: 'wx', mode: 0o600, flush: true });
+  writeFileSync(temporary, `${secret}\n`, { flag: 'wx', mode: 0o600, flush: true });
   renameSync(temporary, path);
 }

@@ -8,6 +8,7 @@ import { until } from '../../support/waiting.ts';
 import { isPosix } from '../../systems.ts';
 import { browserPath, isInView, openBrowser, openPage } from '../browser.ts';
 import { closeAll, serve, startCluster } from '../site.ts';
+import { linkOf } from '../ui-command.ts';
 
 afterAll(closeAll);
 
@@ -61,7 +62,7 @@ describe.skipIf(browserPath === undefined)(
   'the page in an outage (skipped if there is no Chromium on the PATH)',
   () => {
     beforeAll(async () => {
-      handler = uiHandler((await startCluster(1)).node('a'));
+      handler = uiHandler((await startCluster(1)).node('a'), { hosts: [] });
       browser = await openBrowser();
       await browser.clock.install();
       await browser.clock.pauseAt(Date.now() + 3_600_000);
@@ -190,10 +191,7 @@ describe.skipIf(browserPath === undefined)(
         await using client = await cluster.connect();
         await client.acquireLock('ledger', { sticky: true });
         await using ui = new Cli(['ui', '--listen', '127.0.0.1:0', '--endpoints', cluster.addressOf('a')]);
-        const { page } = await openPage(
-          browser,
-          await until('the address', () => /http:\S+/.exec(ui.out.join(''))?.[0]),
-        );
+        const { page } = await openPage(browser, await linkOf(ui));
         await eventually(page, '3 of 3 members');
 
         ui.signal('SIGSTOP');

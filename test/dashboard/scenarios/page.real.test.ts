@@ -37,7 +37,7 @@ describe.skipIf(browserPath === undefined)(
       await Promise.all(awaited.map((name) => client.acquireLock(name)));
       queuer = cluster.client(pod);
       for (const name of awaited) queuer.acquireLock(name).catch(() => undefined);
-      url = await serve(uiHandler(cluster.node('a'), { operate: true }));
+      url = await serve(uiHandler(cluster.node('a'), { operate: true, hosts: [] }));
       browser = await openBrowser();
     }, 60_000);
 
@@ -243,6 +243,7 @@ describe.skipIf(browserPath === undefined)(
       await page.getByRole('heading', { name: 'This page needs its secret.' }).waitFor();
       await page.goto(`${bare}#token=that-of-yesterday`);
       await page.getByRole('heading', { name: 'The secret in this link is outdated or incomplete.' }).waitFor();
+      await page.getByText(/The new link is .*\.ui-token.*"holdfast ui".*--ui-token-file/).waitFor();
       await page.getByLabel('Secret').fill(`${token}x`);
       await page.keyboard.press('Enter');
       await page.getByRole('heading', { name: 'The secret that you entered is wrong.' }).waitFor();

@@ -1,12 +1,14 @@
-import { writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withSecretOf } from '../../dashboard/site.ts';
+import { linkFileOf, linkOf } from '../../dashboard/ui-command.ts';
 import { Cli, run } from '../../support/cli.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
+import { isPosix } from '../../systems.ts';
 import { refusal } from '../refusal.ts';
 
 let serving: ProcessCluster;
@@ -125,13 +127,33 @@ it('holdfast locks --waiting shows the longest wait first, with the holder', asy
 
 it('holdfast ui serves the dashboard of a cluster whose nodes run without one, until a signal', async () => {
   await using ui = new Cli(['ui', '--listen', '127.0.0.1:0'], environment());
-  const url = await until('the address', () => /http:\S+/.exec(ui.out.join(''))?.[0]);
+  const url = await linkOf(ui);
 
   expect(await (await fetch(url)).text()).toContain('<title>Holdfast</title>');
   const locks = new URL('api/locks', url);
   expect((await fetch(locks)).status).toBe(401);
   expect((await fetch(locks, { headers: withSecretOf(url) })).status).toBe(200);
   expect(await ui.kill('SIGTERM')).toBe(0);
+});
+
+it('without a terminal, holdfast ui prints only the path of a private file, which it removes at its end', async () => {
+  await using ui = new Cli(['ui', '--listen', '127.0.0.1:0'], environment());
+  const path = await linkFileOf(ui);
+  if (isPosix) expect([statSync(dirname(path)).mode & 0o777, statSync(path).mode & 0o777]).toEqual([0o700, 0o600]);
+
+  await ui.kill('SIGTERM');
+
+  expect([ui.out, ui.stderr]).toEqual([[`the dashboard is open, and its link is in ${path}`], '']);
+  if (isPosix) expect(existsSync(dirname(path))).toBe(false);
+});
+
+it('holdfast ui asks for --ui-token-file if it has no terminal and can write no file', async () => {
+  using directory = temporaryDirectory();
+  const missing = join(directory.path, 'missing');
+
+  const ended = await run(['ui', '--listen', '127.0.0.1:0'], { ...environment(), TMPDIR: missing, TEMP: missing });
+
+  expect(ended).toEqual({ code: 64, out: '', stderr: expect.stringMatching(/does not exist.*--ui-token-file/s) });
 });
 
 it('holdfast ui takes its secret from a file, and keeps that out of its log', async () => {
