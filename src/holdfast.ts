@@ -1,5 +1,6 @@
-// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
+import { denySurplusOptions } from './api/arguments.ts';
 import {
   FleetProvider,
   type GraceOptions,
@@ -14,7 +15,7 @@ import { type Host, HostInbox, type HostListener, measuredNode } from './host/co
 import type { Reopening } from './host/embedded/index.ts';
 import { type HostPlan, type Mode, modeOf, modes, notLoaded } from './host/modes/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
-import { fullPath, invariant, rethrow, warnOfSurplus } from './platform/index.ts';
+import { fullPath, invariant, rethrow } from './platform/index.ts';
 
 /** Options of `HoldfastNode.close`. */
 export interface CloseOptions extends GraceOptions {
@@ -141,7 +142,7 @@ function open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode |
 async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
-  warnOfSurplus('open', arguments, 1, 'pass all options in one object');
+  denySurplusOptions('open', arguments, 1, 'pass all options in one object');
   return await openWith(options, undefined);
 }
 
@@ -160,7 +161,7 @@ export async function openWith(
 }
 
 async function connect(options: ConnectOptions): Promise<HoldfastClient> {
-  warnOfSurplus('connect', arguments, 1, 'pass all options in one object');
+  denySurplusOptions('connect', arguments, 1, 'pass all options in one object');
   return await openProvider(HoldfastClient, 'client', options);
 }
 

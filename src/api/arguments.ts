@@ -3,9 +3,12 @@
 import { levelHold, validateName } from '../commands/index.ts';
 import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
 import {
+  bareKindOf,
+  hasSurplusOptions,
   isAbortSignal,
   isMeantAsOptions,
   rethrow,
+  surplusOptionsText,
   warnOfBareValue,
   warnOfSurplus,
   warnOfUnknownOptions,
@@ -25,9 +28,24 @@ export function checkKeys(options: unknown, known: readonly string[], call = 'th
   }
 }
 
+/** Throws a TypeError for a value in place of the options, as in `acquire(signal)` for `acquire({ signal })`. */
+export function denyBareValue(call: string, options: unknown): void {
+  const kind = bareKindOf(options);
+  // `condition && options` leaves false.
+  if (kind === undefined || options === false) return;
+  const remedy = isAbortSignal(options) ? 'pass { signal }' : 'pass one such as { timeout: 5_000 }';
+  throw wrongType(`${call} takes an object of options, not ${kind}: ${remedy}`);
+}
+
+/** Throws a TypeError for options after the `declared` arguments. Other surplus values, which a callback gets, cause a warning. */
+export function denySurplusOptions(call: string, given: ArrayLike<unknown>, declared: number, remedy: string): void {
+  if (hasSurplusOptions(given, declared)) throw wrongType(surplusOptionsText(call, declared, remedy));
+  warnOfSurplus(call, given, declared, remedy);
+}
+
 /**
  * For an acquire, whose last `declared` argument is its options. Throws a TypeError for a function, as in `acquire(options, fn)`:
- * it would never run, and nothing would release the lock. Other surplus arguments get a warning.
+ * it would never run, and nothing would release the lock. Otherwise like `denySurplusOptions`.
  */
 export function denyCallback(call: string, given: ArrayLike<unknown>, declared: number): void {
   if (typeof given[declared - 1] === 'function' || typeof given[declared] === 'function') {
@@ -35,7 +53,7 @@ export function denyCallback(call: string, given: ArrayLike<unknown>, declared: 
       `${call} runs no function: await its handle and release it, or pass the function to use, useAll, run or runExclusive`,
     );
   }
-  warnOfSurplus(call, given, declared, 'pass all options in one object');
+  denySurplusOptions(call, given, declared, 'pass all options in one object');
 }
 
 const ttlHint = ': a lock ends with its process, so it needs none. To limit how long it is held, use maxHold';

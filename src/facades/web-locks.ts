@@ -1,6 +1,6 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
-import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
+import { cancellable, checkSignal, denySurplusOptions, type SignalOptions, signalIn } from '../api/arguments.ts';
 import {
   type AcquireOptions,
   afterEffect,
@@ -14,7 +14,16 @@ import { isOfOtherCluster, providerGateways } from '../api/queries/index.ts';
 import type { HolderView, WaiterView } from '../commands/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import { defaultPageLimits } from '../gateway/index.ts';
-import { isAbortOf, raceClock, report, silentLogger, systemClock, warnOfUnknownOptions } from '../platform/index.ts';
+import {
+  foreignInputIn,
+  hasKnownOption,
+  isAbortOf,
+  raceClock,
+  report,
+  silentLogger,
+  systemClock,
+  warnOfUnknownOptions,
+} from '../platform/index.ts';
 
 /** `exclusive`: one holder at a time. `shared`: several holders at the same time. */
 export type WebLockMode = 'exclusive' | 'shared';
@@ -125,9 +134,13 @@ export class WebLocks {
   /**
    * The object does not close the provider.
    *
-   * @throws Synchronously: a TypeError if `prefix` is not a string.
+   * @throws Synchronously: a TypeError for misplaced options, or if `prefix` is not a string.
    */
   constructor(provider: LockProvider, settings: WebLocksSettings = {}) {
+    // biome-ignore lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
+    denySurplusOptions('new WebLocks', arguments, 2, prefixAdvice);
+    const foreign = hasKnownOption(settings, ['prefix']) ? undefined : foreignInputIn(settings, ['prefix']);
+    if (foreign !== undefined) throw wrongType(`new WebLocks takes { prefix }, not ${foreign}: ${prefixAdvice}`);
     warnOfUnknownOptions('new WebLocks', settings, ['prefix']);
     const { prefix = '' } = settings ?? {};
     if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
@@ -297,6 +310,10 @@ const released = async <T>(handle: LockHandle, work: () => Promise<T>): Promise<
   }
   return result;
 };
+
+/** Processes with different prefixes do not exclude each other. */
+const prefixAdvice =
+  'remove it, or pass { prefix } as argument 2, which renames the locks, so all processes must change at once';
 
 /** The error that the specification defines for a stolen lock. */
 const stolen = (cause: LockLostError): DOMException => new DOMException(cause.message, { name: 'AbortError', cause });

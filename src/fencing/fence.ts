@@ -1,5 +1,13 @@
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
+
 import { FencedError, LimitExceededError, outOfRange, wrongType } from '../errors.ts';
-import { warnOfUnknownOptions } from '../platform/ignored-input.ts';
+import {
+  foreignInputIn,
+  hasKnownOption,
+  hasSurplusOptions,
+  surplusOptionsText,
+  warnOfUnknownOptions,
+} from '../platform/ignored-input.ts';
 import { checkToken, checkTurn } from './token.ts';
 
 /** Options of a `Fence`. */
@@ -42,7 +50,8 @@ export class Fence {
    * @throws Synchronously: a TypeError or RangeError for invalid options.
    */
   constructor(options: FenceOptions = {}) {
-    warnOfUnknownOptions('a fence', options, ['seen', 'resourcesMax']);
+    denySurplus(arguments);
+    checkOptionNames(options);
     const { seen = [], resourcesMax = 100_000 } = options ?? {};
     if (typeof resourcesMax !== 'number') throw wrongType('resourcesMax must be a number');
     if (!Number.isInteger(resourcesMax) || resourcesMax < 1 || resourcesMax > mapRoom) {
@@ -128,4 +137,23 @@ export class Fence {
  * ```
  * @throws Synchronously: a TypeError or RangeError for invalid options.
  */
-export const createFence = (options?: FenceOptions): Fence => new Fence(options);
+export const createFence = function (options?: FenceOptions): Fence {
+  denySurplus(arguments);
+  return new Fence(options);
+};
+
+function denySurplus(given: ArrayLike<unknown>): void {
+  if (hasSurplusOptions(given, 1)) throw wrongType(surplusOptionsText('a fence', 1, 'pass all options in one object'));
+}
+
+/** A fence that has ignored its former tokens would admit stale ones. */
+function checkOptionNames(options: unknown): void {
+  const known = ['seen', 'resourcesMax'];
+  const foreign = hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
+  if (foreign !== undefined) {
+    throw wrongType(
+      `a fence takes { seen, resourcesMax }, not ${foreign}: to restore a fence, pass { seen: fence.seen() }`,
+    );
+  }
+  warnOfUnknownOptions('a fence', options, known);
+}

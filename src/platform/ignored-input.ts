@@ -1,5 +1,5 @@
-// Warnings of arguments that have no effect, in calls that must go on accepting them. They are process warnings, because
-// they concern the program's text: `node --trace-warnings` shows the line. `holdfast/fencing` loads this file, so it has no imports.
+// Finds arguments that have no effect. Calls that must go on accepting them give a process warning, because it concerns the
+// program's text: `node --trace-warnings` shows the line. `holdfast/fencing` loads this file, so it has no imports.
 
 /** Emits a process warning, unless it has been emitted before. */
 export function warnOnce(text: string): void {
@@ -12,8 +12,7 @@ export function warnOnce(text: string): void {
 /** Warns of options that are not `known`, and of a value that stands in place of the options. */
 export function warnOfUnknownOptions(call: string, options: unknown, known: readonly string[]): void {
   warnOfBareValue(call, options, known);
-  if (!isLiteral(options)) return;
-  const unknown = Object.keys(options).filter((key) => !known.includes(key) && options[key] !== undefined);
+  const unknown = unknownOptionsIn(options, known);
   if (unknown.length === 0) return;
   const names = unknown.map((key) => JSON.stringify(key)).join(', ');
   const limit = unknown.includes('timeout') && known.includes('signal') ? timeoutAdvice : '';
@@ -34,6 +33,43 @@ export function warnOfSurplus(call: string, given: ArrayLike<unknown>, declared:
   if (given.length <= declared || Array.isArray(given[declared + 1])) return;
   if (given[declared] === undefined || given[declared] === null) return;
   warnOnce(`${call} ignores its argument ${declared + 1}: ${remedy}`);
+}
+
+/**
+ * Whether a signal, or a plain object that sets something, follows the `declared` arguments. If an index comes next, it is
+ * an element that `map` passes to its callback.
+ */
+export function hasSurplusOptions(given: ArrayLike<unknown>, declared: number): boolean {
+  if (given.length <= declared || typeof given[declared + 1] === 'number') return false;
+  return isBuiltIn(given[declared], 'AbortSignal') || unknownOptionsIn(given[declared], []).length > 0;
+}
+
+/** The reason to refuse a call for which `hasSurplusOptions` holds. */
+export const surplusOptionsText = (call: string, declared: number, remedy: string): string =>
+  `${call} takes no options as argument ${declared + 1}: ${remedy}`;
+
+/**
+ * Names what a call has got in place of the `known` options: a value such as "a signal", or an unknown option.
+ * Undefined if it has got nothing else, or what `condition && options` leaves.
+ */
+export function foreignInputIn(options: unknown, known: readonly string[]): string | undefined {
+  if (!options) return undefined;
+  const [key] = unknownOptionsIn(options, known);
+  return key === undefined ? bareKindOf(options) : `the option ${JSON.stringify(key)}`;
+}
+
+/** Whether it is a plain object with one of the `known` options. It may also have the settings of a whole program. */
+export const hasKnownOption = (options: unknown, known: readonly string[]): boolean =>
+  isLiteral(options) && known.some((key) => key in options);
+
+/** Names a value that cannot be options, such as "a date". Instances of the program's own classes can. */
+export function bareKindOf(value: unknown): string | undefined {
+  if (value === undefined || value === null || isLiteral(value)) return undefined;
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  if (isBuiltIn(value, 'AbortSignal')) return 'a signal';
+  if (isBuiltIn(value, 'Promise')) return 'a promise';
+  if (isBuiltIn(value, 'Date')) return 'a date';
+  return Symbol.iterator in value ? 'a collection' : undefined;
 }
 
 /**
@@ -65,15 +101,8 @@ function isLiteral(value: unknown): value is Readonly<Record<string, unknown>> {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-/** Undefined for what can be options, which includes instances of the program's own classes. */
-function bareKindOf(value: unknown): string | undefined {
-  if (value === undefined || value === null || isLiteral(value)) return undefined;
-  if (typeof value !== 'object') return `a ${typeof value}`;
-  if (isBuiltIn(value, 'AbortSignal')) return 'a signal';
-  if (isBuiltIn(value, 'Promise')) return 'a promise';
-  if (isBuiltIn(value, 'Date')) return 'a date';
-  return Symbol.iterator in value ? 'a collection' : undefined;
-}
+const unknownOptionsIn = (options: unknown, known: readonly string[]): readonly string[] =>
+  isLiteral(options) ? Object.keys(options).filter((key) => !known.includes(key) && options[key] !== undefined) : [];
 
 const isBuiltIn = (value: unknown, name: string): boolean =>
   typeof value === 'object' && Object.prototype.toString.call(value) === `[object ${name}]`;

@@ -21,7 +21,12 @@ export {
 export { fullPath, fullPathIfExists } from './full-path.ts';
 export { shareHeapFlags } from './heap-limit.ts';
 export {
+  bareKindOf,
+  foreignInputIn,
+  hasKnownOption,
+  hasSurplusOptions,
   isMeantAsOptions,
+  surplusOptionsText,
   warnOfBareValue,
   warnOfSurplus,
   warnOfUnknownOptions,

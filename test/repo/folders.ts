@@ -135,7 +135,8 @@ export const folders: readonly Folder[] = [
     types: 'client settings.ts host/contract',
   }),
   folder('holdfast.ts', {
-    values: 'commands platform gateway api/provider host/contract host/embedded host/modes host/thread',
+    values:
+      'commands platform gateway api/arguments.ts api/provider host/contract host/embedded host/modes host/thread',
     types: 'errors.ts options.ts',
   }),
   folder('facades', { values: `${api} api/queries api/locks api/provider`, entries: ['web-locks', 'mutex'] }),

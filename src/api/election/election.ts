@@ -1,6 +1,14 @@
 import { outOfRange, wrongType } from '../../errors.ts';
-import { bindContext, type Clock, report, rethrow, warnOfBareValue, whenAborted } from '../../platform/index.ts';
-import { cancellable, checkKeys, checkSignal, denyCallback, type SignalOptions, signalIn } from '../arguments.ts';
+import { bindContext, type Clock, report, rethrow, whenAborted } from '../../platform/index.ts';
+import {
+  cancellable,
+  checkKeys,
+  checkSignal,
+  denyBareValue,
+  denyCallback,
+  type SignalOptions,
+  signalIn,
+} from '../arguments.ts';
 import {
   type AcquireOptions,
   type AcquireTarget,
@@ -97,9 +105,9 @@ export class Election {
    */
   campaign(value: string, options?: CampaignOptions): Promise<Leadership> {
     const checked = checkValue(value);
-    // biome-ignore lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+    // biome-ignore lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
     denyCallback('campaign', arguments, 2);
-    warnOfBareValue('campaign', options, ['timeout', 'signal']);
+    denyBareValue('campaign', options);
     const foreign = notOfCampaigns.find((key) => typeof options === 'object' && options !== null && key in options);
     if (foreign !== undefined) {
       throw wrongType(

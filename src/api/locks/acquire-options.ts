@@ -9,7 +9,7 @@ import {
   validateOwner,
 } from '../../commands/index.ts';
 import { type FencedError, outOfRange, wrongType } from '../../errors.ts';
-import { checkDuration, checkKeys, checkNotTimestamp, checkSignal, checkWhole } from '../arguments.ts';
+import { checkDuration, checkKeys, checkNotTimestamp, checkSignal, checkWhole, denyBareValue } from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 
@@ -153,6 +153,12 @@ export const copyOptions = <O extends AcquireOptions>(options: O, others: readon
 
 /** Validates the options of an acquire. Throws a TypeError or RangeError that says what is wrong. */
 export const checkAcquireOptions = (options: ReentrantOptions | undefined): CheckedOptions => {
+  denyBareValue('an acquire', options);
+  return checkWaitOptions(options);
+};
+
+/** Like `checkAcquireOptions`, for a call about an existing hold. An object such as a signal in place of the options only gets a warning. */
+export const checkWaitOptions = (options: ReentrantOptions | undefined): CheckedOptions => {
   if (options === undefined) return absent;
   checkKeys(options, known, 'an acquire');
   const { timeout, signal, owner, reentrant = false, localHandOff = false, guard, onQueued } = options;

@@ -10,7 +10,15 @@ import {
 } from '../../errors.ts';
 import { type Failure, neverLeft, type OutageSource, timeLimitError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
-import { isMeantAsOptions, type Logger, rethrow, warnOnce, whenAborted, withoutStack } from '../../platform/index.ts';
+import {
+  hasSurplusOptions,
+  isMeantAsOptions,
+  type Logger,
+  rethrow,
+  warnOnce,
+  whenAborted,
+  withoutStack,
+} from '../../platform/index.ts';
 import {
   type AbandonReason,
   type AcquireOutcome,
@@ -263,18 +271,22 @@ export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
 
 const workOfUse = 'the function that runs under a lock';
 
-/** Sorts out the arguments of `use` and `useAll`, whose options are optional. Throws a TypeError without a function. */
+/**
+ * Sorts out the arguments of `use` and `useAll`, whose options are optional. `given` has all of them, and they take `declared`.
+ * Throws a TypeError without a function, or for options after it.
+ */
 export function scopeOf<O extends AcquireOptions, H, T>(
   first: O | undefined | Scope<H, T>,
   second: Scope<H, T> | undefined,
-  surplus: unknown,
+  given: ArrayLike<unknown>,
+  declared: number,
 ): { readonly options: O | undefined; readonly fn: Scope<H, T> } {
-  if (isMeantAsOptions(surplus))
-    warnOnce('use and useAll ignore what follows the function: pass all options before it');
   const fn = typeof first === 'function' ? first : second;
-  if (typeof first === 'function' && second !== undefined) {
+  if ((typeof first === 'function' && second !== undefined) || hasSurplusOptions(given, declared)) {
     throw wrongType('use and useAll take the options before the function');
   }
+  if (isMeantAsOptions(given[declared]))
+    warnOnce('use and useAll ignore what follows the function: pass all options before it');
   if (typeof fn !== 'function')
     throw wrongType('use and useAll need a function to run, after the options if there are any');
   checkWork(fn, workOfUse);

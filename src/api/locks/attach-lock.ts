@@ -4,7 +4,7 @@ import { rethrow } from '../../platform/index.ts';
 import type { AcquireOutcome } from '../../session/index.ts';
 import { checkKeys, checkName } from '../arguments.ts';
 import { awaitGrant, type LockContext, takeHold } from './acquire.ts';
-import { type AcquireOptions, checkAcquireOptions, checkSecret } from './acquire-options.ts';
+import { type AcquireOptions, checkSecret, checkWaitOptions } from './acquire-options.ts';
 import { handleOf, type PartHandle } from './composite.ts';
 import type { HoldTicket } from './handle.ts';
 
@@ -39,8 +39,8 @@ const attachOutcomeText = {
   unknown: 'the cluster has not confirmed it; attach it again, using a ticket without a token',
 } as const;
 
-function checkAttachOptions(options: AttachOptions | undefined): ReturnType<typeof checkAcquireOptions> {
-  const checked = checkAcquireOptions(options);
+function checkAttachOptions(options: AttachOptions | undefined): ReturnType<typeof checkWaitOptions> {
+  const checked = checkWaitOptions(options);
   checkKeys(options ?? {}, ['timeout', 'signal'], 'attachLock');
   return checked;
 }

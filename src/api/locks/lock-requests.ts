@@ -1,6 +1,5 @@
 import { kindOf, type Mode, type Part, partsMax } from '../../commands/index.ts';
 import { KindMismatchError, outOfRange, SemaphoreLimitError, wrongType } from '../../errors.ts';
-import { warnOnce } from '../../platform/index.ts';
 import { checkKeys, checkName } from '../arguments.ts';
 import { DistributedLock } from './lock.ts';
 import type { ReaderWriterMode } from './reader-writer-handle.ts';
@@ -55,8 +54,10 @@ function partOf(request: LockRequest): Part {
   checkKeys(request, ['lock', 'mode', 'semaphore', 'permits'], 'each lock of acquireAll');
   if ('semaphore' in request) return permitsOf(request);
   const { lock, mode } = request;
-  if (Reflect.get(request, 'permits') !== undefined) {
-    warnOnce('acquireAll ignores permits beside lock: pass { semaphore: createSemaphore(name, maxCount), permits }');
+  if ((Reflect.get(request, 'permits') ?? 1) !== 1) {
+    throw wrongType(
+      'a lock has no permits: pass { semaphore: createSemaphore(name, maxCount), permits } to acquireAll',
+    );
   }
   const isReaderWriter =
     lock instanceof DistributedReaderWriterLock || (typeof lock === 'string' && mode !== undefined);

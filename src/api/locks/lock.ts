@@ -1,4 +1,4 @@
-// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
 import { denyCallback } from '../arguments.ts';
 import {
@@ -100,7 +100,7 @@ export class DistributedLock {
   /** The same, with options for the acquire. */
   use<T>(options: ReentrantOptions | undefined, fn: Scope<LockHandle, T>): Promise<T>;
   use<T>(first: ReentrantOptions | undefined | Scope<LockHandle, T>, second?: Scope<LockHandle, T>): Promise<T> {
-    const { options, fn } = scopeOf(first, second, arguments[2]);
+    const { options, fn } = scopeOf(first, second, arguments, 2);
     return this.acquire(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 }

@@ -3,7 +3,7 @@ import { warnOnce, withCallerStack } from '../../platform/index.ts';
 import type { ConversionOutcome, ConversionParams, Hold } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 import { awaitGrant, type LockContext } from './acquire.ts';
-import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
+import { type AcquireOptions, type CheckedOptions, checkWaitOptions } from './acquire-options.ts';
 import { LockHandle, throwFrom } from './handle.ts';
 
 /**
@@ -141,7 +141,7 @@ export class ReaderWriterHandle extends LockHandle {
 
 /** An upgrade keeps the owner and options of the hold, so it takes only `timeout` and `signal`. */
 const checkUpgradeOptions = (options: AcquireOptions | undefined): CheckedOptions => {
-  const checked = checkAcquireOptions(options);
+  const checked = checkWaitOptions(options);
   const { owner, reentrant, hold, guard, onQueued, isTransferable } = checked;
   if (checked.localHandOff) warnOnce('an upgrade ignores localHandOff, which is for exclusive locks: leave it out');
   const isBare = owner === undefined && !reentrant && hold === undefined && guard === undefined;

@@ -1,4 +1,4 @@
-// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
 import { denyCallback } from '../arguments.ts';
 import {
@@ -87,7 +87,7 @@ export class DistributedReaderWriterLock {
   /** The same, with options for the acquire. */
   useRead<T>(options: AcquireOptions | undefined, fn: Scope<ReaderWriterHandle, T>): Promise<T>;
   useRead<T>(first: AcquireOptions | undefined | Scope<ReaderWriterHandle, T>, second?: Scope<ReaderWriterHandle, T>) {
-    const { options, fn } = scopeOf(first, second, arguments[2]);
+    const { options, fn } = scopeOf(first, second, arguments, 2);
     return this.acquireRead(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
@@ -99,7 +99,7 @@ export class DistributedReaderWriterLock {
     first: AcquireOptions | undefined | Scope<ReaderWriterHandle, T>,
     second?: Scope<ReaderWriterHandle, T>,
   ) {
-    const { options, fn } = scopeOf(first, second, arguments[2]);
+    const { options, fn } = scopeOf(first, second, arguments, 2);
     return this.acquireUpgradeableRead(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
@@ -108,7 +108,7 @@ export class DistributedReaderWriterLock {
   /** The same, with options for the acquire. */
   useWrite<T>(options: AcquireOptions | undefined, fn: Scope<ReaderWriterHandle, T>): Promise<T>;
   useWrite<T>(first: AcquireOptions | undefined | Scope<ReaderWriterHandle, T>, second?: Scope<ReaderWriterHandle, T>) {
-    const { options, fn } = scopeOf(first, second, arguments[2]);
+    const { options, fn } = scopeOf(first, second, arguments, 2);
     return this.acquireWrite(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 

@@ -1,10 +1,10 @@
-// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { warnOfBareValue, warnOfUnknownOptions, warnOnce } from '../../platform/index.ts';
+import { foreignInputIn, warnOnce } from '../../platform/index.ts';
 import { errorForAnswer, type Hold, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal, denyCallback, type SignalOptions } from '../arguments.ts';
+import { checkKeys, checkSignal, denyBareValue, denyCallback, type SignalOptions } from '../arguments.ts';
 import {
   type AcquireTarget,
   acquireHandle,
@@ -145,7 +145,7 @@ export class DistributedSemaphore {
   /** The same, with options for the acquire. */
   use<T>(options: SemaphoreOptions | undefined, fn: Scope<SemaphoreHandle, T>): Promise<T>;
   use<T>(first: SemaphoreOptions | undefined | Scope<SemaphoreHandle, T>, second?: Scope<SemaphoreHandle, T>) {
-    const { options, fn } = scopeOf(first, second, arguments[2]);
+    const { options, fn } = scopeOf(first, second, arguments, 2);
     return this.acquire(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
@@ -155,7 +155,7 @@ export class DistributedSemaphore {
   } {
     // A value that is not an object is rejected with the other options.
     if (typeof options !== 'object' || options === null) return { permits: 1, rest: options };
-    warnOfBareValue('an acquire', options, ['permits', 'timeout', 'signal']);
+    denyBareValue('an acquire', options);
     const { permits = 1, ...rest } = copyOptions(options, ['permits']);
     return { permits: checkPermits(permits, this), rest };
   }
@@ -172,14 +172,16 @@ export class DistributedSemaphore {
   }
 }
 
-/** Throws only for a wrong `followLimit`. Anything else gets a warning, like the surplus arguments of other calls. */
+/** Throws a TypeError for other options. A value that is no object, such as the index that a callback gets, causes a warning. */
 function followLimitIn(options: unknown): boolean {
   if (options === undefined || options === null) return false;
-  if (typeof options !== 'object' || (!('followLimit' in options) && Object.keys(options).length > 0)) {
-    warnOnce('createSemaphore ignores its argument 3: it takes { followLimit }; pass other options to acquire or use');
+  const remedy = 'pass other options to acquire or use';
+  if (typeof options !== 'object' || Array.isArray(options)) {
+    warnOnce(`createSemaphore ignores its argument 3: it takes { followLimit }; ${remedy}`);
     return false;
   }
-  warnOfUnknownOptions('createSemaphore', options, ['followLimit']);
+  const foreign = foreignInputIn(options, ['followLimit']);
+  if (foreign !== undefined) throw wrongType(`createSemaphore takes { followLimit }, not ${foreign}: ${remedy}`);
   const followLimit: unknown = Reflect.get(options, 'followLimit');
   if (followLimit === undefined || typeof followLimit === 'boolean') return followLimit === true;
   throw wrongType(`followLimit must be true or false, not ${typeof followLimit}`);

@@ -1,4 +1,4 @@
-// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold, servedLevel } from '../../commands/index.ts';
@@ -6,13 +6,14 @@ import { type LockError, wrongType } from '../../errors.ts';
 import { type Checkup, checkupIn, decodeStatus, errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { inspected, type Logger, warnOfSurplus } from '../../platform/index.ts';
+import { inspected, type Logger } from '../../platform/index.ts';
 import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
 import {
   checkKeys,
   checkName,
   checkTableName,
   denyCallback,
+  denySurplusOptions,
   type SignalOptions,
   signalIn,
   warnOfAllButSignal,
@@ -187,7 +188,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createLock(name: string): DistributedLock {
-    warnOfSurplus('createLock', arguments, 1, 'pass options to acquire or use');
+    denySurplusOptions('createLock', arguments, 1, 'pass options to acquire or use');
     return new DistributedLock(checkName(name), this.#context);
   }
 
@@ -202,7 +203,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createReaderWriterLock(name: string): DistributedReaderWriterLock {
-    warnOfSurplus('createReaderWriterLock', arguments, 1, 'pass options to each acquire');
+    denySurplusOptions('createReaderWriterLock', arguments, 1, 'pass options to each acquire');
     return new DistributedReaderWriterLock(checkName(name), this.#context);
   }
 
@@ -237,6 +238,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createSemaphore(name: string, maxCount: number, options?: CreateSemaphoreOptions): DistributedSemaphore {
+    denySurplusOptions('createSemaphore', arguments, 3, 'pass options to acquire or use');
     return new DistributedSemaphore(checkName(name), checkMaxCount(maxCount), this.#context, options);
   }
 
@@ -265,7 +267,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     first: AcquireOptions | undefined | Scope<CompositeHandle, T>,
     second?: Scope<CompositeHandle, T>,
   ): Promise<T> {
-    const { options, fn } = scopeOf(first, second, arguments[3]);
+    const { options, fn } = scopeOf(first, second, arguments, 3);
     return this.acquireAll(requests, options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
@@ -275,7 +277,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createLease(name: string, id: string): DistributedLease {
-    warnOfSurplus('createLease', arguments, 2, 'pass options to tryAcquire or extend');
+    denySurplusOptions('createLease', arguments, 2, 'pass options to tryAcquire or extend');
     return new DistributedLease(checkName(name), id, {
       ...this.#context,
       clock: this.#host.clock,
@@ -283,7 +285,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createElection(name: string): Election {
-    warnOfSurplus('createElection', arguments, 1, 'pass options to campaign or run');
+    denySurplusOptions('createElection', arguments, 1, 'pass options to campaign or run');
     const ask: QueryCluster = (query, done, signal) => {
       this.#calls.ask(query, signal).then(
         (answered) => done({ ok: true, ...answered }),
@@ -294,7 +296,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createPartitions(name: string, count: number): Partitions {
-    warnOfSurplus('createPartitions', arguments, 2, 'pass options to run');
+    denySurplusOptions('createPartitions', arguments, 2, 'pass options to run');
     return new Partitions(name, count, {
       ...this.#context,
       clock: this.#host.clock,
@@ -319,7 +321,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createRegister(name: string): DistributedRegister {
-    warnOfSurplus('createRegister', arguments, 1, 'pass options to each read or write');
+    denySurplusOptions('createRegister', arguments, 1, 'pass options to each read or write');
     const pool = this.#pool;
     return new DistributedRegister(checkName(name, 'register'), {
       pool,

@@ -4,6 +4,7 @@ const losses = { tests: ['test/api/locks/reported-losses.test.ts'] };
 const waiting = { tests: ['test/api/provider/waiting-calls.long.test.ts'] };
 const context = { tests: ['test/api/async-context.real.test.ts'] };
 const accepted = { tests: ['test/api/accepted-arguments.test.ts'] };
+const misplaced = { tests: ['test/api/misplaced-options.test.ts'] };
 const gateway = { tests: ['test/client/remote-gateway.long.test.ts'] };
 
 /** Bugs of public calls that hide a loss, mix up callers, go on after their end, or cost a connection. */
@@ -103,6 +104,22 @@ export const callMutants: readonly Mutant[] = [
     find: ', isLarge(message));',
     plant: ');',
     killer: gateway,
+  },
+  {
+    id: 'misplaced-options-are-dropped',
+    guard: 'a lock is not taken without the lock delay that was passed to createLock',
+    in: 'denySurplusOptions',
+    find: 'hasSurplusOptions(given, declared)',
+    plant: 'false',
+    killer: misplaced,
+  },
+  {
+    id: 'misplaced-tokens-are-dropped',
+    guard: 'a fence does not start empty if it gets its former tokens in place of its options',
+    in: 'checkOptionNames',
+    find: 'foreign !== undefined',
+    plant: 'false',
+    killer: misplaced,
   },
   {
     id: 'level-hold-without-admin',
