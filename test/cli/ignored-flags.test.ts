@@ -15,7 +15,6 @@ it.each([
   ],
   ['members --endpoints outer remove c', '--endpoints: expected host:port[,host:port...], got "outer"'],
   ['lock x ls -l', 'put -- before the program'],
-  ['lock --permits 1 x rsync --quiet a b', 'flags after the program were read as flags of holdfast'],
 ])('holdfast %s says: %s', async (line, text) => {
   expect((await refusal(line.split(' '), nowhere)).stderr).toContain(text);
 });

@@ -2,9 +2,9 @@ import { type Command, Option } from 'commander';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, count, durationOption, type End, examples } from '../common/flags.ts';
 import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
-import { printError } from '../output/output.ts';
 import type { ElectFlags } from './elect.ts';
 import type { LockFlags } from './lock.ts';
+import { guardProgramFlags } from './program-flags.ts';
 
 // Commands that run a program under a lock, or as the leader of an election.
 
@@ -53,18 +53,7 @@ export function addLock(root: Command, end: End): void {
       end(await runUnderLock(names, guarded, flags));
     });
   addClientFlags(command);
-  adviseDashes(command, process.argv);
-}
-
-/** Without `--`, the flags of the program are taken for those of holdfast. */
-function adviseDashes(command: Command, argv: readonly string[]): void {
-  if (argv.includes('--')) return;
-  command.showHelpAfterError(`(put -- before the program, and see holdfast ${command.name()} --help)`);
-  command.hook('preAction', () => {
-    const program = command.args.slice(1);
-    if (program.every((word, at) => word === argv.at(at - program.length))) return;
-    printError('flags after the program were read as flags of holdfast: put -- before the program');
-  });
+  guardProgramFlags(root, command);
 }
 
 const lockHelp = `
@@ -124,7 +113,7 @@ export function addElect(root: Command, end: End): void {
       end(await elect(name, words, flags));
     });
   addClientFlags(command);
-  adviseDashes(command, process.argv);
+  guardProgramFlags(root, command);
 }
 
 const electHelp = `

@@ -13,6 +13,14 @@ export const cliMutants: readonly Mutant[] = [
     plant: "argv.lastIndexOf('--')",
   },
   {
+    id: 'cli-takes-flag-of-program',
+    in: 'refuseFlagAfterProgram',
+    guard: 'a flag --shared of the program does not make the lock shared',
+    find: 'operands >= 2',
+    plant: 'false',
+    killer: { tests: ['test/cli/flags-after-program.test.ts'] },
+  },
+  {
     ...lockArguments,
     id: 'cli-shared-alone',
     guard: 'several shared locks are shared',
