@@ -1,6 +1,6 @@
 // The traces of an env file that `node --env-file` has misread. No message shows a value, which may be a secret.
 
-import type { Environment } from './variables.ts';
+import { type Environment, settingVariables } from './variables.ts';
 
 interface SettingFault {
   /** The name of the variable. */
@@ -24,8 +24,9 @@ export const withMarkedVariables = (environment: Environment): Environment => ({
 });
 
 /**
- * Says why a `HOLDFAST_` variable is lost, if a blank or `export` has become a part of its name, or a byte-order mark has given it two values. Callers refuse to start,
- * because the default of that setting could mean a second cluster, lost data or no protection.
+ * Says why a `HOLDFAST_` variable is lost, if a blank or `export` has become a part of its name, a byte-order mark has given it two
+ * values, or it is glued to another setting. Callers refuse to start, because the default of that setting could mean a second cluster,
+ * lost data or no protection.
  */
 export function hiddenVariable(environment: Environment): string | undefined {
   // That is how the mark of UTF-16 arrives. All variables of such a file are lost.
@@ -42,7 +43,25 @@ export function hiddenVariable(environment: Environment): string | undefined {
   const [exported] = names.flatMap((given) => /^export\s+(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
   if (exported !== undefined) return `${exported} is lost: in the env file, put a space after "export", and no tab`;
   const [name] = names.flatMap((given) => /^\s+(?:export\s+)?(HOLDFAST_[A-Z_]*)/.exec(given)?.[1] ?? []);
-  return name && `${name} has a blank before its name, such as a no-break space: remove it from the env file`;
+  if (name !== undefined)
+    return `${name} has a blank before its name, such as a no-break space: remove it from the env file`;
+  return gluedSetting(withMarkedVariables(environment));
+}
+
+/**
+ * `echo NAME=value >> file` continues the last line if that has no line end. Only settings are checked, because other
+ * variables hold commands and commit messages, which can quote a setting.
+ */
+function gluedSetting(environment: Environment): string | undefined {
+  const assignment = new RegExp(`(${settingVariables.join('|')})[ \\t]*=`);
+  for (const name of settingVariables) {
+    const glued = assignment.exec(environment[name] ?? '')?.[1];
+    if (glued === undefined) continue;
+    const text = `${glued} is lost in the value of ${name}: give it a line of its own in the env file`;
+    if (name !== 'HOLDFAST_DATA_DIR') return text;
+    return `${text}. A node that has run like this has its newest data under the glued name: move them to a path without it, and set that path`;
+  }
+  return undefined;
 }
 
 /** Warns of each of the `settings` whose line has become the value of another variable. */

@@ -1,7 +1,6 @@
 import { misreadSettings, swallowedSettings } from './env-file-faults.ts';
 import { flagName, variableName } from './setting-names.ts';
-import { settingKeys } from './setting-table.ts';
-import type { Environment } from './variables.ts';
+import { type Environment, settingVariables } from './variables.ts';
 
 /** A variable that begins with `HOLDFAST_`, and that no command reads. */
 export interface UnknownVariable {
@@ -15,9 +14,6 @@ export interface UnknownVariable {
   readonly warning: string;
 }
 
-/** Variables that holdfast reads. */
-const settings = [...settingKeys, 'config', 'endpoints', 'socket', 'token', 'tokenFile'].map(variableName);
-
 /** Variables that `lock` and `elect` set for their program, which may call holdfast again. */
 const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionValue', 'job'].map(variableName);
 
@@ -25,9 +21,13 @@ const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionV
 export function unknownVariables(environment: Environment, flags: readonly string[] = []): readonly UnknownVariable[] {
   const unknown = Object.entries(environment)
     .filter(([name, value = '']) => /^HOLDFAST_/i.test(name) && !isServiceLink(name, value))
-    .filter(([name]) => !settings.includes(name) && !exported.includes(name))
+    .filter(([name]) => !settingVariables.includes(name) && !exported.includes(name))
     .map(([name]) => unknownName(name, flags));
-  return [...unknown, ...swallowedSettings(environment, settings), ...misreadSettings(environment, settings)];
+  return [
+    ...unknown,
+    ...swallowedSettings(environment, settingVariables),
+    ...misreadSettings(environment, settingVariables),
+  ];
 }
 
 /**
@@ -37,7 +37,7 @@ export function unknownVariables(environment: Environment, flags: readonly strin
 export const isAttempted = (variable: string, environment: Environment): boolean =>
   swallowedSettings(environment, [variable]).length > 0 ||
   Object.keys(environment)
-    .filter((name) => /^HOLDFAST_/i.test(name) && !settings.includes(name))
+    .filter((name) => /^HOLDFAST_/i.test(name) && !settingVariables.includes(name))
     .some((name) => evidentlyMeans(name, variable));
 
 const evidentlyMeans = (name: string, variable: string): boolean =>
@@ -68,12 +68,14 @@ const isServiceLink = (name: string, value: string): boolean =>
 
 /** The settings that differ by the fewest slips, at most two, or else the one that differs by words at the end, as in `HOLDFAST_AUTH_FILE`. */
 function closestTo(name: string): readonly string[] {
-  const fewest = Math.min(...settings.map((known) => slipsBetween(known, name)));
+  const fewest = Math.min(...settingVariables.map((known) => slipsBetween(known, name)));
   // Among short names, two letters are the difference between unrelated words.
   const slipsMax = name.length > 'HOLDFAST_'.length + 3 ? 2 : 1;
-  if (fewest <= slipsMax) return settings.filter((known) => slipsBetween(known, name) === fewest);
-  const shorter = settings.filter((known) => name.startsWith(`${known}_`)).toSorted((a, b) => b.length - a.length);
-  return [...shorter, ...settings.filter((known) => known.startsWith(`${name}_`))].slice(0, 1);
+  if (fewest <= slipsMax) return settingVariables.filter((known) => slipsBetween(known, name) === fewest);
+  const shorter = settingVariables
+    .filter((known) => name.startsWith(`${known}_`))
+    .toSorted((a, b) => b.length - a.length);
+  return [...shorter, ...settingVariables.filter((known) => known.startsWith(`${name}_`))].slice(0, 1);
 }
 
 /**

@@ -1,9 +1,20 @@
 import { homePath, isAbsent } from './home-path.ts';
 import type { SettingKind } from './setting-kinds.ts';
 import { variableName } from './setting-names.ts';
+import { settingKeys } from './setting-table.ts';
 
 /** Variables by name, such as `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Variables that holdfast reads. */
+export const settingVariables: readonly string[] = [
+  ...settingKeys,
+  'config',
+  'endpoints',
+  'socket',
+  'token',
+  'tokenFile',
+].map(variableName);
 
 /**
  * Returns the variable of a setting, without the quotes, blanks or carriage return that some readers of env files leave

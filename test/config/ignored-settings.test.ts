@@ -3,6 +3,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { serveSettings, serveWarnings } from '../../src/cli/serve/settings.ts';
 import { optionsFromEnv } from '../../src/config/env.ts';
 import type { Environment } from '../../src/config/index.ts';
+import { refusal } from '../e2e/refusal.ts';
 
 const single = { HOLDFAST_MEMBERS: 'a=127.0.0.1:7400', HOLDFAST_DATA_DIR: 'data' };
 
@@ -43,6 +44,38 @@ it.each(['\u00A0', '\uFEFF\u00A0'])('optionsFromEnv refuses a setting right afte
 
 it.each(['export\t', '\uFEFFexport\t'])('optionsFromEnv refuses a setting after %j', (before) => {
   expect(() => embedded(parseEnv(`${before}HOLDFAST_AUTH=rules`))).toThrow(/^HOLDFAST_AUTH is lost: .* no tab/);
+});
+
+it.each([
+  ['HOLDFAST_DATA_DIR=/s3cr3t', 'HOLDFAST_JOIN=true'],
+  ['HOLDFAST_DATA_DIR=/s3cr3t ', 'HOLDFAST_SEALED=true'],
+  ['HOLDFAST_DATA_DIR=/s3cr3t', 'export HOLDFAST_JOIN = true'],
+  ['\uFEFFHOLDFAST_NODE_ID=s3cr3t', 'HOLDFAST_FOUNDED=true'],
+  ['HOLDFAST_NODE_ID=', 'HOLDFAST_TOKEN=s3cr3t'],
+  ['HOLDFAST_TOKEN=s3cr3t=', 'HOLDFAST_TOKEN_FILE=token'],
+])('%j without a line end, followed by %j, is refused with both names and no value', async (last, appended) => {
+  const [outer, glued] = [last, appended].map((line) => /HOLDFAST_\w+/.exec(line)?.[0]);
+  const environment = parseEnv(`${last}${appended}\n`);
+  const text = `${glued} is lost in the value of ${outer}: give it a line of its own`;
+
+  expect(() => embedded(environment)).toThrow(text);
+  expect(() => embedded(environment)).not.toThrow('s3cr3t');
+  expect(await refusal(['status', '--endpoints', 'no-port'], environment)).toEqual({
+    code: 64,
+    stderr: expect.stringContaining(text),
+  });
+});
+
+it('the refusal of a glued data directory says where the data are', () => {
+  expect(() => embedded({ HOLDFAST_DATA_DIR: 'dataHOLDFAST_JOIN=true' })).toThrow('its newest data');
+});
+
+it.each([
+  { COMMIT_MESSAGE: 'Set HOLDFAST_JOIN=true' },
+  { HOLDFAST_LOCK_NAME: 'deploy/HOLDFAST_JOIN=true' },
+  { HOLDFAST_DATA_DIR: '/srv/HOLDFAST_DATA_DIR/zone=a' },
+])('%j has no glued setting', (environment) => {
+  expect(embedded(environment).warnings).toEqual([]);
 });
 
 it.each([

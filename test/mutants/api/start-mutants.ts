@@ -16,6 +16,14 @@ export const startMutants: readonly Mutant[] = [
     killer: blankStart,
   },
   {
+    id: 'glued-setting-begins-cluster',
+    guard: 'a setting that is glued to the data directory does not make the node start in another one',
+    in: 'hiddenVariable',
+    find: 'return gluedSetting(withMarkedVariables(environment));',
+    plant: 'return undefined;',
+    killer: ignoredSettings,
+  },
+  {
     id: 'replica-opens-copied-data',
     guard: 'in production, a node without listen and members opens no data',
     in: 'checkBlankStart',
