@@ -13,7 +13,8 @@ export interface HoldRequest {
 
 type Fields = ReadonlyMap<string, unknown>;
 
-const ttlMs = { default: 10_000, min: 1_000 };
+/** The maximum of one week is below any timestamp, and below one second in nanoseconds, the unit of durations in Go. */
+const ttlMs = { default: 10_000, min: 1_000, max: 7 * 24 * 3_600_000 };
 
 /** It drops a byte order mark. It refuses invalid bytes, because two names would otherwise become the same. */
 const utf8 = new TextDecoder('utf-8', { fatal: true });
@@ -29,8 +30,10 @@ export function readHoldRequest(body: Uint8Array, provider: Pick<LockProvider, '
     throw wrongType('locks must be a list with at least one lock, such as [{"lock": "report"}]');
   }
   const ttl = numberIn(fields, 'ttl') ?? ttlMs.default;
-  if (ttl < ttlMs.min || ttl > Number.MAX_SAFE_INTEGER) {
-    throw outOfRange(`ttl must be from ${ttlMs.min} to 2^53 - 1 milliseconds, not ${ttl}`);
+  if (ttl < ttlMs.min || ttl > ttlMs.max) {
+    throw outOfRange(
+      `ttl must be from ${ttlMs.min} to ${ttlMs.max} (one week), not ${ttl}: send a duration in milliseconds, not nanoseconds or a timestamp`,
+    );
   }
   return {
     locks: locks.map((lock) => lockRequestOf(lock, provider)),

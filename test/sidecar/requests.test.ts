@@ -26,6 +26,7 @@ it.each([
     'null for absent fields',
     '{"locks": [{"lock": "é", "mode": null}], "ttl": null, "timeout": null, "metadata": null}',
   ],
+  ['a ttl of one week', '{"ttl": 604800000, "locks": [{"lock": "é"}]}'],
   ['times with fractions', '{"ttl": 1500.5, "timeout": 2.5e2, "locks": [{"lock": "é"}]}'],
   ['the same lock twice', '{"locks": [{"lock": "é"}, {"lock": "é"}]}'],
 ])('a request for a hold may have %s', async (_, body) => {
@@ -48,6 +49,9 @@ it.each([
   ['{"locks": [{"semaphore": "a", "maxCount": 2, "permits": 3}]}', 'permits'],
   ['{"locks": [{"lock": "a"}], "ttl": 10}', 'ttl must be from 1000'],
   ['{"locks": [{"lock": "a"}], "ttl": 1e999}', 'ttl must be from 1000'],
+  ['{"locks": [{"lock": "a"}], "ttl": 604800001}', 'to 604800000 (one week)'],
+  ['{"locks": [{"lock": "a"}], "ttl": 30000000000}', 'not nanoseconds or a timestamp'],
+  ['{"locks": [{"lock": "a"}], "ttl": 1800000000}', 'not nanoseconds or a timestamp'],
   ['{"locks": [{"lock": "a"}], "ttl": "10s"}', 'ttl must be a number'],
   ['{"locks": [{"lock": "a"}], "timeout": -1}', 'timeout'],
   [JSON.stringify({ locks: [{ lock: 'a' }], metadata: 'x'.repeat(1_025) }), 'metadata'],
