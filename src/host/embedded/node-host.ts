@@ -46,6 +46,7 @@ import { LockService, type ServerNode } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { GrpcTransport, TransportError } from '../../transport/index.ts';
 import { type Host, type HostListener, measuredNode, type NodeReader } from '../contract/index.ts';
+import { warnOfAddressFamily } from './address-family.ts';
 import { warnOfBuildFolder } from './build-folder.ts';
 import type { AutoJoinNode, ControlledNode } from './controlled-node.ts';
 import { type Health, healthOf } from './health.ts';
@@ -100,6 +101,7 @@ export class NodeHost implements Host {
   readonly #watch: ProcessWatch;
   #transport: GrpcTransport | undefined;
   #fileWatches: readonly (Timer | undefined)[] = [];
+  #addressCheck: Timer | undefined;
   #isClosing = false;
   #closedPorts: Promise<void> | undefined;
   #listening: Promise<unknown> = Promise.resolve();
@@ -278,6 +280,7 @@ export class NodeHost implements Host {
   async shutDown(leftMs: number): Promise<void> {
     this.drain();
     for (const watch of this.#fileWatches) watch?.cancel();
+    this.#addressCheck?.cancel();
     this.#isClosing = true;
     const until = this.clock.now() + leftMs;
     await new Promise<void>((resolve) => this.#service.close(leftMs, resolve));
@@ -328,6 +331,7 @@ export class NodeHost implements Host {
       logger.warn({}, `the rules of the option auth can be evaded without encryption: ${remedy}`);
     }
     warnOfBuildFolder(this.#settings.dataDir, logger);
+    this.#addressCheck = warnOfAddressFamily(this.#listen, this.#settings.advertise, { clock: this.clock, logger });
     // A process that takes over a shared node has read the files long ago.
     await this.reload();
     this.#fileWatches = [
