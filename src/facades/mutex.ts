@@ -1,8 +1,8 @@
-// biome-ignore-all lint/complexity/noArguments: surplus arguments get a warning, and must not be declared.
+// biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
 /** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
 
-import { denyCallback, type SignalOptions, signalIn } from '../api/arguments.ts';
+import { denyCallback, denySurplusOptions, type SignalOptions, signalIn } from '../api/arguments.ts';
 import {
   type AcquireOptions,
   checkAcquireOptions,
@@ -13,7 +13,7 @@ import {
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { LockLostError, NotHeldError, TimeoutError, wrongType } from '../errors.ts';
-import { BoundedMap, controllerFollowing, report, silentLogger, warnOfSurplus } from '../platform/index.ts';
+import { BoundedMap, controllerFollowing, report, silentLogger } from '../platform/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -59,7 +59,7 @@ export class Mutex {
    * @throws Synchronously: {@link InvalidNameError} for an invalid name.
    */
   constructor(provider: LockProvider, name: string) {
-    warnOfSurplus('new Mutex', arguments, 2, 'pass options to acquire or runExclusive');
+    denySurplusOptions('new Mutex', arguments, 2, 'pass options to acquire or runExclusive');
     this.#provider = provider;
     this.#lock = provider.createLock(name);
   }
