@@ -10,7 +10,7 @@ export interface LastAnswers {
   /** The request whose answer had the highest token, and that token. 0 if there is none. */
   readonly grant: Sequence;
   readonly token: number;
-  /** The last release, write or extension that has taken effect. 0 if there is none. */
+  /** The last reentry, release, write or extension that has taken effect. 0 if there is none. */
   readonly change: Sequence;
 }
 
@@ -19,9 +19,8 @@ const none: LastAnswers = { grant: 0, token: 0, change: 0 };
 /** Other answers do not count, because a node can also give them without its table. */
 export function withAnswer(last: LastAnswers | undefined, sequence: Sequence, answer: Answer): LastAnswers | undefined {
   const { grant, token, change } = last ?? none;
-  if (isChange(answer)) return { grant, token, change: sequence };
-  const granted = tokenOf(answer);
-  return granted > token ? { grant: sequence, token: granted, change } : last;
+  if (tokenOf(answer) > token) return { grant: sequence, token: tokenOf(answer), change };
+  return isChange(answer) ? { grant, token, change: sequence } : last;
 }
 
 /** `answerOf`: see `TableReader.answerOf`. It gives `stale` for an answer whose receipt the table has recorded. */
@@ -36,7 +35,9 @@ export function lacksAnswers(
   return !has(grant, (answer) => tokenOf(answer) === token) || !has(change, isChange);
 }
 
-const isChange = ({ kind }: Answer): boolean => kind === 'released' || kind === 'written' || kind === 'extended';
+/** A reentry is granted with the token of its hold. If the table forgot it, the next release would end the whole hold. */
+const isChange = (answer: Answer): boolean =>
+  answer.kind === 'released' || answer.kind === 'written' || answer.kind === 'extended' || tokenOf(answer) > 0;
 
 const tokenOf = (answer: Answer): number =>
   answer.kind === 'granted' || answer.kind === 'already-granted' ? answer.token : 0;

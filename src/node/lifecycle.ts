@@ -292,6 +292,7 @@ export class NodeLifecycle {
       inquiry: () => (this.#inquiry?.isOpen === true ? this.#inquiry : undefined),
       withdrawal: () => this.#withdrawal,
       ask: (...question) => transport.ask(...question),
+      confirmDirectory: (done) => this.#confirmDirectory(done),
       metRival: (text) => this.#metRival(text),
       form: (genesis) => this.#form(genesis),
       moved: () => clock.soon(() => this.#clusterChanged()),
@@ -405,6 +406,14 @@ export class NodeLifecycle {
   #withdraw(code: Refused['code'], why: string): void {
     this.#withdrawal = { code, text: `node ${this.#options.nodeId} at ${this.#options.address} ${why}` };
     this.#setPeers();
+  }
+
+  #confirmDirectory(done: (isConfirmed: boolean) => void): void {
+    if (this.phase !== 'member') return done(false);
+    this.#options.store.confirmDirectory((outcome) => {
+      if (!outcome.ok) this.#fail(failureOf(outcome.error));
+      done(outcome.ok && outcome.value);
+    });
   }
 
   #failAsCopy(originalAt: string): void {

@@ -19,7 +19,7 @@ import type { PeerRegistry } from './peers/peer-registry.ts';
 import { RefusalLog } from './peers/refusal-log.ts';
 import type { Replica } from './replica.ts';
 
-interface AdmissionDeps extends Pick<PeerAnswersDeps, 'ask'> {
+interface AdmissionDeps extends Pick<PeerAnswersDeps, 'ask' | 'confirmDirectory'> {
   readonly members: PeerRegistry;
   readonly logger: Logger;
   readonly replica: () => Replica | undefined;
@@ -81,15 +81,10 @@ export class PeerHandshakes implements PeerHandlers {
   }
 
   answer(question: PeerQuestion, done: (answer: PeerAnswer | Refused) => void): void {
-    const { members, ask, replica, withdrawal } = this.#deps;
+    const { members, ask, confirmDirectory, replica, withdrawal } = this.#deps;
     const refused = withdrawal();
     if (refused !== undefined) return done(refused);
     const isLeader = (): boolean => replica()?.status.leads === true;
-    const confirmDirectory: PeerAnswersDeps['confirmDirectory'] = (confirmed) => {
-      const running = replica();
-      if (running === undefined) confirmed(false);
-      else running.confirmDirectory(confirmed);
-    };
     answerQuestion(question, { members, ask, isLeader, confirmDirectory }, done);
   }
 

@@ -307,14 +307,6 @@ export class Replica {
     this.driver.wake();
   }
 
-  /** See `Store.confirmDirectory`. */
-  confirmDirectory(done: (isConfirmed: boolean) => void): void {
-    this.#deps.store.confirmDirectory((outcome) => {
-      if (!outcome.ok) this.#fail(outcome.error);
-      done(outcome.ok && outcome.value);
-    });
-  }
-
   /** See `LeaderTransfers.resign`. */
   resign(askMs: number): void {
     this.#leaderServices.resign(askMs);

@@ -477,8 +477,10 @@ export class Runtime implements Gateway {
   lacksAnswers(session: SessionId, nonce: string, last: LastAnswers): boolean {
     if (this.#replica === undefined) return false;
     const { views, lastSession } = this.#replica.applier.table;
-    if (views.session(session)?.nonce !== nonce) return session > lastSession;
-    return lacksAnswers(last, (sequence) => views.answerOf(session, sequence));
+    const known = views.session(session);
+    if (known === undefined) return session > lastSession;
+    // Only a table that has gone back gives an id to a second session.
+    return known.nonce !== nonce || lacksAnswers(last, (sequence) => views.answerOf(session, sequence));
   }
 
   /** The revoked holds that a newly attached session has not acknowledged. Listeners only receive later revocations. */

@@ -55,6 +55,33 @@ describe('after all disks have gone back, a holder', () => {
     expect(handle.signal.reason).toMatchObject(forgotten);
   });
 
+  it('loses its lock if the cluster lacks its reentry, because one release would then free it', async () => {
+    const { world, provider, goBack } = await setUp();
+    const enter = () => world.settle(provider.acquireLock('x', { reentrant: true, owner: 'o' }));
+    const outer = await enter();
+    await world.advance(500);
+    const restore = goBack();
+    await enter();
+
+    await restore();
+
+    expect(outer.signal.reason).toMatchObject(forgotten);
+  });
+
+  it('gets the same cause if another session has got the id of its own', async () => {
+    const { world, provider, goBack } = await setUp();
+    const restore = goBack();
+    const handle = await world.settle(provider.acquireLock('later'));
+    world.faults.isolate('holder');
+    await restore();
+    await world.settle(world.startClient('other').provider.acquireLock('other'));
+
+    world.cluster.heal();
+    await world.advance(3_000);
+
+    expect(handle.signal.reason).toMatchObject(forgotten);
+  });
+
   it('learns of its loss although it sends a request while the check takes long', async () => {
     const { world, provider, goBack } = await setUp();
     await world.settle(provider.acquireLock('kept'));

@@ -26,6 +26,7 @@ function handshakesWith(deps: Partial<Deps>): PeerHandshakes {
     inquiry: () => undefined,
     withdrawal: () => undefined,
     ask: () => {},
+    confirmDirectory: () => {},
     metRival: () => {},
     moved: () => {},
     form: () => {},

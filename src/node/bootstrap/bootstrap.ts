@@ -9,11 +9,11 @@ import {
 } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../../gateway/index.ts';
 import type { Table } from '../../table/index.ts';
+import { clockToken } from '../clock-token.ts';
 import type { LevelledRequest } from '../levels/levelled-changes.ts';
 import type { RuntimeOptions } from '../options.ts';
 import { FounderRecord } from './founder-record.ts';
 import { ReturnWait } from './return-wait.ts';
-import { clockToken } from './token-raise.ts';
 
 interface BootstrapDeps {
   readonly options: RuntimeOptions;

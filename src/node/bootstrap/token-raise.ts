@@ -1,5 +1,6 @@
-import { type Command, servedLevel, tokenFloor } from '../../commands/index.ts';
+import { type Command, servedLevel } from '../../commands/index.ts';
 import type { Table } from '../../table/index.ts';
+import { clockToken } from '../clock-token.ts';
 import type { RuntimeOptions } from '../options.ts';
 
 interface TokenRaiseDeps {
@@ -11,10 +12,6 @@ interface TokenRaiseDeps {
 
 /** A counter below this has never followed the clock, which passed it in the second hour of 2020. */
 const timedTokenMin = 2 ** 32;
-
-/** The value of this node's clock as a token. 0 in a test cluster, whose tokens begin at 1. */
-export const clockToken = ({ hasTimedTokens, clock }: TokenRaiseDeps['options']): number =>
-  hasTimedTokens === true ? tokenFloor(clock.wall()) : 0;
 
 /**
  * Keeps tokens from repeating when all disks are lost, or go back to a snapshot. Nothing on the disks shows that, but all

@@ -89,6 +89,14 @@ export const copyMutants: readonly Mutant[] = [
     killer: answers,
   },
   {
+    id: 'forgotten-reentry-unnoticed',
+    guard: 'a holder learns that its reentry is forgotten',
+    in: 'isChange',
+    find: ' || tokenOf(answer) > 0',
+    plant: '',
+    killer: answers,
+  },
+  {
     id: 'forgotten-by-a-lagging-node',
     guard: 'only a current table says that it lacks an answer',
     in: 'SessionAttacher',

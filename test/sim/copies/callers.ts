@@ -47,6 +47,14 @@ export class Callers {
     });
   }
 
+  /** Enters a reentrant lock, and returns how to enter it again. */
+  async enter(client: Client, name: string): Promise<(() => Promise<LockHandle | undefined>) | undefined> {
+    const again = () =>
+      this.#world.call(client.name, 'reentry', client.provider.acquireLock(name, { reentrant: true, owner: 'o' }));
+    const outer = await again();
+    return outer && (async () => (outer.isHeld ? await again() : undefined));
+  }
+
   async acquire({ name: host, provider }: Client, name: string): Promise<Grant | undefined> {
     const world = this.#world;
     const [askedAt, highest] = [world.now, this.#highest];

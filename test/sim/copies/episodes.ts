@@ -93,12 +93,17 @@ export const startStray: Episode = async (world, _, stream) => {
 export const restoreAll: Episode = async (world, callers, stream) => {
   const { cluster, nodeIds } = world;
   const idle = await world.settle(callers.acquire(world.startClient(`idle-${world.now}`), `idle ${world.now}`));
+  const reenter = await world.settle(callers.enter(world.startClient(`owner-${world.now}`), `entered ${world.now}`));
   await world.advance(500);
   await world.storm();
   const [images, takenAt] = [nodeIds.map((id) => world.imageOf(id)), world.now];
   await world.calm();
   await world.advance(stream.logUniform(1, 3_000));
-  const forgotten = [...callers.held].filter(({ askedAt }) => askedAt > takenAt);
+  const reentry = reenter && (await world.settle(reenter()));
+  const forgotten = [...callers.held]
+    .flatMap(({ askedAt, handle }) => (askedAt > takenAt ? handle : []))
+    .concat(reentry ?? []);
+  if (reentry !== undefined) world.count('reentries that a snapshot lacks');
   world.count('restores of all disks');
   for (const [at, image] of images.entries()) {
     world.kill(nodeIds[at] ?? '');
@@ -118,8 +123,7 @@ export const restoreAll: Episode = async (world, callers, stream) => {
     world.faults.crash(world.leader() ?? '', () => stream.logUniform(1, 2_000));
   }
   await world.calm();
-  const defects = (): string[] =>
-    forgotten.flatMap(({ name, handle }) => (handle.isHeld ? `${name} counts as held` : []));
+  const defects = (): string[] => forgotten.flatMap(({ name, isHeld }) => (isHeld ? `${name} counts as held` : []));
   await world.expectNone('C5', 3_000, defects);
   assertRule(idle === undefined || !isForgotten(idle.handle), 'C6', () => 'a lock that the snapshot has was forgotten');
   if (idle?.handle.isHeld === true) world.count('holders that outlive a restore');

@@ -21,6 +21,7 @@ const coverage: Coverage = {
     'volumes taken from a process that is paused',
     'volumes taken from a process that hangs',
     'restores of all disks',
+    'reentries that a snapshot lacks',
     'killed first leaders',
     'raises of the tokens',
     'grants after a restore',
