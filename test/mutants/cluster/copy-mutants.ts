@@ -53,7 +53,7 @@ export const copyMutants: readonly Mutant[] = [
     guard: 'a cluster of one that lists strangers needs join',
     in: 'lacksJoin',
     find: 'options.joins !== true &&',
-    plant: 'false &&',
+    plant: 'options.joins === true && options.isSealed === true &&',
     killer: lone,
   },
   {

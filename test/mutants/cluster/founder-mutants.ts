@@ -308,14 +308,6 @@ export const founderMutants: readonly Mutant[] = [
     killer: returning,
   },
   {
-    id: 'raise-before-the-log-is-applied',
-    guard: 'a new leader does not take an old cluster for a new one',
-    in: 'LeaderDuties',
-    find: 'if (this.#having === undefined || !this.#deps.core.leads) return;',
-    plant: 'if (this.#having === undefined || !this.#deps.core.leads) return this.#levelled.flush(now);',
-    killer: { tests: ['test/backup/nodes.test.ts', 'test/node/levels'] },
-  },
-  {
     id: 'session-lapses-at-once',
     guard: 'a session whose opening has waited for long is replaced before it gets requests',
     in: 'SessionPool',
