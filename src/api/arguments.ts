@@ -4,6 +4,7 @@ import { levelHold, validateName } from '../commands/index.ts';
 import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
 import {
   bareKindOf,
+  hasSurplusObject,
   hasSurplusOptions,
   isAbortSignal,
   isMeantAsOptions,
@@ -37,15 +38,42 @@ export function denyBareValue(call: string, options: unknown): void {
   throw wrongType(`${call} takes an object of options, not ${kind}: ${remedy}`);
 }
 
+export const acquireOptionNames: readonly string[] = [
+  'timeout',
+  'signal',
+  'owner',
+  'reentrant',
+  'localHandOff',
+  'metadata',
+  'guard',
+  'maxQueueLength',
+  'maxHold',
+  'lockDelay',
+  'transferable',
+  'sticky',
+  'secret',
+  'onQueued',
+];
+
+/** Those of all kinds of acquires. */
+export const lockOptionNames: readonly string[] = [...acquireOptionNames, 'permits', 'ttl', 'expireAfter'];
+
 /** Throws a TypeError for options after the `declared` arguments. Other surplus values, which a callback gets, cause a warning. */
 export function denySurplusOptions(call: string, given: ArrayLike<unknown>, declared: number, remedy: string): void {
-  if (hasSurplusOptions(given, declared)) throw wrongType(surplusOptionsText(call, declared, remedy));
+  if (hasSurplusObject(given, declared, lockOptionNames)) throw wrongType(surplusOptionsText(call, declared, remedy));
+  warnOfSurplus(call, given, declared, remedy);
+}
+
+/** The same for an acquire. As a callback with bound arguments, it can get any object, so only the options of locks count. */
+export function denySurplusOfAcquire(call: string, given: ArrayLike<unknown>, declared: number): void {
+  const remedy = 'pass all options in one object';
+  if (hasSurplusOptions(given, declared, lockOptionNames)) throw wrongType(surplusOptionsText(call, declared, remedy));
   warnOfSurplus(call, given, declared, remedy);
 }
 
 /**
  * For an acquire, whose last `declared` argument is its options. Throws a TypeError for a function, as in `acquire(options, fn)`:
- * it would never run, and nothing would release the lock. Otherwise like `denySurplusOptions`.
+ * it would never run, and nothing would release the lock. Otherwise like `denySurplusOfAcquire`.
  */
 export function denyCallback(call: string, given: ArrayLike<unknown>, declared: number): void {
   if (typeof given[declared - 1] === 'function' || typeof given[declared] === 'function') {
@@ -53,7 +81,7 @@ export function denyCallback(call: string, given: ArrayLike<unknown>, declared: 
       `${call} runs no function: await its handle and release it, or pass the function to use, useAll, run or runExclusive`,
     );
   }
-  denySurplusOptions(call, given, declared, 'pass all options in one object');
+  denySurplusOfAcquire(call, given, declared);
 }
 
 const ttlHint = ': a lock ends with its process, so it needs none. To limit how long it is held, use maxHold';

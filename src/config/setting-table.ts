@@ -198,7 +198,7 @@ export const settingTable = {
     kind: 'path',
     value: '<file>',
     to: 'serve',
-    help: 'file with the secret of the dashboard; default: .ui-token in --data-dir',
+    help: 'file with the secret of the dashboard; default: a new one at each start',
   },
   uiOperate: {
     group: 'Monitoring',

@@ -4,7 +4,7 @@ import { FencedError, LimitExceededError, outOfRange, wrongType } from '../error
 import {
   foreignInputIn,
   hasKnownOption,
-  hasSurplusOptions,
+  hasSurplusObject,
   surplusOptionsText,
   warnOfUnknownOptions,
 } from '../platform/ignored-input.ts';
@@ -142,14 +142,16 @@ export const createFence = function (options?: FenceOptions): Fence {
   return new Fence(options);
 };
 
+const known: readonly string[] = ['seen', 'resourcesMax'];
+
 function denySurplus(given: ArrayLike<unknown>): void {
-  if (hasSurplusOptions(given, 1)) throw wrongType(surplusOptionsText('a fence', 1, 'pass all options in one object'));
+  if (hasSurplusObject(given, 1, known)) throw wrongType(surplusOptionsText('a fence', 1, 'pass all options in one object'));
 }
 
 /** A fence that has ignored its former tokens would admit stale ones. */
 function checkOptionNames(options: unknown): void {
-  const known = ['seen', 'resourcesMax'];
-  const foreign = hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
+  // As a callback, `createFence` gets a name or an index.
+  const foreign = typeof options !== 'object' || hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
   if (foreign !== undefined) {
     throw wrongType(
       `a fence takes { seen, resourcesMax }, not ${foreign}: to restore a fence, pass { seen: fence.seen() }`,

@@ -36,12 +36,18 @@ export function warnOfSurplus(call: string, given: ArrayLike<unknown>, declared:
 }
 
 /**
- * Whether a signal, or a plain object that sets something, follows the `declared` arguments. If an index comes next, it is
- * an element that `map` passes to its callback.
+ * Whether a signal, or an object that sets one of the `known` options, follows the `declared` arguments. If an index comes next, it
+ * is an element that `map` passes to its callback.
  */
-export function hasSurplusOptions(given: ArrayLike<unknown>, declared: number): boolean {
+export function hasSurplusOptions(given: ArrayLike<unknown>, declared: number, known: readonly string[]): boolean {
   if (given.length <= declared || typeof given[declared + 1] === 'number') return false;
-  return isBuiltIn(given[declared], 'AbortSignal') || unknownOptionsIn(given[declared], []).length > 0;
+  return isBuiltIn(given[declared], 'AbortSignal') || keysSetIn(given[declared]).some((key) => known.includes(key));
+}
+
+/** Like `hasSurplusOptions`, for a call that is no callback of a promise or an event. So any key of a plain object counts too. */
+export function hasSurplusObject(given: ArrayLike<unknown>, declared: number, known: readonly string[]): boolean {
+  const surplus = given[declared];
+  return hasSurplusOptions(given, declared, isLiteral(surplus) ? Object.keys(surplus) : known);
 }
 
 /** The reason to refuse a call for which `hasSurplusOptions` holds. */
@@ -54,13 +60,13 @@ export const surplusOptionsText = (call: string, declared: number, remedy: strin
  */
 export function foreignInputIn(options: unknown, known: readonly string[]): string | undefined {
   if (!options) return undefined;
-  const [key] = unknownOptionsIn(options, known);
-  return key === undefined ? bareKindOf(options) : `the option ${JSON.stringify(key)}`;
+  const key = keysSetIn(options).find((each) => !known.includes(each));
+  return bareKindOf(options) ?? (key === undefined ? undefined : `the option ${JSON.stringify(key)}`);
 }
 
-/** Whether it is a plain object with one of the `known` options. It may also have the settings of a whole program. */
+/** Whether it is an object with one of the `known` options. It may also have the settings of a whole program. */
 export const hasKnownOption = (options: unknown, known: readonly string[]): boolean =>
-  isLiteral(options) && known.some((key) => key in options);
+  typeof options === 'object' && options !== null && known.some((key) => key in options);
 
 /** Names a value that cannot be options, such as "a date". Instances of the program's own classes can. */
 export function bareKindOf(value: unknown): string | undefined {
@@ -102,7 +108,11 @@ function isLiteral(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 const unknownOptionsIn = (options: unknown, known: readonly string[]): readonly string[] =>
-  isLiteral(options) ? Object.keys(options).filter((key) => !known.includes(key) && options[key] !== undefined) : [];
+  isLiteral(options) ? keysSetIn(options).filter((key) => !known.includes(key)) : [];
+
+/** Only own keys count: a handle or a request has a `signal` too. */
+const keysSetIn = (value: unknown): readonly string[] =>
+  typeof value === 'object' && value !== null ? Object.keys(value).filter((key) => Reflect.get(value, key) !== undefined) : [];
 
 const isBuiltIn = (value: unknown, name: string): boolean =>
   typeof value === 'object' && Object.prototype.toString.call(value) === `[object ${name}]`;

@@ -24,6 +24,7 @@ export {
   bareKindOf,
   foreignInputIn,
   hasKnownOption,
+  hasSurplusObject,
   hasSurplusOptions,
   isMeantAsOptions,
   surplusOptionsText,

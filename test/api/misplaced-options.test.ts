@@ -22,12 +22,19 @@ const { signal } = new AbortController();
 const seen = new Map([['account/7', 42]]);
 const work = () => 1;
 
+class Options {
+  lockDelay = 30_000;
+}
+
 it.each<[string, () => unknown]>([
   ['open takes no options as argument 2: pass all options in one', () => untyped(Holdfast).open({}, { sealed: true })],
   ['connect takes no options as argument 2', () => untyped(Holdfast).connect({}, { clusterId: 'c' })],
   ['createLock takes no options as argument 2: pass options to acquire or use', () => node.createLock('x', delay)],
   ['createLock takes no options', () => node.createLock('x', signal)],
   ['createLock takes no options', () => node.createLock('x', delay, work)],
+  ['createLock takes no options', () => node.createLock('x', new Options())],
+  ['not the option "lockDelay"', () => node.createSemaphore('x', 1, new Options())],
+  ['before the function', () => node.createLock('x').use({}, work, new Options())],
   ['createReaderWriterLock takes no options', () => node.createReaderWriterLock('x', delay)],
   ['not the option "lockDelay": pass other options to acquire', () => node.createSemaphore('x', 1, delay)],
   ['not the option "lockDelay"', () => node.createSemaphore('x', 1, { followLimit: true, ...delay })],
@@ -86,6 +93,18 @@ describe('a harmless call works:', () => {
 
     expect(await Promise.all(jobs.map(lock.use.bind(lock, {}, work)))).toEqual([1, 1]);
     expect(await Promise.all(Array.from(jobs, node.acquireSemaphore.bind(node, 'y', 2, {})))).toHaveLength(2);
+  });
+
+  it('a callback with bound arguments, after a result of any kind', async () => {
+    const lock = node.createLock('x');
+
+    for (const result of [{ rows: 1 }, await node.acquireLock('y')])
+      expect(await Promise.resolve(result).then(lock.use.bind(lock, {}, work))).toBe(1);
+    expect(await Promise.resolve({ rows: 1 }).then(lock.acquire.bind(lock, {}))).toMatchObject({ isHeld: true });
+  });
+
+  it('createFence as a callback that gets a name', () => {
+    expect(new Map().getOrInsertComputed('x', untyped(createFence))).toBeInstanceOf(Fence);
   });
 
   it('options that set nothing', async () => {

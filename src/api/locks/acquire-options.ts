@@ -9,7 +9,7 @@ import {
   validateOwner,
 } from '../../commands/index.ts';
 import { type FencedError, outOfRange, wrongType } from '../../errors.ts';
-import { checkDuration, checkKeys, checkNotTimestamp, checkSignal, checkWhole, denyBareValue } from '../arguments.ts';
+import { acquireOptionNames, checkDuration, checkKeys, checkNotTimestamp, checkSignal, checkWhole, denyBareValue } from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 
@@ -120,23 +120,6 @@ export interface CheckedOptions {
   readonly onQueued: QueueListener | undefined;
 }
 
-const known: readonly string[] = [
-  'timeout',
-  'signal',
-  'owner',
-  'reentrant',
-  'localHandOff',
-  'metadata',
-  'guard',
-  'maxQueueLength',
-  'maxHold',
-  'lockDelay',
-  'transferable',
-  'sticky',
-  'secret',
-  'onQueued',
-];
-
 /**
  * A copy to which options can be added. Unlike a spread, it includes inherited options, such as getters of a class.
  * `others`: names of options beyond those of every acquire.
@@ -145,7 +128,7 @@ export const copyOptions = <O extends AcquireOptions>(options: O, others: readon
   const copy = { ...options };
   // Only objects have inherited options. Any other value is rejected when the copy is checked.
   if (typeof options !== 'object' || options === null) return copy;
-  for (const name of [...known, ...others]) {
+  for (const name of [...acquireOptionNames, ...others]) {
     if (name in options && !Object.hasOwn(options, name)) Reflect.set(copy, name, Reflect.get(options, name));
   }
   return copy;
@@ -160,7 +143,7 @@ export const checkAcquireOptions = (options: ReentrantOptions | undefined): Chec
 /** Like `checkAcquireOptions`, for a call about an existing hold. An object such as a signal in place of the options only gets a warning. */
 export const checkWaitOptions = (options: ReentrantOptions | undefined): CheckedOptions => {
   if (options === undefined) return absent;
-  checkKeys(options, known, 'an acquire');
+  checkKeys(options, acquireOptionNames, 'an acquire');
   const { timeout, signal, owner, reentrant = false, localHandOff = false, guard, onQueued } = options;
   if (typeof reentrant !== 'boolean') throw wrongType('reentrant must be a boolean');
   if (typeof localHandOff !== 'boolean') throw wrongType('localHandOff must be a boolean');

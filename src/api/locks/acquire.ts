@@ -32,6 +32,7 @@ import {
   type SessionPool,
   type WaitReport,
 } from '../../session/index.ts';
+import { lockOptionNames } from '../arguments.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
 import { acquireFollowing } from './follow-limit.ts';
@@ -282,7 +283,7 @@ export function scopeOf<O extends AcquireOptions, H, T>(
   declared: number,
 ): { readonly options: O | undefined; readonly fn: Scope<H, T> } {
   const fn = typeof first === 'function' ? first : second;
-  if ((typeof first === 'function' && second !== undefined) || hasSurplusOptions(given, declared)) {
+  if ((typeof first === 'function' && second !== undefined) || hasSurplusOptions(given, declared, lockOptionNames)) {
     throw wrongType('use and useAll take the options before the function');
   }
   if (isMeantAsOptions(given[declared]))
