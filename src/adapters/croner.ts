@@ -5,8 +5,8 @@ import type { LockHandle, TickOptions, TickResult } from '../api/locks/index.ts'
 import { LockError, partiesTextOf, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { errorsIn, fieldOf, messageOf } from '../platform/index.ts';
-import { checkJob, ManualCalls, manualCallText } from './scheduled-job.ts';
-import { warn } from './warning.ts';
+import { checkJob, ManualCalls, manualCallText } from './application/scheduled-job.ts';
+import { warn } from './application/warning.ts';
 
 /**
  * Returns a function for `new Cron` of croner. It runs `work` once for each scheduled time, however many processes have

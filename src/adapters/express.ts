@@ -4,14 +4,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { LockHandle } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { bindContext, fieldOf } from '../platform/index.ts';
-import { httpCaller, isDisconnect } from './disconnect.ts';
-import { runHandler } from './express-handler.ts';
-import type { HandlerLock } from './handler-lock.ts';
-import type { RequestLock } from './request-lock.ts';
-import { refusal } from './route-lock.ts';
-import { acquirer, checkProvider } from './wrapped-handler.ts';
+import { httpCaller, isDisconnect } from './connection/disconnect.ts';
+import { runHandler } from './express/handler.ts';
+import type { HandlerLock } from './routes/handler-lock.ts';
+import type { RequestLock } from './routes/request-lock.ts';
+import { refusal } from './routes/route-lock.ts';
+import { acquirer, checkProvider } from './routes/wrapped-handler.ts';
 
-export type { HandlerLock } from './handler-lock.ts';
+export type { HandlerLock } from './routes/handler-lock.ts';
 
 /**
  * Returns a handler for Express 5 that runs `handler` under a lock. `handler` gets the handle, and then the arguments of

@@ -7,14 +7,14 @@ import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { warnOfUnknownOptions } from '../platform/index.ts';
-import { type HttpCaller, httpCaller, isDisconnect, whileConnected } from './disconnect.ts';
-import { neutralizeErrors } from './fastify-errors.ts';
-import { runHandler } from './fastify-handler.ts';
-import { startProvider } from './fastify-start.ts';
-import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
-import { NameTemplate } from './name-template.ts';
-import { lockForRequest, type RequestLock } from './request-lock.ts';
-import { checkRouteLock, nameFor, type RouteWait, refusal } from './route-lock.ts';
+import { closingWaitMs, finishWork, keptIn, LockWaits } from './application/lock-waits.ts';
+import { NameTemplate } from './application/name-template.ts';
+import { type HttpCaller, httpCaller, isDisconnect, whileConnected } from './connection/disconnect.ts';
+import { neutralizeErrors } from './fastify/errors.ts';
+import { runHandler } from './fastify/handler.ts';
+import { startProvider } from './fastify/start.ts';
+import { lockForRequest, type RequestLock } from './routes/request-lock.ts';
+import { checkRouteLock, nameFor, type RouteWait, refusal } from './routes/route-lock.ts';
 
 declare module 'fastify' {
   interface FastifyInstance {

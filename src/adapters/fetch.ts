@@ -4,16 +4,16 @@ import { type LockHandle, lockErrorIn } from '../api/locks/index.ts';
 import type { HoldfastProvider } from '../api/provider/index.ts';
 import { partiesTextOf, wrongType } from '../errors.ts';
 import { fieldOf, isAbortSignal, messageOf } from '../platform/index.ts';
+import { warn } from './application/warning.ts';
 import { prepareFailure } from './fetch/failure.ts';
 import { runHandler } from './fetch/handler.ts';
-import type { HandlerLock } from './handler-lock.ts';
-import { refusalOf } from './refusal.ts';
-import type { RequestLock } from './request-lock.ts';
-import { warn } from './warning.ts';
-import { acquirer, checkProvider } from './wrapped-handler.ts';
+import { refusalOf } from './refusals/refusal.ts';
+import type { HandlerLock } from './routes/handler-lock.ts';
+import type { RequestLock } from './routes/request-lock.ts';
+import { acquirer, checkProvider } from './routes/wrapped-handler.ts';
 
-export type { HandlerLock } from './handler-lock.ts';
-export { type Refusal, refusalOf, refusalStatusOf } from './refusal.ts';
+export { type Refusal, refusalOf, refusalStatusOf } from './refusals/refusal.ts';
+export type { HandlerLock } from './routes/handler-lock.ts';
 
 /**
  * Returns a handler that runs `handler` under a lock. `handler` gets the handle, and then the arguments of the framework,

@@ -13,7 +13,7 @@ import {
 import { ConnectionError, TimeoutError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { warnOfSurplus } from '../platform/index.ts';
-import { checkJob } from './scheduled-job.ts';
+import { checkJob } from './application/scheduled-job.ts';
 
 /**
  * Returns a function for `cron.schedule` of node-cron 4. It runs `work` once for each scheduled time, however many

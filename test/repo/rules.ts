@@ -108,7 +108,7 @@ const classesOfEveryContext = new Set([
  * Programs of the command line always have the main context. The errors of a route must be told apart exactly as Fastify does it.
  */
 function foreignClasses(file: Parsed): readonly Violation[] {
-  if (!/^(raft|storage|src(?!\/cli|\/adapters\/fastify-errors))\//.test(file.path)) return [];
+  if (!/^(raft|storage|src(?!\/cli|\/adapters\/fastify\/errors))\//.test(file.path)) return [];
   const violations: Violation[] = [];
   file.nodes.forEach((node) => {
     if (!ts.isBinaryExpression(node) || node.operatorToken.kind !== ts.SyntaxKind.InstanceOfKeyword) return;

@@ -1,9 +1,9 @@
-import { whenDisconnected } from '../disconnect.ts';
-import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from '../lazy-result.ts';
-import type { RequestLock } from '../request-lock.ts';
-import { sliceBytesMax, stalledMs } from '../stalled-client.ts';
-import { cutOff } from '../unfinished-work.ts';
-import { WebReader } from '../web-reader.ts';
+import { whenDisconnected } from '../connection/disconnect.ts';
+import { sliceBytesMax, stalledMs } from '../connection/stalled-client.ts';
+import { followWebStream, notReadInTime, stopUnlessRead, type WebStreamResult } from '../results/lazy-result.ts';
+import { WebReader } from '../results/web-reader.ts';
+import type { RequestLock } from '../routes/request-lock.ts';
+import { cutOff } from '../routes/unfinished-work.ts';
 
 /** Follows the body of a response, and releases the lock when its work has ended. */
 export function holdForBody(source: ReadableStream, lock: RequestLock, request: Request): WebStreamResult {

@@ -1,5 +1,5 @@
 import { fieldOf } from '../../platform/index.ts';
-import { neutralAnswer } from '../refusal.ts';
+import { neutralAnswer } from '../refusals/refusal.ts';
 
 /**
  * Returns a function that makes the 500 which replaces a handler's answer. Call this before the handler, with the first

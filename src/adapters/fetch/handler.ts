@@ -1,11 +1,11 @@
 import { afterEffect, checkWorkResult } from '../../api/locks/index.ts';
 import { wrongType } from '../../errors.ts';
 import { isAbortOf } from '../../platform/index.ts';
-import { isResponse } from '../lazy-result.ts';
-import { neutralized } from '../neutral-error.ts';
-import type { RequestLock } from '../request-lock.ts';
-import { headOf } from '../response-head.ts';
-import { chosenStatus } from '../route-lock.ts';
+import { neutralized } from '../refusals/neutral-error.ts';
+import { isResponse } from '../results/lazy-result.ts';
+import { headOf } from '../results/response-head.ts';
+import type { RequestLock } from '../routes/request-lock.ts';
+import { chosenStatus } from '../routes/route-lock.ts';
 import { holdForBody } from './body.ts';
 
 /** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. `failure` answers a loss. */

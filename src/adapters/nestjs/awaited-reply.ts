@@ -1,6 +1,6 @@
-import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from '../disconnect.ts';
-import { intercepted } from '../intercepted.ts';
-import { unansweredText } from '../unfinished-work.ts';
+import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from '../connection/disconnect.ts';
+import { intercepted } from '../connection/intercepted.ts';
+import { unansweredText } from '../routes/unfinished-work.ts';
 import { currentLock } from './current-lock.ts';
 
 /** The part of Fastify's reply that a method uses by returning or awaiting it. */

@@ -1,6 +1,6 @@
 import { wrongType } from '../../errors.ts';
 import { fieldOf } from '../../platform/index.ts';
-import { functionAdvice, type TemplateValues } from '../name-template.ts';
+import { functionAdvice, type TemplateValues } from '../application/name-template.ts';
 
 /**
  * The values of a call for a lock name. `:id` is the parameter `id`. Without such a parameter it is the field `id` of an

@@ -11,9 +11,9 @@ import {
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
 import { warnOfUnknownOptions } from '../../platform/index.ts';
-import { checkCancelOnDisconnect } from '../disconnect.ts';
-import { NameTemplate } from '../name-template.ts';
-import { ManualCalls, manualCallText } from '../scheduled-job.ts';
+import { NameTemplate } from '../application/name-template.ts';
+import { ManualCalls, manualCallText } from '../application/scheduled-job.ts';
+import { checkCancelOnDisconnect } from '../connection/disconnect.ts';
 import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';
 import { trackCallers } from './http-callers.ts';

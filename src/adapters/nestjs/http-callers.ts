@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Inject, Module, type NestModule } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
-import { type HttpCaller, httpCaller } from '../disconnect.ts';
+import { type HttpCaller, httpCaller } from '../connection/disconnect.ts';
 import { type AwaitedReply, limitAwaitedReply } from './awaited-reply.ts';
 
 const storage = new AsyncLocalStorage<HttpCaller>();

@@ -13,7 +13,7 @@ import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { partiesTextOf } from '../../errors.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../../options.ts';
 import { type Logger as HoldfastLogger, warnOfUnknownOptions } from '../../platform/index.ts';
-import { openProvider } from '../open-provider.ts';
+import { openProvider } from '../application/open-provider.ts';
 import { HOLDFAST } from './decorators.ts';
 import { HttpCallersModule } from './http-callers.ts';
 import { HoldfastRuntime } from './runtime.ts';

@@ -5,9 +5,9 @@ import { StreamableFile } from '@nestjs/common';
 import { isObservable, lastValueFrom, Observable, type Subscriber, type Subscription } from 'rxjs';
 import { checkWork, checkWorkResult } from '../../api/locks/index.ts';
 import { bindContext } from '../../platform/index.ts';
-import { followResult, isNodeStream, isResponse, type LazyResult } from '../lazy-result.ts';
-import { neutralized } from '../neutral-error.ts';
-import { chosenStatus } from '../route-lock.ts';
+import { neutralized } from '../refusals/neutral-error.ts';
+import { followResult, isNodeStream, isResponse, type LazyResult } from '../results/lazy-result.ts';
+import { chosenStatus } from '../routes/route-lock.ts';
 
 export interface NestResult extends LazyResult {
   /**

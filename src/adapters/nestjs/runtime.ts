@@ -9,7 +9,7 @@ import type { Leadership } from '../../api/election/index.ts';
 import { checkWork } from '../../api/locks/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { partiesTextOf, wrongType } from '../../errors.ts';
-import { closingWaitMs, closingWorkMs, finishWork, keptIn, LockWaits } from '../lock-waits.ts';
+import { closingWaitMs, closingWorkMs, finishWork, keptIn, LockWaits } from '../application/lock-waits.ts';
 import { isJobRegistry, type JobRegistry, scheduledTimeOf } from './cron-slot.ts';
 
 /** Metadata of a method with `@OnLeader`. */

@@ -1,5 +1,5 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
-import { neutralAnswer } from './refusal.ts';
+import { neutralAnswer } from '../refusals/refusal.ts';
 
 /**
  * Answers with 500 if `failure` returns an error at the first output of a handler of Express. Its writes then fail with that

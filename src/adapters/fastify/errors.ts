@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, RouteOptions } from 'fastify';
-import { neutralized } from './neutral-error.ts';
-import { chosenStatus } from './route-lock.ts';
+import { neutralized } from '../refusals/neutral-error.ts';
+import { chosenStatus } from '../routes/route-lock.ts';
 
 /**
  * Makes errors of Holdfast neutral before any error handler of this route gets them. Its handler and hooks may call Holdfast

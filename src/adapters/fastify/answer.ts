@@ -1,13 +1,13 @@
 import { finished } from 'node:stream/promises';
 import type { FastifyReply } from 'fastify';
-import { checkWorkResult } from '../api/locks/index.ts';
-import { type HttpCaller, whenDisconnected } from './disconnect.ts';
-import { isError } from './fastify-errors.ts';
-import { intercepted } from './intercepted.ts';
-import { followResult, isNodeStream, type LazyResult } from './lazy-result.ts';
-import type { RequestLock } from './request-lock.ts';
-import { cutOff, endsInTime } from './unfinished-work.ts';
-import { WatchedResponse } from './watched-response.ts';
+import { checkWorkResult } from '../../api/locks/index.ts';
+import { type HttpCaller, whenDisconnected } from '../connection/disconnect.ts';
+import { intercepted } from '../connection/intercepted.ts';
+import { followResult, isNodeStream, type LazyResult } from '../results/lazy-result.ts';
+import type { RequestLock } from '../routes/request-lock.ts';
+import { cutOff, endsInTime } from '../routes/unfinished-work.ts';
+import { WatchedResponse } from '../routes/watched-response.ts';
+import { isError } from './errors.ts';
 
 /** A request of Fastify that has its lock. */
 export interface LockedRequest {

@@ -1,6 +1,6 @@
-import { checkName } from '../api/arguments.ts';
-import { checkTickOptions, checkWork, type TickOptions } from '../api/locks/index.ts';
-import { wrongType } from '../errors.ts';
+import { checkName } from '../../api/arguments.ts';
+import { checkTickOptions, checkWork, type TickOptions } from '../../api/locks/index.ts';
+import { wrongType } from '../../errors.ts';
 
 /**
  * Throws for invalid arguments when a job is made. At its first tick, perhaps at night, the scheduler could hide the

@@ -1,11 +1,11 @@
 // What the adapters for HTTP share: the lock of a route, from its options to the error of a refusal.
 
-import { checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../api/locks/index.ts';
-import { fieldOf } from '../platform/index.ts';
-import { checkCancelOnDisconnect } from './disconnect.ts';
-import type { NameTemplate } from './name-template.ts';
-import { neutralError } from './neutral-error.ts';
-import { refusalStatusOf } from './refusal.ts';
+import { checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../../api/locks/index.ts';
+import { fieldOf } from '../../platform/index.ts';
+import type { NameTemplate } from '../application/name-template.ts';
+import { checkCancelOnDisconnect } from '../connection/disconnect.ts';
+import { neutralError } from '../refusals/neutral-error.ts';
+import { refusalStatusOf } from '../refusals/refusal.ts';
 
 /** How a request waits for the lock of its route. */
 export interface RouteWait {

@@ -1,5 +1,5 @@
-import { CancelledError, ShuttingDownError } from '../errors.ts';
-import { controllerFollowing } from '../platform/index.ts';
+import { CancelledError, ShuttingDownError } from '../../errors.ts';
+import { controllerFollowing } from '../../platform/index.ts';
 
 /**
  * How long a call may wait for a lock while its application closes, in milliseconds. It is not 0, because work that is still

@@ -3,7 +3,7 @@
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { types } from 'node:util';
-import { fieldOf } from '../platform/index.ts';
+import { fieldOf } from '../../platform/index.ts';
 import { type HttpCaller, streamOf } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 

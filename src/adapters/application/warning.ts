@@ -1,4 +1,4 @@
-import { report, silentLogger } from '../platform/index.ts';
+import { report, silentLogger } from '../../platform/index.ts';
 
 /** Emits a process warning, for mistakes that must show even if the application has no log. */
 export const warn = (text: string, about: Readonly<Record<string, unknown>>): void =>

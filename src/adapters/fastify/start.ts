@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
-import type { HoldfastProvider } from '../api/provider/index.ts';
-import { LockError, NotReadyError } from '../errors.ts';
-import { openProvider, type ProviderOptions } from './open-provider.ts';
+import type { HoldfastProvider } from '../../api/provider/index.ts';
+import { LockError, NotReadyError } from '../../errors.ts';
+import { openProvider, type ProviderOptions } from '../application/open-provider.ts';
 
 /** How long before Fastify's `pluginTimeout` the plugin fails, so that its own error comes first. Milliseconds. */
 const marginMs = 250;

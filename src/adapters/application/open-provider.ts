@@ -1,6 +1,6 @@
-import type { HoldfastProvider } from '../api/provider/index.ts';
-import { Holdfast } from '../holdfast.ts';
-import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
+import type { HoldfastProvider } from '../../api/provider/index.ts';
+import { Holdfast } from '../../holdfast.ts';
+import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../../options.ts';
 
 /** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`. */
 export type ProviderOptions = HoldfastOptions | SharedNodeOptions | JoiningOptions | ConnectOptions;

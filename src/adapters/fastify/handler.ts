@@ -1,10 +1,10 @@
 import { types } from 'node:util';
-import { afterEffect } from '../api/locks/index.ts';
-import type { LockLostError } from '../errors.ts';
-import { errorsIn, fieldOf } from '../platform/index.ts';
-import { type LockedRequest, WatchedAnswer } from './fastify-answer.ts';
-import { neutralError, neutralized } from './neutral-error.ts';
-import { chosenStatus } from './route-lock.ts';
+import { afterEffect } from '../../api/locks/index.ts';
+import type { LockLostError } from '../../errors.ts';
+import { errorsIn, fieldOf } from '../../platform/index.ts';
+import { neutralError, neutralized } from '../refusals/neutral-error.ts';
+import { chosenStatus } from '../routes/route-lock.ts';
+import { type LockedRequest, WatchedAnswer } from './answer.ts';
 
 /**
  * Calls the handler of a route, and releases its lock when its work has ended. Resolves with what Fastify must still send.

@@ -1,6 +1,6 @@
-import { afterEffect, beginWork, type LockHandle } from '../api/locks/index.ts';
-import { LockLostError, partiesTextOf } from '../errors.ts';
-import { type Logger, report } from '../platform/index.ts';
+import { afterEffect, beginWork, type LockHandle } from '../../api/locks/index.ts';
+import { LockLostError, partiesTextOf } from '../../errors.ts';
+import { type Logger, report } from '../../platform/index.ts';
 import { type Doubt, endsInTime, giveUp, isGivenUp, notStoppedText, stuckStream } from './unfinished-work.ts';
 
 /** Waits for a grant. Rejects with the loss if the lock is lost already, so that no handler begins without it. */

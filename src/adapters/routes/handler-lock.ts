@@ -1,4 +1,4 @@
-import type { AcquireOptions } from '../api/locks/index.ts';
+import type { AcquireOptions } from '../../api/locks/index.ts';
 
 /**
  * The lock of a handler, with the options of an acquire. It has no `owner` and is not `reentrant`, because its options are

@@ -1,7 +1,7 @@
 // An adapter cannot always know that work has ended. Then its hold ends as a loss, so that the work is told.
 
-import type { LockHandle } from '../api/locks/index.ts';
-import { silenceMs } from './disconnect.ts';
+import type { LockHandle } from '../../api/locks/index.ts';
+import { silenceMs } from '../connection/disconnect.ts';
 
 /** Why work may outlast its lock. What any client can cause by leaving has the reason `closed`, which raises no alert. */
 export interface Doubt {

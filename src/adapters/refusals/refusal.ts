@@ -1,9 +1,9 @@
 // What an HTTP caller is told of an error of Holdfast. All adapters follow this rule.
 
 import { STATUS_CODES } from 'node:http';
-import { lockErrorIn } from '../api/locks/index.ts';
-import { InvalidNameError, ShuttingDownError } from '../errors.ts';
-import { isDisconnect } from './disconnect.ts';
+import { lockErrorIn } from '../../api/locks/index.ts';
+import { InvalidNameError, ShuttingDownError } from '../../errors.ts';
+import { isDisconnect } from '../connection/disconnect.ts';
 
 /** An HTTP answer that tells nothing but its status, because the messages of Holdfast name locks and addresses. */
 export interface Refusal {

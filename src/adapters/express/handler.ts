@@ -1,12 +1,12 @@
 import type { ServerResponse } from 'node:http';
-import { afterEffect, checkWorkResult } from '../api/locks/index.ts';
-import { errorsIn, fieldOf } from '../platform/index.ts';
-import type { HttpCaller } from './disconnect.ts';
-import { neutralError, neutralized } from './neutral-error.ts';
+import { afterEffect, checkWorkResult } from '../../api/locks/index.ts';
+import { errorsIn, fieldOf } from '../../platform/index.ts';
+import type { HttpCaller } from '../connection/disconnect.ts';
+import { neutralError, neutralized } from '../refusals/neutral-error.ts';
+import type { RequestLock } from '../routes/request-lock.ts';
+import { chosenStatus } from '../routes/route-lock.ts';
+import { WatchedResponse } from '../routes/watched-response.ts';
 import { replaceAnswerIf } from './replaced-answer.ts';
-import type { RequestLock } from './request-lock.ts';
-import { chosenStatus } from './route-lock.ts';
-import { WatchedResponse } from './watched-response.ts';
 
 type Next = (error?: unknown) => void;
 

@@ -1,12 +1,12 @@
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream/promises';
-import { fieldOf } from '../platform/index.ts';
-import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from './disconnect.ts';
-import { intercepted } from './intercepted.ts';
-import { closeWithConnection, repeatClose } from './missed-close.ts';
+import { fieldOf } from '../../platform/index.ts';
+import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from '../connection/disconnect.ts';
+import { intercepted } from '../connection/intercepted.ts';
+import { closeWithConnection, repeatClose } from '../connection/missed-close.ts';
+import { limitStall } from '../connection/stalled-client.ts';
+import { SourceEnd } from '../results/source-end.ts';
 import type { RequestLock } from './request-lock.ts';
-import { SourceEnd } from './source-end.ts';
-import { limitStall } from './stalled-client.ts';
 import { cutOff, unansweredText } from './unfinished-work.ts';
 
 /** In place of `silenceMs`, for a handler whose work is all in callbacks, and that has sent nothing yet. Milliseconds. */

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { types } from 'node:util';
-import { bindContext, fieldOf } from '../platform/index.ts';
+import { bindContext, fieldOf } from '../../platform/index.ts';
 import { headOf } from './response-head.ts';
 import { SourceEnd } from './source-end.ts';
 import { WebReader } from './web-reader.ts';

@@ -2,8 +2,8 @@ import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
-import { CancelledError, wrongType } from '../errors.ts';
-import { controllerFollowing, isAbortSignal, whenAborted } from '../platform/index.ts';
+import { CancelledError, wrongType } from '../../errors.ts';
+import { controllerFollowing, isAbortSignal, whenAborted } from '../../platform/index.ts';
 
 /** An HTTP request and its response, as Node.js has made them. */
 export interface HttpCaller {

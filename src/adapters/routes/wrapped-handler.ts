@@ -1,12 +1,12 @@
 // What the two forms of `withLock` share, for Express and for the Fetch standard.
 
-import { checkWork } from '../api/locks/index.ts';
-import type { HoldfastProvider } from '../api/provider/index.ts';
-import { wrongType } from '../errors.ts';
-import { fieldOf } from '../platform/index.ts';
-import { type Caller, whileConnected } from './disconnect.ts';
+import { checkWork } from '../../api/locks/index.ts';
+import type { HoldfastProvider } from '../../api/provider/index.ts';
+import { wrongType } from '../../errors.ts';
+import { fieldOf } from '../../platform/index.ts';
+import { NameTemplate } from '../application/name-template.ts';
+import { type Caller, whileConnected } from '../connection/disconnect.ts';
 import type { HandlerLock } from './handler-lock.ts';
-import { NameTemplate } from './name-template.ts';
 import { lockForRequest, type RequestLock } from './request-lock.ts';
 import { checkRouteLock, nameFor } from './route-lock.ts';
 

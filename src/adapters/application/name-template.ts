@@ -1,6 +1,6 @@
-import { checkName } from '../api/arguments.ts';
-import { wrongType } from '../errors.ts';
-import { fieldOf } from '../platform/index.ts';
+import { checkName } from '../../api/arguments.ts';
+import { wrongType } from '../../errors.ts';
+import { fieldOf } from '../../platform/index.ts';
 import { warn } from './warning.ts';
 
 /** Where the placeholders of a template get their values: the parameters of a route, or the arguments of a call. */

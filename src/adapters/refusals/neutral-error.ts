@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http';
-import { lockErrorIn } from '../api/locks/index.ts';
-import type { LockError } from '../errors.ts';
+import { lockErrorIn } from '../../api/locks/index.ts';
+import type { LockError } from '../../errors.ts';
 
 const neutralErrors = new WeakSet<Error>();
 
