@@ -12,8 +12,8 @@ import {
   type LockHandle,
 } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
-import { LockLostError, NotHeldError, TimeoutError, wrongType } from '../errors.ts';
-import { BoundedMap, controllerFollowing, report, silentLogger } from '../platform/index.ts';
+import { wrongType } from '../errors.ts';
+import { controllerFollowing } from '../platform/index.ts';
 
 /**
  * The function that `acquire` returns, which releases the mutex. Like `LockHandle.release`, a second call has no
@@ -25,15 +25,10 @@ export interface Releaser {
   readonly handle: LockHandle;
 }
 
-/** `tryAcquire` counts as `acquire`. */
-type Taker = 'acquire' | 'runExclusive';
-
-/** A program need not release a lost hold through its releaser, so only this many of the newest holds are remembered. */
-const holdsMax = 10_000;
-
 /**
  * A mutex with the interface of the package async-mutex, based on a named lock of the cluster. Objects with the same
- * name exclude each other in all processes. Not reentrant.
+ * name exclude each other in all processes. Not reentrant. It has no method `release`, because after a loss that could not
+ * know whose hold is meant: call the function that `acquire` returns.
  *
  * @example
  * ```ts
@@ -48,10 +43,6 @@ export class Mutex {
   readonly #lock: DistributedLock;
   /** One controller for each pending call. It aborts with the signal of the call, or by `cancel`. */
   readonly #waiting = new Set<AbortController>();
-  /** The calls that are to make this object the holder and have no grant yet, with their signals. */
-  readonly #acquiring = new Map<object, AbortSignal | undefined>();
-  /** The holds that may not be released yet, the oldest first, each with the call that took it. */
-  readonly #holds = new BoundedMap<LockHandle, Taker>(holdsMax);
 
   /**
    * Makes no network request. The mutex does not close the provider.
@@ -86,7 +77,7 @@ export class Mutex {
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
     denyCallback('acquire', arguments, 1);
-    return this.#take('acquire', options, async (all, granted) => releaserOf(granted(await this.#lock.acquire(all))));
+    return releaserOf(await this.#cancellable(options, (all) => this.#lock.acquire(all)));
   }
 
   /**
@@ -95,10 +86,8 @@ export class Mutex {
    */
   async tryAcquire(options: AcquireOptions = {}): Promise<Releaser | null> {
     denyCallback('tryAcquire', arguments, 1);
-    return this.#take('acquire', options, async (all, granted) => {
-      const handle = await this.#lock.tryAcquire(all);
-      return handle && releaserOf(granted(handle));
-    });
+    const handle = await this.#cancellable(options, (all) => this.#lock.tryAcquire(all));
+    return handle && releaserOf(handle);
   }
 
   /**
@@ -114,9 +103,7 @@ export class Mutex {
   async runExclusive<T>(callback: (handle: LockHandle) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     if (typeof callback !== 'function') throw wrongType('runExclusive(callback): callback must be a function');
     checkWork(callback, 'the callback of runExclusive');
-    return this.#take('runExclusive', options, (all, granted) =>
-      this.#lock.use(all, (handle) => callback(granted(handle))),
-    );
+    return this.#cancellable(options, (all) => this.#lock.use(all, callback));
   }
 
   /**
@@ -136,45 +123,9 @@ export class Mutex {
     await handle.release({ signal: options.signal });
   }
 
-  /**
-   * Like {@link LockHandle.release}, for the oldest unreleased hold from `acquire` or `tryAcquire`, or else from
-   * `runExclusive`. So release each hold once, also a lost one: a later hold belongs to the next caller.
-   *
-   * @throws Rejects with {@link LockLostError} if that hold was lost. Programs for async-mutex do not await the call, so this
-   * is never an unhandled rejection, and it is also emitted as a process warning.
-   * @throws Rejects with {@link NotHeldError} if this object holds nothing, but one of its acquires is on its way. That
-   * acquire goes on, so await it first, or call `cancel`.
-   */
-  release(options?: SignalOptions): Promise<void> {
-    // Not async: only the promise that is returned may go unawaited.
-    const held = this.#oldest('acquire') ?? this.#oldest('runExclusive');
-    if (held !== undefined) return this.#release(held, options);
-    if (this.#acquiring.values().every((signal) => signal?.aborted === true)) return Promise.resolve();
-    const text = `mutex ${JSON.stringify(this.name)} cannot be released before it is granted: await its acquire, or cancel it`;
-    return Promise.reject(new NotHeldError(text));
-  }
-
   /** Rejects all pending calls of this object with a `CancelledError` whose `cause` is `reason`. */
   cancel(reason?: unknown): void {
     for (const controller of [...this.#waiting]) controller.abort(reason);
-  }
-
-  #oldest(taker: Taker): LockHandle | undefined {
-    return this.#holds.entries().find(([handle, by]) => by === taker && !handle.isReleased)?.[0];
-  }
-
-  /** Neither a loss nor an unconfirmed release of a lock that ends by itself is an unhandled rejection. */
-  #release(handle: LockHandle, options: SignalOptions | undefined): Promise<void> {
-    const result: Promise<void> = handle.release(options).catch((err: unknown) => {
-      const isLoss = err instanceof LockLostError;
-      const text = 'a mutex was lost before its release';
-      if (isLoss) report(silentLogger, { logLevel: 'error', text, err, about: { lock: this.name } });
-      // `isHarmless` knows only the errors of this copy of the package, and the provider can be of another.
-      const endsByItself = err instanceof TimeoutError && handle.holds.every((hold) => hold.options?.sticky !== true);
-      if (isLoss || endsByItself) result.catch(() => undefined);
-      throw err;
-    });
-    return result;
   }
 
   async #cancellable<T>(options: AcquireOptions, ask: (options: AcquireOptions) => Promise<T>): Promise<T> {
@@ -188,28 +139,6 @@ export class Mutex {
     } finally {
       forget();
       this.#waiting.delete(controller);
-    }
-  }
-
-  /** Like `#cancellable`, for a call that makes this object the holder. It passes its handle through `granted`. */
-  async #take<T>(
-    taker: Taker,
-    options: AcquireOptions,
-    ask: (options: AcquireOptions, granted: (handle: LockHandle) => LockHandle) => Promise<T>,
-  ): Promise<T> {
-    const granted = (handle: LockHandle): LockHandle => {
-      this.#acquiring.delete(granted);
-      for (const earlier of this.#holds.keys()) if (earlier.isReleased) this.#holds.delete(earlier);
-      this.#holds.set(handle, taker);
-      return handle;
-    };
-    try {
-      return await this.#cancellable(options, (all) => {
-        this.#acquiring.set(granted, all.signal);
-        return ask(all, granted);
-      });
-    } finally {
-      this.#acquiring.delete(granted);
     }
   }
 }

@@ -136,8 +136,8 @@ const ways: Readonly<Record<Way, (asking: Asking) => Promise<Outcome>>> = {
   mutex: async (asking) => {
     const { world, call, target, onLost } = asking;
     const mutex = new Mutex(call.process.provider, target);
-    const { handle } = await mutex.acquire(optionsOf(asking));
-    return () => keep(world, call, handle, { onLost, release: () => mutex.release() });
+    const release = await mutex.acquire(optionsOf(asking));
+    return () => keep(world, call, release.handle, { onLost, release });
   },
   'web lock': ({ call, target, work }) =>
     new WebLocks(call.process.provider).request(

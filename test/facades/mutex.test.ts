@@ -48,18 +48,12 @@ describe('a mutex', () => {
     await there.acquire();
 
     await release();
-    await here.release();
 
     expect(await here.isLocked()).toBe(true);
   });
 
-  it('releases its hold without a releaser', async () => {
-    const [here, there] = pair();
-    await here.acquire();
-
-    await here.release();
-
-    expect(await there.isLocked()).toBe(false);
+  it('has no method release, which could not know whose hold to end', () => {
+    expect('release' in pair()[0]).toBe(false);
   });
 
   it('runs callbacks one at a time, in arrival order, across processes', async () => {
@@ -192,45 +186,5 @@ describe('a mutex', () => {
       expect(await errorOf(Reflect.apply(here.acquire, here, [options]))).toMatchObject({ code: 'INVALID_ARGUMENT' });
     }
     expect(await errorOf(Reflect.apply(here.runExclusive, here, [5]))).toMatchObject({ code: 'INVALID_ARGUMENT' });
-  });
-});
-
-describe('the release of a mutex', () => {
-  it.each<[string, (mutex: Mutex) => Promise<unknown>]>([
-    ['acquire', (mutex) => mutex.acquire()],
-    ['tryAcquire', (mutex) => mutex.tryAcquire()],
-    ['runExclusive', (mutex) => mutex.runExclusive(() => undefined)],
-  ])('rejects while %s is on its way, also after an earlier hold', async (_, ask) => {
-    const [mutex] = pair();
-    await (await mutex.acquire())();
-    const asked = ask(mutex);
-
-    await expect(mutex.release()).rejects.toMatchObject({ code: 'NOT_HELD' });
-
-    await asked;
-    await mutex.release();
-    expect(await mutex.isLocked()).toBe(false);
-  });
-
-  it('ends the present hold while another acquire waits, but not that one too', async () => {
-    const [mutex] = pair();
-    await mutex.acquire();
-    const second = mutex.acquire();
-
-    const outcomes = await Promise.allSettled([mutex.release(), mutex.release()]);
-
-    expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'NOT_HELD' } }]);
-    expect((await second).handle.isHeld).toBe(true);
-  });
-
-  it('resolves if the acquire is cancelled, or only waitForUnlock is on its way', async () => {
-    const [mutex] = pair();
-    const cancelled = errorOf(mutex.acquire());
-    mutex.cancel();
-    const unlocked = mutex.waitForUnlock();
-
-    await expect(mutex.release()).resolves.toBeUndefined();
-
-    await Promise.all([cancelled, unlocked]);
   });
 });

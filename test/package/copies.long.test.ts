@@ -123,10 +123,10 @@ it('a mutex with a provider of another copy need not await a release that is nev
   await using cluster = await createTestCluster({ nodes: 1 });
   const client = cluster.client('worker');
   const mutex = new Mutex(client as unknown as HoldfastNode, 'job');
-  await cluster.settle(mutex.acquire());
+  const release = await cluster.settle(mutex.acquire());
   cluster.isolate('worker');
 
-  const released = mutex.release();
+  const released = release();
   await cluster.advance(20_000);
   await new Promise(setImmediate);
 

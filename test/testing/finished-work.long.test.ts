@@ -53,8 +53,7 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
   // Vitest fails at an unhandled rejection.
   it('need not await its releases before it closes in an outage', async () => {
     const { cluster, host, locks } = await setUp();
-    const mutex = new Mutex(locks, 'mutex');
-    await cluster.settle(mutex.acquire());
+    const mutex = { release: await cluster.settle(new Mutex(locks, 'mutex').acquire()) };
     const plain = await cluster.settle(locks.acquireLock('plain'));
     const signalled = await cluster.settle(locks.acquireLock('signalled'));
     const both = await cluster.settle(locks.acquireAll([{ lock: 'x' }, { lock: 'y' }]));

@@ -82,9 +82,9 @@ it('the release of a lost mutex counts as its release', async () => {
   const { node, force } = await setUp();
   processWarnings();
   const mutex = new Mutex(node, 'ledger');
-  await mutex.acquire(options);
+  const release = await mutex.acquire(options);
   await force();
-  expect(await codeOf(mutex.release())).toBe('LOCK_LOST');
+  expect(await codeOf(release())).toBe('LOCK_LOST');
 
   expect(await codeOf(mutex.acquire(options))).toBe('none');
 });

@@ -170,17 +170,17 @@ it.each([
   expect(await cluster.settle(code)).toBe(expected);
 });
 
-describe('release of a mutex', () => {
+describe('the releaser of a mutex', () => {
   it('releases a lock that is in doubt because the clocks have jumped, and warns of no loss', async () => {
     const { clock, holders, provider } = providerOnManualClock();
     const mutex = new Mutex(provider, 'x');
     const acquired = mutex.acquire();
     clock.pass(100);
-    const { handle } = await acquired;
+    const release = await acquired;
     clock.jump({ wallMs: 5_000 });
-    expect([handle.isHeld, handle.signal.aborted]).toEqual([false, false]);
+    expect([release.handle.isHeld, release.handle.signal.aborted]).toEqual([false, false]);
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    const released = mutex.release();
+    const released = release();
     clock.pass(100);
     await released;
     const warnings = warn.mock.calls.map(([text]) => text);
@@ -188,81 +188,21 @@ describe('release of a mutex', () => {
     expect({ holders: holders('x'), warnings }).toEqual({ holders: [], warnings: [] });
   });
 
-  it('rejects with a loss and warns of it, once', async () => {
-    const cluster = await virtual();
-    const mutex = new Mutex(cluster.client(), 'x');
-    await cluster.settle(mutex.acquire());
-    await takeAway(cluster, 'x');
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  it.each(['acquire', 'runExclusive'])(
+    'rejects with its loss, and leaves the hold of the next %s alone',
+    async (next) => {
+      const cluster = await virtual();
+      const mutex = new Mutex(cluster.client(), 'x');
+      const release = await cluster.settle(mutex.acquire());
+      const granted = Promise.withResolvers<LockHandle>();
+      if (next === 'acquire') void mutex.acquire().then(({ handle }) => granted.resolve(handle));
+      else void mutex.runExclusive((handle) => new Promise(() => granted.resolve(handle)));
+      await takeAway(cluster, 'x');
+      const handle = await cluster.settle(granted.promise);
 
-    expect(await Promise.all([mutex.release(), mutex.release()].map(codeOf))).toEqual(['LOCK_LOST', 'none']);
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([
-      expect.stringContaining('a mutex was lost before its release'),
-    ]);
-  });
-
-  it.each([
-    ['is known', 10, undefined],
-    ['is known, with a signal', 10, { signal: new AbortController().signal }],
-    ['only the answer shows', 0, undefined],
-  ])('need not be awaited after a loss that %s', async (_, noticeMs, options) => {
-    const cluster = await virtual();
-    const mutex = new Mutex(cluster.client(), 'x');
-    const { handle } = await cluster.settle(mutex.acquire());
-    void cluster.node('a').forceRelease('x', by);
-    await cluster.advance(noticeMs);
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    expect(handle.isHeld).toBe(noticeMs === 0);
-
-    // An unhandled rejection would fail the run.
-    void mutex.release(options);
-    await cluster.advance(100);
-    await setImmediate();
-
-    expect(warn).toHaveBeenCalledOnce();
-  });
-
-  it.each(['acquire', 'runExclusive'])('after a loss leaves the hold of the next %s alone', async (next) => {
-    const cluster = await virtual();
-    const mutex = new Mutex(cluster.client(), 'x');
-    await cluster.settle(mutex.acquire());
-    const granted = Promise.withResolvers<LockHandle>();
-    if (next === 'acquire') void mutex.acquire().then(({ handle }) => granted.resolve(handle));
-    else void mutex.runExclusive((handle) => new Promise(() => granted.resolve(handle)));
-    await takeAway(cluster, 'x');
-    const handle = await cluster.settle(granted.promise);
-    using _warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-
-    expect(await codeOf(mutex.release())).toBe('LOCK_LOST');
-    expect(handle.isHeld).toBe(true);
-    await cluster.settle(mutex.release());
-    expect(handle.isHeld).toBe(false);
-  });
-
-  it('ends the hold of an acquire, although a runExclusive that has lost its lock still runs', async () => {
-    const cluster = await virtual();
-    const mutex = new Mutex(cluster.client(), 'x');
-    void mutex.runExclusive(() => new Promise(() => undefined));
-    const second = mutex.acquire();
-    await cluster.advance(100);
-    await takeAway(cluster, 'x');
-    const { handle } = await cluster.settle(second);
-
-    await cluster.settle(mutex.release());
-
-    expect(handle.isHeld).toBe(false);
-  });
-
-  it('passes over a lost hold that its releaser has released', async () => {
-    const cluster = await virtual();
-    const mutex = new Mutex(cluster.client(), 'x');
-    const release = await cluster.settle(mutex.acquire());
-    await takeAway(cluster, 'x');
-    const { handle } = await cluster.settle(mutex.acquire());
-    expect(await codeOf(release())).toBe('LOCK_LOST');
-
-    await cluster.settle(mutex.release());
-
-    expect(handle.isHeld).toBe(false);
-  });
+      expect([await codeOf(release()), await codeOf(release())]).toEqual(['LOCK_LOST', 'none']);
+      await cluster.advance(100);
+      expect(handle.isHeld).toBe(true);
+    },
+  );
 });

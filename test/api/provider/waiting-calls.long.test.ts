@@ -104,7 +104,6 @@ const releases: Calls = {
   release: ({ released }, options) => released.release(options),
   'release of several locks': ({ releasedParts }, options) => releasedParts.release(options),
   resign: ({ resigning }, options) => resigning.resign(options),
-  'mutex.release': ({ mutex }, options) => mutex.release(options),
 };
 
 const reads: Calls = {

@@ -60,9 +60,9 @@ export const callMutants: readonly Mutant[] = [
   {
     id: 'mutex-in-doubt-stays-held',
     guard: 'a mutex is released also after a jump of the clock',
-    in: 'Mutex',
-    find: 'if (held !== undefined) return',
-    plant: 'if (held?.isHeld) return',
+    in: 'releaserOf',
+    find: '() => handle.release()',
+    plant: 'async () => (handle.isHeld ? handle.release() : undefined)',
     killer: losses,
   },
   {

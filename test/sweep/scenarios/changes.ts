@@ -110,18 +110,12 @@ const ofSomeHandles: readonly Scenario[] = [
       effects: world.timesOfCaller('proclaimed', 'x'),
     }),
   ),
-  ...(['Mutex.release', 'Releaser.call'] as const).map((name) =>
-    scenario(name, async (world) => {
-      const mutex = new Mutex(world.caller, 'x');
-      const releaser = await mutex.acquire();
-      return {
-        call: () => (name === 'Mutex.release' ? mutex.release() : releaser()),
-        rival: rivalOf(world),
-        effects: world.timesOfCaller('released', 'x'),
-        finishesInGrace: always,
-      };
-    }),
-  ),
+  scenario('Releaser.call', async (world) => ({
+    call: await new Mutex(world.caller, 'x').acquire(),
+    rival: rivalOf(world),
+    effects: world.timesOfCaller('released', 'x'),
+    finishesInGrace: always,
+  })),
   ...(['provider.close', 'provider.[asyncDispose]'] as const).map((name) =>
     scenario(name, async (world) => {
       const { caller, callerProcess, history } = world;
