@@ -47,9 +47,35 @@ export interface Parties {
   readonly highestSeen?: number | undefined;
 }
 
-/** The enumerable fields of an error, without those of `Parties`. */
-export const withoutParties = (error: object): Record<string, unknown> =>
-  Object.fromEntries(Object.entries(error).filter(([name]) => !Object.hasOwn(partyFields, name)));
+/**
+ * A view of an error that lacks the fields of `Parties`. It inherits from the error, because serializers test its class, and
+ * read fields that are not enumerable. Loggers print causes too, so those that lead to an error that `hasParties` are views.
+ */
+export function withoutParties(error: object, hasParties: (error: object) => boolean): Record<string, unknown> {
+  const views = new Map<object, Record<string, unknown>>();
+  const leadsToParties = (value: unknown, seen = new Set<unknown>()): value is object => {
+    if (seen.has(value) || !(Array.isArray(value) || isError(value))) return false;
+    seen.add(value);
+    return hasParties(value) || fieldsOf(value).some((name) => leadsToParties(Reflect.get(value, name), seen));
+  };
+  const viewOf = (source: object): Record<string, unknown> => {
+    const known = views.get(source);
+    if (known !== undefined) return known;
+    const view = Array.isArray(source) ? [] : Object.create(source);
+    views.set(source, view);
+    // With `toJSON`, some serializers would go on calling it for ever.
+    const hidden = hasParties(source) ? [...Object.keys(partyFields), 'toJSON'] : [];
+    for (const name of hidden) Object.defineProperty(view, name, { value: undefined });
+    for (const name of fieldsOf(source).filter((each) => !hidden.includes(each))) {
+      const field = Reflect.get(source, name);
+      const value = leadsToParties(field) ? viewOf(field) : field;
+      const enumerable = Object.prototype.propertyIsEnumerable.call(source, name);
+      Object.defineProperty(view, name, { value, enumerable, writable: true, configurable: true });
+    }
+    return view;
+  };
+  return viewOf(error);
+}
 
 /** Names the parties for operators, as text that follows a message. Empty if there are none. Never put it into an error. */
 export function partiesText(parties: Parties & object): string {
@@ -61,6 +87,17 @@ export function partiesText(parties: Parties & object): string {
     return `; owners: ${cycle.map(({ owner }) => (owner === null ? 'none' : quoted(owner))).join(', ')}`;
   return highestSeen === undefined ? '' : `; the highest token is ${highestSeen}`;
 }
+
+/** Also true for an error of another VM context, and for an object that inherits from an error. */
+const isError = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && 'stack' in value && 'message' in value;
+
+/** The getters of a `DOMException` do not work for a view, so it needs their values. */
+const standardFields = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed'];
+
+const fieldsOf = (error: object): readonly string[] => [
+  ...new Set([...Object.keys(error), ...standardFields.filter((name) => name in error)]),
+];
 
 const partyFields: Readonly<Record<keyof Parties, true>> = {
   holders: true,

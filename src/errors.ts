@@ -84,9 +84,12 @@ export abstract class LockError extends Error {
     Object.defineProperty(this, 'name', { value, writable: true, enumerable: true, configurable: true });
   }
 
-  /** The fields for `JSON.stringify`, without `holders`, `by`, `attachedBy`, `cycle` and `highestSeen`. */
+  /**
+   * For serializers: this error without `holders`, `by`, `attachedBy`, `cycle` and `highestSeen`, which its causes lack too.
+   * As for any error, `message` and `stack` can be read, but are not enumerable.
+   */
   toJSON(): Record<string, unknown> {
-    return withoutParties(this);
+    return withoutParties(this, (error) => error instanceof LockError);
   }
 }
 

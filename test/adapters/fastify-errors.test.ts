@@ -116,3 +116,25 @@ it('an error handler that a later plugin gives to routes still runs, and sees no
 
   expect((await app.inject('/')).body).toBe('handled: Internal Server Error');
 });
+
+it.each([[[]], [['statusCode', 'error', 'message']]])(
+  'a refusal goes through the error schema of its route, without the holders (required: %j)',
+  async (required) => {
+    const cluster = await start({ nodes: 1 });
+    const held = await cluster.client().acquireLock('busy');
+    const app = Fastify();
+    await app.register(holdfastPlugin, { provider: cluster.node('a') });
+    const text = { type: 'string' };
+    const properties = { statusCode: { type: 'integer' }, code: text, error: text, message: text, holders: {} };
+    const schema = { response: { 503: { type: 'object', properties, required, additionalProperties: true } } };
+    app.get('/', { config: { lock: { name: held.name, timeout: 0 } }, schema }, async () => ({}));
+
+    const answer = await app.inject('/');
+
+    const message = 'Service Unavailable';
+    expect([answer.statusCode, answer.json()]).toEqual([
+      503,
+      { statusCode: 503, code: 'TIMEOUT', error: message, message },
+    ]);
+  },
+);

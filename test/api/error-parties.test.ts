@@ -1,11 +1,13 @@
 import { Writable } from 'node:stream';
 import { inspect } from 'node:util';
+import { ConsoleLogger } from '@nestjs/common';
 import { pino } from 'pino';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { neutralized } from '../../src/adapters/refusals/neutral-error.ts';
 import { messageFor } from '../../src/cli/output/exit-codes.ts';
 import { refusalOf } from '../../src/dashboard/refusal.ts';
 import { createFence } from '../../src/fencing/index.ts';
-import { SessionExpiredError, TimeoutError } from '../../src/index.ts';
+import { CancelledError, SessionExpiredError, TimeoutError } from '../../src/index.ts';
 import { answerForError } from '../../src/sidecar/answers.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { packed, unpacked } from '../../src/thread/values.ts';
@@ -76,6 +78,12 @@ function loggedByPino(err: unknown): string {
   return text;
 }
 
+function loggedByNest(failure: unknown): string {
+  using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  new ConsoleLogger({ json: true }).log({ failure });
+  return write.mock.calls.join();
+}
+
 describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
   it('names others in logs and for operators, but not in its message, stack or JSON', async () => {
     const cluster = await start({ nodes: 1, time: 'virtual' });
@@ -92,13 +100,59 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
     const ofCommand = code === 'FENCED' ? [] : [messageFor(error)];
     const shown = [inspect(error), loggedByPino(error), detail, refusalOf(error).text, ...ofCommand];
     expect(shown.map(namedIn)).toEqual(shown.map(() => names));
+
+    const causes = [
+      new Error('failed', { cause: error }),
+      new DOMException('aborted', { name: 'AbortError', cause: error }),
+      new SuppressedError(new Error('a bug'), error),
+      new AggregateError([error]),
+    ];
+    const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
+    for (const each of wrappers) {
+      const view = Object(each).toJSON();
+      expect([loggedByNest(each), loggedByPino(view), inspect(view, { depth: 9 })].flatMap(namedIn)).toEqual([]);
+      expect(inspect(view, { depth: 9 })).toContain(message);
+    }
+    expect(loggedByNest(error)).toContain(JSON.stringify(message).slice(1, -1));
+    expect(JSON.parse(loggedByPino(Object(error).toJSON())).err).toMatchObject({
+      code,
+      stack: expect.stringContaining(stack),
+    });
   });
 });
 
 it('the JSON of an error keeps its other fields, also those that a program has added', () => {
   const error = Object.assign(new TimeoutError('late', { position: 2 }), { orderId: 7 });
 
-  expect(error.toJSON()).toEqual({ code: 'TIMEOUT', outcome: 'not-applied', retryable: true, position: 2, orderId: 7 });
+  expect(JSON.parse(JSON.stringify(error))).toEqual({
+    code: 'TIMEOUT',
+    outcome: 'not-applied',
+    retryable: true,
+    position: 2,
+    orderId: 7,
+  });
+});
+
+it('serializers get an error with its message, stack and cause, and without toJSON', () => {
+  const cause = new Error('refused');
+  const error = new TimeoutError('late', { cause });
+  const view = error.toJSON();
+
+  expect(view).toBeInstanceOf(TimeoutError);
+  expect([view['name'], view['message'], view['stack'], view['toJSON']]).toEqual([
+    'TimeoutError',
+    'late',
+    error.stack,
+    undefined,
+  ]);
+  expect(view['cause']).toBe(cause);
+});
+
+it('an error that is a cause of itself can be serialized', () => {
+  const error = new SessionExpiredError('ended', { by });
+  error.cause = new Error('failed', { cause: error });
+
+  expect(inspect(error.toJSON())).not.toContain(by.actor);
 });
 
 it('an error from another thread has the administrator in its field, and not in its JSON', () => {
