@@ -40,8 +40,7 @@ export function oncePerTick<T>(
     try {
       const slot = slotOf(job);
       // With an interval, a slot can be long before the call.
-      const calls = callsOf.get(job) ?? new ManualCalls(intervalMsOf(job) > 1_000 ? 0 : madeAt);
-      callsOf.set(job, calls);
+      const calls = callsOf.getOrInsertComputed(job, () => new ManualCalls(intervalMsOf(job) > 1_000 ? 0 : madeAt));
       const isManual = calls.isManual(slot);
       const result = await provider.oncePerTick(name, new Date(slot), work, options);
       if (isManual && !result.ran) warn(manualCallText, { job: name });

@@ -6,9 +6,9 @@ import type { HoldfastProvider } from '../api/provider/index.ts';
 import { bindContext, fieldOf } from '../platform/index.ts';
 import { httpCaller, isDisconnect } from './connection/disconnect.ts';
 import { runHandler } from './express/handler.ts';
+import { refusal } from './refusals/neutral-error.ts';
 import type { HandlerLock } from './routes/handler-lock.ts';
 import type { RequestLock } from './routes/request-lock.ts';
-import { refusal } from './routes/route-lock.ts';
 import { acquirer, checkProvider } from './routes/wrapped-handler.ts';
 
 export type { HandlerLock } from './routes/handler-lock.ts';

@@ -13,8 +13,9 @@ import { type HttpCaller, httpCaller, isDisconnect, whileConnected } from './con
 import { neutralizeErrors } from './fastify/errors.ts';
 import { runHandler } from './fastify/handler.ts';
 import { startProvider } from './fastify/start.ts';
+import { refusal } from './refusals/neutral-error.ts';
 import { lockForRequest, type RequestLock } from './routes/request-lock.ts';
-import { checkRouteLock, nameFor, type RouteWait, refusal } from './routes/route-lock.ts';
+import { checkRouteLock, type RouteWait } from './routes/route-lock.ts';
 
 declare module 'fastify' {
   interface FastifyInstance {
@@ -141,14 +142,15 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   if (typeof config === 'function')
     throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
   const { name, ...wait } = checkRouteLock<string | ComputedRouteLock['name']>(config);
-  const nameOf = typeof name === 'function' ? name : filling(new NameTemplate(name));
+  const source = typeof name === 'function' ? name : new NameTemplate(name);
   const { handler } = route;
   checkWork(handler, `the handler of ${route.url}`);
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {
     const caller = httpCaller(request.raw, reply.raw);
-    const lock = await acquire(locks, () => nameOf(request), wait, { reply, caller });
+    const nameOf = (): string => (source instanceof NameTemplate ? source.fillFrom(request.params) : source(request));
+    const lock = await acquire(locks, nameOf, wait, { reply, caller });
     if (lock === undefined) return;
     const handled = lock.guard(async () => {
       request.lock = lock.handle;
@@ -159,11 +161,6 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
     return await keptIn(locks.running, handled);
   };
 }
-
-const filling =
-  (template: NameTemplate) =>
-  ({ params }: FastifyRequest): string =>
-    nameFor(template, params);
 
 /** Resolves to undefined if the wait was cancelled, and the request has its answer already. */
 async function acquire(

@@ -75,7 +75,7 @@ describe.each(adapters)('with %s', (adapter) => {
         .createLock(handle.name)
         .use(() => handle.signal.aborted);
 
-      await stateAfter(60_000, handle);
+      await stateAfter(300_000, handle);
       expect(handle.signal.aborted).toBe(true);
       expect(await next).toBe(true);
       expect(warnings).toEqual([]);
@@ -166,10 +166,18 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
       expect(await stateAfter(0, call.handle)).toBe('released');
     });
 
-    it('is given up after 60 s without an answer', async () => {
-      const call = await deserted(adapter, moment, nothing);
+    it('is given up after 60 s if its upload is incomplete', async () => {
+      const call = await deserted(adapter, moment, ({ request }) => void request.resume(), halfUpload);
 
       expect(await around(60_000, call)).toEqual(['held', 'given up']);
+    });
+
+    const limitMs = moment === 'in the queue' ? 60_000 : 300_000;
+
+    it(`is given up after ${limitMs / 1_000} s without an answer`, async () => {
+      const call = await deserted(adapter, moment, nothing);
+
+      expect(await around(limitMs, call)).toEqual(['held', 'given up']);
       expect(call.handle.signal.reason).toMatchObject({ code: 'LOCK_LOST', reason: 'closed' });
     });
 
@@ -217,6 +225,17 @@ describe.each(callbackAdapters)('a callback in %s', (adapter) => {
 });
 
 describe.each(['Express', 'Fastify with a hijacked reply'] as const)('an async handler in %s', (adapter) => {
+  it.each<[string, Handler, string, number]>([
+    ['without output', nothing, plainRequest, 300_000],
+    ['without output, and has not read its whole upload', nothing, halfUpload.replace('100', '4'), 300_000],
+    ['during an upload', nothing, halfUpload, 10_000],
+    ['after some output', ({ response }) => void response.write('a'), plainRequest, 10_000],
+  ])('has its time limit if it settles before its client leaves, %s', async (_what, step, text, limitMs) => {
+    const call = await deserted(adapter, 'under the lock', async (given) => step(given), text);
+
+    expect(await around(limitMs, call)).toEqual(['held', 'given up']);
+  });
+
   describe.each(moments)('whose client leaves %s', (moment) => {
     /** Resolves when the handler has returned, long after the disconnect. */
     async function returned(lastStep: Handler): Promise<Call> {
@@ -250,7 +269,7 @@ describe.each(['Express', 'Fastify with a hijacked reply'] as const)('an async h
 
 describe('with Fastify over HTTP/2', () => {
   /** Resolves when the handler has begun, and its client has left. */
-  async function desertedStream(handler: (reply: FastifyReply) => unknown) {
+  async function desertedStream(handler: (reply: FastifyReply) => unknown, upload: 'write' | 'end' = 'write') {
     const app = Fastify({ http2: true });
     const begun = Promise.withResolvers<{ readonly reply: FastifyReply }>();
     await app.register(holdfastPlugin, { provider: provider() });
@@ -263,7 +282,7 @@ describe('with Fastify over HTTP/2', () => {
     const session = connect(await app.listen({ host: '127.0.0.1', port: 0 }));
     onTestFinished(() => app.close());
     const stream = session.request({ ':method': 'PUT', 'content-type': 'text/csv' }).on('error', nothing);
-    stream.write('half');
+    stream[upload]('half');
     const { reply } = await begun.promise;
     await new Promise((resolve) => session.ping(resolve));
     fakeTimeouts();
@@ -295,6 +314,16 @@ describe('with Fastify over HTTP/2', () => {
     const { handle } = await desertedStream(handler);
 
     expect([await stateAfter(ms - 1, handle), await stateAfter(1, handle)]).toEqual(['held', 'given up']);
+  });
+
+  it.each<[string, (reply: FastifyReply) => unknown]>([
+    ['a callback', nothing],
+    ['a callback that has read it', (reply) => void reply.request.raw.resume()],
+    ['an async handler that returns the reply', async (reply) => reply],
+  ])('after a whole upload, %s has five minutes', async (_what, handler) => {
+    const { handle } = await desertedStream(handler, 'end');
+
+    expect([await stateAfter(299_999, handle), await stateAfter(1, handle)]).toEqual(['held', 'given up']);
   });
 
   it('a handler that works after it has awaited the reply keeps its lock for that', async () => {

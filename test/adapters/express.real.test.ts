@@ -79,7 +79,7 @@ describe('the lock of a handler of Express', () => {
     fakeTimeouts();
     await leave();
     await isHeld(name);
-    await vi.advanceTimersByTimeAsync(59_999);
+    await vi.advanceTimersByTimeAsync(299_999);
 
     expect(await isHeld(name)).toBe(true);
     responses[0]?.send('late');
@@ -138,10 +138,10 @@ describe('the lock of a handler of Express', () => {
     fakeTimeouts();
     await leave();
     await isHeld(name);
-    await vi.advanceTimersByTimeAsync(10_000);
+    await vi.advanceTimersByTimeAsync(300_000);
 
     expect(warn.mock.calls).toEqual([
-      [{ lock: name }, expect.stringMatching(/^GET \/\{:id\}: .* 10 s.*Await all work/)],
+      [{ lock: name }, expect.stringMatching(/^GET \/\{:id\}: .* 300 s.*Await all work/)],
     ]);
   });
 

@@ -184,13 +184,13 @@ describe('the lock of a handler of the Fetch standard', () => {
     await expect(response.text()).rejects.toThrow('not read in time');
   });
 
-  it('ends 60 s after its reader has stopped reading, as in a pipe that a middleware has dropped', async () => {
+  it('ends five minutes after its reader has stopped reading, as in a pipe that a middleware has dropped', async () => {
     fakeTimeouts();
     const { name, call } = serving(() => new Response(webStreamOf(endlessChunks())));
     const reader = (await call()).body?.getReader();
     await vi.advanceTimersByTimeAsync(50_000);
     await reader?.read();
-    await vi.advanceTimersByTimeAsync(59_999);
+    await vi.advanceTimersByTimeAsync(299_999);
 
     expect(await isHeld(name)).toBe(true);
     await vi.advanceTimersByTimeAsync(1);
@@ -198,23 +198,39 @@ describe('the lock of a handler of the Fetch standard', () => {
     await expect(reader?.read()).rejects.toThrow('not read in time');
   });
 
-  it('lasts while a slow client takes minutes for one large chunk', async () => {
+  it('gives a reader the time for a large chunk at 30 kB/s, although it has taken the next one too', async () => {
     fakeTimeouts();
-    const sent = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251));
-    async function* lateChunk(): AsyncGenerator<Buffer> {
-      for (let turn = 0; turn < 3; turn += 1) await setImmediate();
-      yield sent;
+    const work = pausingWork();
+    async function* chunks(): AsyncGenerator<Buffer> {
+      yield Buffer.alloc(30_000_000);
+      yield* work.chunks();
     }
-    const { name, call } = serving(() => new Response(webStreamOf(lateChunk())));
-    const received: Uint8Array[] = [];
+    const { name, call } = serving(() => new Response(webStreamOf(chunks())));
+    const reader = (await call()).body?.getReader();
+    expect([(await reader?.read())?.value.length, (await reader?.read())?.value.length]).toEqual([30_000_000, 1]);
+    await vi.advanceTimersByTimeAsync(1_299_999);
 
-    for await (const chunk of (await call()).body ?? []) {
-      received.push(chunk);
-      await vi.advanceTimersByTimeAsync(chunk.length / 2);
-    }
+    expect(await isHeld(name)).toBe(true);
+    work.resume();
+    await vi.advanceTimersByTimeAsync(1);
+    await expect(reader?.read()).rejects.toThrow('not read in time');
+  });
 
-    expect(Buffer.concat(received).equals(sent)).toBe(true);
-    expect(await isHeld(name)).toBe(false);
+  it.each([
+    ['a stream', undefined, 1],
+    ['a byte stream', 'bytes', 16],
+  ] as const)('stops reading ahead in %s', async (_what, type, mebibytes) => {
+    let chunks = 0;
+    const pull = (controller: { enqueue(chunk: Uint8Array): void }): void => {
+      chunks += 1;
+      controller.enqueue(new Uint8Array(65_536));
+    };
+    const source = (): ReadableStream => new ReadableStream(Object({ type, pull }), { highWaterMark: 0 });
+    const response = await serving(() => new Response(source())).call();
+    await setImmediate().then(() => setImmediate());
+
+    expect(chunks).toBe(mebibytes * 16);
+    await response.body?.cancel();
   });
 
   it('lasts however long its reader waits for the next chunk', async () => {

@@ -33,6 +33,8 @@ const expressShapes: Readonly<Record<string, (work: Work, response: ExpressRespo
       .then(() => response.send('done'))
       .then(() => work.step()),
   'sends in a callback': (work, response) => void work.all().then(() => response.send('done')),
+  'returns a promise, and sends in a callback': async (work, response) =>
+    void work.all().then(() => response.send('done')),
   'writes in callbacks': (work, response) =>
     void work
       .step()
@@ -52,6 +54,7 @@ const expressShapes: Readonly<Record<string, (work: Work, response: ExpressRespo
   'passes an error on beside a branch': (work, _response, next) => void work.failBesideBranch().catch(next),
   rejects: (work) => work.all().then(fail),
   pipes: (work, response) => Readable.from(work.chunks()).pipe(response),
+  'pipes a source with the signal': (work, response) => work.abortable(Readable.from(work.chunks())).pipe(response),
   'awaits a pipeline': (work, response) => pipeline(Readable.from(work.chunks()), response),
 };
 
@@ -123,7 +126,7 @@ class Work {
   /** Whether only a time limit can end its lock. All other locks must end while the clock stands still. */
   get needsTime(): boolean {
     const { shape } = this.plan;
-    return !this.isInStep && this.hasLeft && (shape === 'pipes' || shape.startsWith('skips the answer'));
+    return !this.isInStep && this.hasLeft && (shape.startsWith('pipes') || shape.startsWith('skips the answer'));
   }
 
   begin(handle: LockHandle): this {
@@ -145,6 +148,10 @@ class Work {
       this.isLost = fault.startsWith('loss');
       await (this.isLost ? lose(this.#handle) : this.disconnect());
       this.#contest.count(`${shape}: ${this.isLost ? 'loss' : 'disconnect'}`);
+      if (!this.isLost && shape.endsWith('in a callback')) {
+        vi.advanceTimersByTime(299_999);
+        this.#contest.count('a callback worked for minutes');
+      }
     }
     // Long enough for a wrong release to take effect.
     await isHeld(this.#contest.name);
@@ -165,6 +172,13 @@ class Work {
     });
     await this.all();
     return fail();
+  }
+
+  /** The stream fails when its lock is given up, and nothing listens for that. */
+  abortable(stream: Readable): Readable {
+    if (this.plan.fault.startsWith('loss')) return stream;
+    this.#handle?.signal.addEventListener('abort', () => stream.destroy(bug));
+    return stream;
   }
 
   async *chunks(atEnd: () => void = nothing): AsyncGenerator<Buffer> {
@@ -296,6 +310,7 @@ it('handlers of both wrappers never overlap and every lock ends, whatever their 
     'HEAD',
     'a loss gave 500',
     'a time limit has passed',
+    'a callback worked for minutes',
   ];
   expect(required.filter((what) => !counts.has(what))).toEqual([]);
 });

@@ -1,12 +1,14 @@
 // Clients that read slowly, or not at all. Sockets are real, and the adapters' timers are not.
 
 import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import { promisify } from 'node:util';
 import { Controller, Get, Res } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
@@ -27,14 +29,17 @@ const nothing = (): undefined => undefined;
 
 /** More than the buffers of the system hold. */
 const largeBytes = 48 * 1_024 * 1_024;
-const large = (): Readable => Readable.from([Buffer.alloc(largeBytes), Buffer.alloc(largeBytes), Buffer.from('.')]);
+const chunk = Buffer.alloc(65_536);
+const large = (): Readable => Readable.from(Array(largeBytes / chunk.length).fill(chunk), { objectMode: false });
+const oneChunk = (): Readable => Readable.from([Buffer.alloc(largeBytes), ...Array(32).fill(chunk)]);
 
-/** Lets seconds pass until the lock has ended, and resolves with their number. The system may take data in any of them. */
-async function secondsHeld(handle: LockHandle): Promise<number> {
-  for (let seconds = 0; seconds < 600; seconds += 10) {
-    if (!(await stateAfter(10_000, handle)).startsWith('held')) return seconds + 10;
-  }
-  return Number.POSITIVE_INFINITY;
+/** The limit for `oneChunk`. */
+const oneChunkMs = 300_000 + largeBytes / 30;
+
+/** Lets time pass until the lock has ended, but an hour at most. The system may take data in any step. */
+async function endsWithinAnHour(handle: LockHandle): Promise<boolean> {
+  for (let step = 0; step < 24; step += 1) if (!(await stateAfter(150_000, handle)).startsWith('held')) return true;
+  return false;
 }
 
 /** Reads at least this many bytes, and pauses again. */
@@ -51,10 +56,10 @@ const take = (client: Readable, bytes: number): Promise<void> =>
     client.on('data', count).on('close', closed).resume();
   });
 
-function request(port: number): Readable {
+function request(port: number, text = plainRequest) {
   const client = connect(port, '127.0.0.1').on('error', nothing);
   onTestFinished(() => void client.destroy());
-  client.write(plainRequest);
+  client.write(text);
   return client;
 }
 
@@ -67,7 +72,7 @@ it('a response that its handler has corked is not stalled', async () => {
   request(port);
   const { handle, response } = await begun;
 
-  expect([await stateAfter(120_000, handle), response.socket?.destroyed]).toEqual(['held', false]);
+  expect([await stateAfter(900_000, handle), response.socket?.destroyed]).toEqual(['held', false]);
   response.end();
 });
 
@@ -79,8 +84,54 @@ it('a pipelined request does not keep its lock behind an answer that never ends'
   client.write(`${plainRequest.replace(' / ', ' /never/answers ')}${plainRequest}`);
   const { handle } = await begun;
 
-  expect(await stateAfter(59_000, handle)).toBe('held');
-  expect(await secondsHeld(handle)).toBeLessThan(600);
+  expect(await stateAfter(299_000, handle)).toBe('held');
+  expect(await endsWithinAnHour(handle)).toBe(true);
+});
+
+it('a pipelined request waits for as long as the answer before it goes on', async () => {
+  const { server, port, begun } = await lockedServer('Express', provider(), freshName(), ({ answer }) =>
+    answer(large()),
+  );
+  fakeTimeouts();
+  const arrived = once(server, 'request');
+  request(port, `${plainRequest.replace(' / ', ' /never/answers ')}${plainRequest}`).resume();
+  const [[, earlier], { handle }] = await Promise.all([arrived, begun]);
+
+  for (let step = 0; step < 4; step += 1) {
+    earlier.write('data: a\n\n');
+    expect(await stateAfter(200_000, handle)).toBe('held');
+  }
+  expect(earlier.destroyed).toBe(false);
+});
+
+it('the limit ends with its own response, although the handler goes on', async () => {
+  const work = Promise.withResolvers<void>();
+  const { server, port, begun } = await lockedServer('Express', provider(), freshName(), ({ answer }) => {
+    answer('accepted');
+    return work.promise;
+  });
+  fakeTimeouts();
+  const client = request(port);
+  await take(client, 1);
+  client.write(plainRequest.replace(' / ', ' /never/answers '));
+  const [, later] = await once(server, 'request');
+  large().pipe(later);
+
+  expect([await endsWithinAnHour((await begun).handle), later.destroyed]).toEqual([false, false]);
+  work.resolve();
+});
+
+it('a handler that goes on writing to a stalled client does not extend the limit', async () => {
+  const { port, begun } = await lockedServer('Express', provider(), freshName(), ({ answer }) => answer(large()));
+  fakeTimeouts();
+  await take(request(port), 1);
+  const { handle, response } = await begun;
+
+  for (let step = 0; step < 30 && !response.destroyed; step += 1) {
+    await stateAfter(100_000, handle);
+    if (step > 0) response.write(Buffer.alloc(4_000_000));
+  }
+  expect(response.destroyed).toBe(true);
 });
 
 describe.each(adapters)('with %s', (adapter) => {
@@ -92,21 +143,28 @@ describe.each(adapters)('with %s', (adapter) => {
     return { client, ...(await begun) };
   }
 
-  it('a client that stops reading loses the lock, but not within 60 s', async () => {
+  it('a client that stops reading loses the lock, but not within five minutes', async () => {
     const { handle } = await downloading(large());
 
-    expect(await stateAfter(59_000, handle)).toBe('held');
-    expect(await secondsHeld(handle)).toBeLessThan(600);
+    expect(await stateAfter(299_999, handle)).toBe('held');
+    expect(await endsWithinAnHour(handle)).toBe(true);
     expect(handle.signal.aborted).toBe(true);
   });
 
-  it('a slow reader of one large chunk is not cut off', async () => {
+  it('a slow reader is not cut off', async () => {
     const { handle, client } = await downloading(large());
 
     for (let step = 0; step < 3; step += 1) {
-      expect(await stateAfter(50_000, handle)).toBe('held');
+      expect(await stateAfter(290_000, handle)).toBe('held');
       await take(client, largeBytes / 4);
     }
+  });
+
+  it('one large chunk gets its time at 30 kB/s on top', async () => {
+    const { handle } = await downloading(oneChunk());
+
+    expect(await stateAfter(oneChunkMs - 1_000, handle)).toBe('held');
+    expect(await stateAfter(20_000, handle)).not.toBe('held');
   });
 
   it('a quiet stream of events is not ended', async () => {
@@ -130,7 +188,7 @@ it.each(['Express', 'Fastify with a hijacked reply', 'NestJS on Express'] as con
     await take(request(port), 1);
     const { handle, response } = await begun;
 
-    expect([await secondsHeld(handle), response.destroyed]).toEqual([Number.POSITIVE_INFINITY, true]);
+    expect([await endsWithinAnHour(handle), response.destroyed]).toEqual([false, true]);
     work.resolve();
     expect(await stateAfter(0, handle)).toMatch(/given up|failed/);
   },
@@ -144,19 +202,19 @@ it('a client that stops reading is left alone once the lock has ended', async ()
   await take(request(port), 1);
   const { handle, response } = await begun;
 
-  expect([await stateAfter(600_000, handle), response.req.socket.destroyed]).toEqual(['released', false]);
+  expect([await stateAfter(3_600_000, handle), response.req.socket.destroyed]).toEqual(['released', false]);
 });
 
 describe('with Fastify', () => {
-  async function serving(options: object, body: () => Readable = large) {
+  async function serving(options: object, body: (reply: FastifyReply) => unknown = large) {
     const log: string[] = [];
     const logger = { level: 'warn', stream: { write: (line: string) => void log.push(line) } };
     const app = Fastify({ ...options, logger, forceCloseConnections: true } as FastifyServerOptions);
     const begun = Promise.withResolvers<LockHandle>();
     await app.register(holdfastPlugin, { provider: provider() });
-    app.get('/', { config: { lock: freshName() } }, async ({ lock }) => {
+    app.get('/', { config: { lock: freshName() } }, async ({ lock }, reply) => {
       begun.resolve(lock as LockHandle);
-      return body();
+      return body(reply);
     });
     app.get('/other', async () => 'other');
     const url = await app.listen({ host: '127.0.0.1', port: 0 });
@@ -171,23 +229,59 @@ describe('with Fastify', () => {
     return session;
   }
 
-  it('over TLS, a slow reader of one large chunk is cut off only when it stops', async () => {
-    const [psk, tls] = [Buffer.alloc(32, 7), { ciphers: 'PSK+AES128', maxVersion: 'TLSv1.2' } as const];
-    const { url, log, begun } = await serving({ https: { ...tls, pskCallback: () => psk } });
-    const identity = { pskCallback: () => ({ psk, identity: 'test' }), checkServerIdentity: nothing };
-    const client = connectTls(Number(new URL(url).port), '127.0.0.1', { ...tls, ...identity }).on('error', nothing);
-    onTestFinished(() => void client.destroy());
-    client.write(plainRequest);
+  const [psk, tls] = [Buffer.alloc(32, 7), { ciphers: 'PSK+AES128', maxVersion: 'TLSv1.2' } as const];
+  const identity = { pskCallback: () => ({ psk, identity: 'test' }), checkServerIdentity: nothing };
+  const length = `${largeBytes}`;
+  const piped = (head: (response: ServerResponse) => unknown) => (response: ServerResponse) => {
+    head(response);
+    return pipeline(large(), response);
+  };
 
-    for (let step = 0; step < 3; step += 1) {
-      await take(client, largeBytes / 4);
-      expect(await stateAfter(50_000, await begun)).toBe('held');
-    }
-    expect(await secondsHeld(await begun)).toBeLessThan(600);
-    expect(log).toEqual([expect.stringContaining('GET /: a connection has taken no data for 60 s')]);
+  describe.each<[string, string, (response: ServerResponse) => Promise<void>, boolean]>([
+    ['chunks', '1.1', piped(nothing), true],
+    ['a length', '1.0', piped((response) => response.setHeader('content-length', length)), true],
+    [
+      'a length from writeHead',
+      '1.0',
+      piped((response) => response.writeHead(200, { 'Content-Length': length })),
+      true,
+    ],
+    ['a length in a list', '1.1', piped((response) => response.writeHead(200, ['Content-Length', length])), true],
+    ['a length from end', '1.1', (response) => finished(response.end(Buffer.alloc(largeBytes))), true],
+    ['neither', '1.0', piped((response) => response.writeHead(200, ['Vary', 'Content-Length'])), false],
+    ['neither', '1.1', piped((response) => response.removeHeader('transfer-encoding')), false],
+  ])('a stalled answer with %s over HTTP/%s', (_what, version, send, showsCut) => {
+    const text = plainRequest.replace('1.1', version);
+    const handler = (reply: FastifyReply): unknown => send(reply.hijack().raw);
+
+    it(showsCut ? 'is cut' : 'is reset', async () => {
+      const { url, begun } = await serving({}, handler);
+      const client = request(Number(new URL(url).port), text);
+      await take(client, 1);
+      expect(await endsWithinAnHour(await begun)).toBe(true);
+
+      // A write fails at once after a reset. Otherwise the client first gets what was sent.
+      const ended = showsCut
+        ? finished(client.resume(), { writable: false })
+        : promisify(client.write.bind(client))('.');
+      expect(await ended.then(nothing, ({ code }) => code)).toBe(showsCut ? undefined : 'ECONNRESET');
+    });
+
+    it(`and TLS ${showsCut ? 'is cut' : 'stays open'}, with one warning`, async () => {
+      const { url, log, begun } = await serving({ https: { ...tls, pskCallback: () => psk } }, handler);
+      const client = connectTls(Number(new URL(url).port), '127.0.0.1', { ...tls, ...identity }).on('error', nothing);
+      onTestFinished(() => void client.destroy());
+      client.write(text);
+      await take(client, 1);
+
+      expect(await endsWithinAnHour(await begun)).toBe(showsCut);
+      expect(log.filter((line) => line.includes('GET /: a connection has taken no data for 300 s'))).toEqual([
+        expect.stringContaining(showsCut ? 'ending it' : 'it stays open'),
+      ]);
+    });
   });
 
-  it('over HTTP/2, a slow reader of one large chunk is cut off only when it stops, and its connection goes on', async () => {
+  it('over HTTP/2, a slow reader is cut off only when it stops, and its connection goes on', async () => {
     const { url, begun } = await serving({ http2: true });
     const session = sessionAt(url);
     const client = session.request({ ':path': '/' });
@@ -195,25 +289,16 @@ describe('with Fastify', () => {
 
     for (let step = 0; step < 3; step += 1) {
       await take(client, 300_000);
-      expect(await stateAfter(50_000, await begun)).toBe('held');
+      expect(await stateAfter(290_000, await begun)).toBe('held');
     }
     let state = 'held';
     for (let step = 0; step < 20 && state === 'held'; step += 1) {
       expect((await session.request({ ':path': '/other' }).toArray()).join('')).toBe('other');
-      state = await stateAfter(20_000, await begun);
+      state = await stateAfter(100_000, await begun);
     }
 
     expect(state).toBe('given up');
     expect(await failed).toMatchObject([{ code: 'ERR_HTTP2_STREAM_ERROR' }]);
-  });
-
-  it('over HTTP/2, large chunks of text and bytes arrive whole', async () => {
-    const chunks = ['a', 'é😀'.repeat(100_001), Buffer.from('b'.repeat(300_001)), 'c'];
-    const { url } = await serving({ http2: true }, () => Readable.from(chunks));
-
-    const received = Buffer.concat(await sessionAt(url).request({ ':path': '/' }).toArray());
-
-    expect(String(received) === chunks.join('')).toBe(true);
   });
 });
 

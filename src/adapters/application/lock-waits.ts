@@ -32,20 +32,16 @@ export class LockWaits {
   readonly #limitMs: number;
   /** For each call, the function that starts its time limit. */
   readonly #open = new Set<() => void>();
-  #isClosing = false;
+  isClosing = false;
 
   /** `limitMs`: how long a wait may go on after `close`, or after its start if that is later. */
   constructor(limitMs: number) {
     this.#limitMs = limitMs;
   }
 
-  get isClosing(): boolean {
-    return this.#isClosing;
-  }
-
   close(): void {
-    if (this.#isClosing) return;
-    this.#isClosing = true;
+    if (this.isClosing) return;
+    this.isClosing = true;
     for (const limit of this.#open) limit();
   }
 
@@ -57,7 +53,7 @@ export class LockWaits {
       if (this.#limitMs === 0) stop.abort(closing);
       else timer = setTimeout(() => stop.abort(closing), this.#limitMs);
     };
-    if (this.#isClosing) limit();
+    if (this.isClosing) limit();
     else this.#open.add(limit);
     try {
       return await wait(stop.signal);

@@ -44,6 +44,11 @@ export class NameTemplate {
     return checkName(name);
   }
 
+  /** Like `fill`, with the parameters of a route. */
+  fillFrom(params: unknown): string {
+    return this.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
+  }
+
   #warnOfLookalike(values: TemplateValues): void {
     const name = this.#lookalikes.find((each) => values.has(each));
     if (name === undefined) return;

@@ -2,7 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
-import { CancelledError, wrongType } from '../../errors.ts';
+import { CancelledError } from '../../errors.ts';
 import { controllerFollowing, isAbortSignal, whenAborted } from '../../platform/index.ts';
 
 /** An HTTP request and its response, as Node.js has made them. */
@@ -25,9 +25,11 @@ export const httpCaller = <Response extends HttpCaller['response']>(
   socket: request.socket ?? response.socket ?? undefined,
 });
 
+/** Whether the connection has ended, or with HTTP/2 the stream. */
+export const isClosed = ({ response, socket }: HttpCaller): boolean => (socket ?? response).destroyed === true;
+
 /** Whether the connection has ended before the answer. With HTTP/2, `writableEnded` can also be true after a disconnect. */
-export const hasLeft = ({ response, socket }: HttpCaller): boolean =>
-  (socket ?? response).destroyed === true && !response.finished;
+export const hasLeft = (caller: HttpCaller): boolean => isClosed(caller) && !caller.response.finished;
 
 /** With HTTP/2, the stream of the request. */
 export const streamOf = ({ request, response }: HttpCaller): ServerHttp2Stream | undefined =>
@@ -39,31 +41,24 @@ export type Caller = HttpCaller | AbortSignal;
 /** How long an answer may be silent after its client has left, until its lock is given up. Milliseconds. */
 export const silenceMs = 10_000;
 
-const disconnected = new Error('the response has closed before the lock was granted');
+/** The time for a slow reader, and for a callback that has not answered yet. Both may well be at work. Milliseconds. */
+export const patienceMs = 300_000;
 
-/** Throws a TypeError unless the option is a boolean. */
-export function checkCancelOnDisconnect(option: unknown): void {
-  if (typeof option !== 'boolean') throw wrongType(`cancelOnDisconnect must be true or false, not ${typeof option}`);
-}
+const disconnected = new Error('the response has closed before the lock was granted');
 
 /** Whether a wait has ended because its response has closed. */
 export const isDisconnect = (error: unknown): boolean =>
   error instanceof CancelledError && error.cause === disconnected;
 
 /** `wait` gets a signal that aborts with `given`, and when the caller leaves. */
-export async function whileConnected<T>(
+export function whileConnected<T>(
   caller: Caller,
   given: AbortSignal | undefined,
   wait: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const [stop, forgetGiven] = controllerFollowing(given);
   const forgetCaller = whenDisconnected(caller, () => stop.abort(disconnected));
-  try {
-    return await wait(stop.signal);
-  } finally {
-    forgetGiven();
-    forgetCaller();
-  }
+  return Promise.try(wait, stop.signal).finally(forgetGiven).finally(forgetCaller);
 }
 
 /**
@@ -72,11 +67,11 @@ export async function whileConnected<T>(
  */
 export function whenDisconnected(caller: Caller, left: () => void): () => void {
   if (isAbortSignal(caller)) return onceAborted(caller, left);
-  const { response, socket, outlastsAnswer = false } = caller;
+  const { response, outlastsAnswer = false } = caller;
   // With HTTP/2, `writableEnded` is also true after a disconnect.
   const closed = (): void => (outlastsAnswer && response.finished ? undefined : left());
   // The client may have left during a hook.
-  if ((socket ?? response).destroyed === true) closed();
+  if (isClosed(caller)) closed();
   const forget = closingParts(caller).map((part) => onceAborted(closeSignals.getOrInsertComputed(part, watch), closed));
   return () => {
     for (const each of forget) each();

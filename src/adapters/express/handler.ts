@@ -2,9 +2,8 @@ import type { ServerResponse } from 'node:http';
 import { afterEffect, checkWorkResult } from '../../api/locks/index.ts';
 import { errorsIn, fieldOf } from '../../platform/index.ts';
 import type { HttpCaller } from '../connection/disconnect.ts';
-import { neutralError, neutralized } from '../refusals/neutral-error.ts';
+import { chosenStatus, neutralError, neutralized } from '../refusals/neutral-error.ts';
 import type { RequestLock } from '../routes/request-lock.ts';
-import { chosenStatus } from '../routes/route-lock.ts';
 import { WatchedResponse } from '../routes/watched-response.ts';
 import { replaceAnswerIf } from './replaced-answer.ts';
 

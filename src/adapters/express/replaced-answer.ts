@@ -1,4 +1,5 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import { inPlaceOf } from '../connection/intercepted.ts';
 import { neutralAnswer } from '../refusals/refusal.ts';
 
 /**
@@ -29,29 +30,30 @@ export function replaceAnswerIf(
     onReplaced(error);
     return true;
   };
-  const unlessReplaced = <F extends (...args: never) => unknown>(method: F, refuse: () => unknown): F =>
-    new Proxy(method, {
-      apply: (target, receiver, args: readonly unknown[]) => {
-        if (!isReplaced()) return Reflect.apply(target, receiver, args);
-        const callback = args.at(-1);
-        if (typeof callback === 'function') process.nextTick(callback, error);
-        return refuse();
-      },
+  const unlessReplaced = <F extends (...args: never) => unknown>(
+    method: F,
+    refuse: (args: readonly unknown[]) => unknown,
+  ): F =>
+    inPlaceOf(method, function (...args) {
+      return isReplaced() ? refuse(args) : Reflect.apply(method, this, args);
     });
+  const refuseOutput = (args: readonly unknown[]): ServerResponse => {
+    const callback = args.at(-1);
+    if (typeof callback === 'function') process.nextTick(callback, error);
+    return response;
+  };
 
-  response.end = unlessReplaced(end, () => response);
-  response.write = unlessReplaced(write, () => {
+  response.end = unlessReplaced(end, refuseOutput);
+  response.write = unlessReplaced(write, (args) => {
+    refuseOutput(args);
     // As Node.js does for a write after the end.
     process.nextTick(() => response.emit('error', error));
     return false;
   });
-  response.writeHead = new Proxy(writeHead, {
-    apply: (target, receiver, args) => {
-      if (!isReplaced()) return Reflect.apply(target, receiver, args);
-      // The `end` of the replacement calls this too, and does so later if a middleware delays it.
-      return response.headersSent ? response : Reflect.apply(target, receiver, [status]);
-    },
-  });
+  // The `end` of the replacement calls this too, and does so later if a middleware delays it.
+  response.writeHead = unlessReplaced(writeHead, () =>
+    response.headersSent ? response : Reflect.apply(writeHead, response, [status]),
+  );
 }
 
 function resetHead(response: ServerResponse, status: number, headers: OutgoingHttpHeaders): void {

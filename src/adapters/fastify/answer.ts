@@ -34,8 +34,7 @@ export class WatchedAnswer {
     this.#reply = reply;
     this.#lock = lock;
     this.#raw = new WatchedResponse(caller, lock, `${method} ${routeOptions.url}`);
-    const forget = whenDisconnected(caller, this.#closed.resolve);
-    void this.#closed.promise.then(forget);
+    void this.#closed.promise.then(whenDisconnected(caller, this.#closed.resolve));
     reply.hijack = intercepted(reply.hijack, () => {
       this.#isHijacked = true;
     });

@@ -1,6 +1,5 @@
 import type { FastifyInstance, FastifyReply, RouteOptions } from 'fastify';
-import { neutralized } from '../refusals/neutral-error.ts';
-import { chosenStatus } from '../routes/route-lock.ts';
+import { chosenStatus, neutralized } from '../refusals/neutral-error.ts';
 
 /**
  * Makes errors of Holdfast neutral before any error handler of this route gets them. Its handler and hooks may call Holdfast
@@ -8,18 +7,16 @@ import { chosenStatus } from '../routes/route-lock.ts';
  */
 export function neutralizeErrors(this: FastifyInstance, route: RouteOptions): void {
   // After all other hooks for the route, which may give it an error handler.
-  this.after(() => wrapErrorHandler(route));
+  this.after(() => {
+    const errorHandler = route.errorHandler ?? passOn;
+    route.errorHandler = function (thrown, request, reply): unknown {
+      return Reflect.apply(errorHandler, this, [neutralFor(reply, thrown), request, reply]);
+    };
+  });
 }
 
 /** As Fastify decides it. Its own errors are not native ones. */
 export const isError = (value: unknown): boolean => value instanceof Error;
-
-function wrapErrorHandler(route: RouteOptions): void {
-  const errorHandler = route.errorHandler ?? passOn;
-  route.errorHandler = function (thrown, request, reply): unknown {
-    return Reflect.apply(errorHandler, this, [neutralFor(reply, thrown), request, reply]);
-  };
-}
 
 /** The status stays the application's choice. */
 function neutralFor(reply: FastifyReply, thrown: unknown): unknown {

@@ -2,8 +2,7 @@ import { types } from 'node:util';
 import { afterEffect } from '../../api/locks/index.ts';
 import type { LockLostError } from '../../errors.ts';
 import { errorsIn, fieldOf } from '../../platform/index.ts';
-import { neutralError, neutralized } from '../refusals/neutral-error.ts';
-import { chosenStatus } from '../routes/route-lock.ts';
+import { chosenStatus, neutralError, neutralized } from '../refusals/neutral-error.ts';
 import { type LockedRequest, WatchedAnswer } from './answer.ts';
 
 /**

@@ -44,14 +44,9 @@ export async function startProvider(
       void close();
     }, lastMs);
   });
-  try {
-    return await Promise.race([opening.catch((error: unknown) => throwWith(error, isCut ? advice : undefined)), late]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-function throwWith(error: unknown, advice: string | undefined): never {
-  if (advice === undefined || !(error instanceof LockError) || !error.retryable) throw error;
-  throw new NotReadyError(`${error.message}. ${advice}`, { cause: error });
+  const advised = opening.catch((error: unknown) => {
+    if (!isCut || !(error instanceof LockError) || !error.retryable) throw error;
+    throw new NotReadyError(`${error.message}. ${advice}`, { cause: error });
+  });
+  return await Promise.race([advised, late]).finally(() => clearTimeout(timer));
 }

@@ -1,11 +1,10 @@
 import { afterEffect, checkWorkResult } from '../../api/locks/index.ts';
 import { wrongType } from '../../errors.ts';
 import { isAbortOf } from '../../platform/index.ts';
-import { neutralized } from '../refusals/neutral-error.ts';
+import { chosenStatus, neutralized } from '../refusals/neutral-error.ts';
 import { isResponse } from '../results/lazy-result.ts';
 import { headOf } from '../results/response-head.ts';
 import type { RequestLock } from '../routes/request-lock.ts';
-import { chosenStatus } from '../routes/route-lock.ts';
 import { holdForBody } from './body.ts';
 
 /** Calls a handler of the Fetch standard, and releases its lock when the body of its response has ended. `failure` answers a loss. */
@@ -28,7 +27,8 @@ export async function runHandler(
     const loss = await lock.release();
     if (loss === undefined) throw neutralized(afterEffect(error), chosenStatus(error));
     // Frameworks turn some thrown values into a success, as Next.js does for `redirect`.
-    if (error !== loss && !isAbortOf(lock.handle.signal, error)) lock.logThrown(error);
+    if (error !== loss && !isAbortOf(lock.handle.signal, error))
+      lock.log('error', 'a handler has thrown after the loss of its lock', error);
     return failure();
   }
   if (response.body === null) return (await lock.release()) === undefined ? response : failure();

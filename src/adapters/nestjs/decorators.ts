@@ -1,19 +1,13 @@
 import { Inject, Optional, SetMetadata } from '@nestjs/common';
-import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
+import { DiscoveryService, ModulesContainer } from '@nestjs/core';
 import { checkName } from '../../api/arguments.ts';
-import {
-  checkAcquireOptions,
-  checkTickOptions,
-  type LockHandle,
-  type ReentrantOptions,
-  type TickOptions,
-} from '../../api/locks/index.ts';
+import { checkTickOptions, type LockHandle, type ReentrantOptions, type TickOptions } from '../../api/locks/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
 import { warnOfUnknownOptions } from '../../platform/index.ts';
 import { NameTemplate } from '../application/name-template.ts';
 import { ManualCalls, manualCallText } from '../application/scheduled-job.ts';
-import { checkCancelOnDisconnect } from '../connection/disconnect.ts';
+import { checkWait } from '../routes/route-lock.ts';
 import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';
 import { trackCallers } from './http-callers.ts';
@@ -72,14 +66,14 @@ export function WithLock(
   name: string | ((...args: never[]) => string),
   options?: ReentrantOptions | WithLockOptions,
 ): MethodDecorator {
-  const { acquire, cancelOnDisconnect } = checkLockOptions(options);
+  const wait = checkWait(options);
   trackCallers();
   return methodDecorator('WithLock', (method, target, key) => {
     checkMethod(method, key);
     const runtimeOf = injectRuntime(target, key);
-    const nameFor = typeof name === 'function' ? callWith(name) : nameFrom(new NameTemplate(name), method, key);
+    const nameFor = nameFrom(name, method, key);
     return async function (...args) {
-      const call = { runtime: runtimeOf(this), nameOf: () => nameFor(args), options: acquire, cancelOnDisconnect };
+      const call = { runtime: runtimeOf(this), nameOf: () => nameFor(args), ...wait };
       return await callUnderLock(call, () => method.apply(this, args));
     };
   });
@@ -116,8 +110,7 @@ export function OncePerTick(name: string, options: TickOptions): MethodDecorator
       const runtime = runtimeOf(this);
       const { isTicking } = runtime;
       const slot = await runtime.scheduledTimeOf(Reflect.get(this, key));
-      const calls = callsOf.get(this) ?? new ManualCalls(runtime.startedAt);
-      callsOf.set(this, calls);
+      const calls = callsOf.getOrInsertComputed(this, () => new ManualCalls(runtime.startedAt));
       const isManual = calls.isManual(slot) && !isTicking;
       let hasBegun = false;
       // In an object, because `oncePerTick` refuses a generator, even one that has been run to its end.
@@ -127,7 +120,7 @@ export function OncePerTick(name: string, options: TickOptions): MethodDecorator
       };
       const tick = (signal: AbortSignal) => runtime.provider.oncePerTick(name, slot, work, { ...options, signal });
       try {
-        const result = await runtime.job(runtime.tickWaits.run(options.signal, tick));
+        const result = await runtime.keep('jobs', runtime.tickWaits.run(options.signal, tick));
         if (result.ran) return result.value.returned;
         if (isManual) runtime.logger.warn(`${key}(): ${manualCallText}`);
       } catch (error) {
@@ -189,34 +182,15 @@ function injectRuntime(target: object, method: string): (instance: Injected) => 
     if (provider === undefined || modules === undefined) {
       throw wrongType(`${method}() needs an instance that Nest has made, with HoldfastModule in its application`);
     }
-    instance.holdfastRuntime ??= new RuntimeWithoutModule(provider, {
-      discovery: new DiscoveryService(modules),
-      scanner: new MetadataScanner(),
-    });
+    instance.holdfastRuntime ??= new RuntimeWithoutModule(provider, new DiscoveryService(modules));
     return instance.holdfastRuntime;
   };
 }
 
-function checkLockOptions(options: WithLockOptions | undefined): {
-  readonly acquire: ReentrantOptions | undefined;
-  readonly cancelOnDisconnect: boolean;
-} {
-  if (typeof options !== 'object' || options === null || !('cancelOnDisconnect' in options)) {
-    checkAcquireOptions(options);
-    return { acquire: options, cancelOnDisconnect: false };
-  }
-  const { cancelOnDisconnect = false, ...acquire } = options;
-  checkCancelOnDisconnect(cancelOnDisconnect);
-  checkAcquireOptions(acquire);
-  return { acquire, cancelOnDisconnect };
-}
+type NameOfCall = (args: readonly unknown[]) => string;
 
-const callWith =
-  (name: (...args: never[]) => string) =>
-  (args: readonly unknown[]): string =>
-    Reflect.apply(name, undefined, args);
-
-function nameFrom(template: NameTemplate, method: AnyMethod, key: string): (args: readonly unknown[]) => string {
-  const parameters = parameterNames(method);
+function nameFrom(name: string | ((...args: never[]) => string), method: AnyMethod, key: string): NameOfCall {
+  if (typeof name === 'function') return (args) => Reflect.apply(name, undefined, args);
+  const [template, parameters] = [new NameTemplate(name), parameterNames(method)];
   return (args) => template.fill(callValues(key, parameters, args));
 }

@@ -1,12 +1,13 @@
 import { BaseExceptionFilter } from '@nestjs/core';
-import { type LockHandle, lockErrorIn, type ReentrantOptions } from '../../api/locks/index.ts';
+import { type LockHandle, lockErrorIn } from '../../api/locks/index.ts';
 import type { LockLostError } from '../../errors.ts';
+import { type ClientWatch, watchClient } from '../connection/client-watch.ts';
 import { whileConnected } from '../connection/disconnect.ts';
 import { repeatClose } from '../connection/missed-close.ts';
-import { limitStall } from '../connection/stalled-client.ts';
 import { neutralError, neutralized } from '../refusals/neutral-error.ts';
 import { refusalStatusOf } from '../refusals/refusal.ts';
 import { type LazyResult, stopUnlessRead } from '../results/lazy-result.ts';
+import type { RouteWait } from '../routes/route-lock.ts';
 import { cutOff, endsInTime, giveUp, isGivenUp, notStoppedText, stuckStream } from '../routes/unfinished-work.ts';
 import { currentLock, runUnder } from './current-lock.ts';
 import { currentCaller } from './http-callers.ts';
@@ -14,11 +15,9 @@ import { followNestResult, type NestResult } from './nest-results.ts';
 import type { HoldfastRuntime } from './runtime.ts';
 
 /** A call of a method with `@WithLock`. */
-export interface LockedCall {
+export interface LockedCall extends RouteWait {
   readonly runtime: HoldfastRuntime;
   readonly nameOf: () => string;
-  readonly options: ReentrantOptions | undefined;
-  readonly cancelOnDisconnect: boolean;
 }
 
 /**
@@ -36,13 +35,14 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
     let hasBegun = false;
     let handedOut: NestResult | undefined;
     let isLossKnown = false;
-    let forgetStall: (() => void) | undefined;
+    let client: ClientWatch | undefined;
     const work = async (handle: LockHandle): Promise<unknown> => {
       hasBegun = true;
       // Work that a request leaves running after its answer does not wait for the client.
       if (requester?.response.finished === false)
-        forgetStall = limitStall(requester, (text) => runtime.logger.warn(`${text} (${JSON.stringify(handle.name)})`));
+        client = watchClient(requester, (text) => runtime.logger.warn(`${text} (${JSON.stringify(handle.name)})`));
       const value = await method();
+      client?.noteSettled();
       const again = (source: unknown): Promise<unknown> =>
         callUnderLock({ ...call, nameOf: () => handle.name }, () => source);
       const lazy = followNestResult(value, again, (error) => handle.abortWork({ error }));
@@ -56,7 +56,10 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       // The code that sends the result must hear of a client that has left already.
       if (requester !== undefined) repeatClose(requester);
       resolve(lazy.value);
-      void runtime.lazyResult(used.catch(() => undefined));
+      void runtime.keep(
+        'lazyResults',
+        used.catch(() => undefined),
+      );
       isLossKnown = (await holdFor(lazy, handle, runtime)) || isGivenUp(handle);
       return undefined;
     };
@@ -64,9 +67,9 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       waits.run(given, async (signal) =>
         runtime.provider
           .createLock(nameOf())
-          .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle).finally(() => forgetStall?.()))),
+          .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle).finally(() => client?.end()))),
       );
-    const used = caller === undefined ? use(options?.signal) : whileConnected(caller, options?.signal, use);
+    const used = caller === undefined ? use(options.signal) : whileConnected(caller, options.signal, use);
     const succeed = (value: unknown): void => {
       resolve(value);
       handedOut?.conclude?.(undefined);
@@ -77,7 +80,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       runtime.logger.error(error, 'a lock was lost before the result of its method had ended');
     });
   });
-  return runtime.call(settled);
+  return runtime.keep('calls', settled);
 }
 
 /** Resolves when the result has ended: with true if the result itself tells its reader of a loss. */

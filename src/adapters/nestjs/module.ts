@@ -8,11 +8,11 @@ import {
   type OptionalFactoryDependency,
   type Provider,
 } from '@nestjs/common';
-import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
+import { DiscoveryModule, DiscoveryService } from '@nestjs/core';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { partiesTextOf } from '../../errors.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../../options.ts';
-import { type Logger as HoldfastLogger, warnOfUnknownOptions } from '../../platform/index.ts';
+import { type Logger as HoldfastLogger, silentLogger, warnOfUnknownOptions } from '../../platform/index.ts';
 import { openProvider } from '../application/open-provider.ts';
 import { HOLDFAST } from './decorators.ts';
 import { HttpCallersModule } from './http-callers.ts';
@@ -72,18 +72,15 @@ const moduleWith = (provider: Provider, imports: DynamicModule['imports'] = []):
     provider,
     {
       provide: HoldfastRuntime,
-      inject: [HOLDFAST, DiscoveryService, MetadataScanner],
-      useFactory: (node: HoldfastProvider, discovery: DiscoveryService, scanner: MetadataScanner) =>
-        new HoldfastRuntime(node, { discovery, scanner }),
+      inject: [HOLDFAST, DiscoveryService],
+      useFactory: (node: HoldfastProvider, discovery: DiscoveryService) => new HoldfastRuntime(node, discovery),
     },
   ],
   exports: [HOLDFAST, HoldfastRuntime],
 });
 
-const start = (options: HoldfastModuleOptions): Promise<HoldfastProvider> => {
-  const { logger = nestLogger() } = options;
-  return openProvider({ ...options, logger });
-};
+const start = ({ logger = nestLogger(), ...options }: HoldfastModuleOptions): Promise<HoldfastProvider> =>
+  openProvider({ ...options, logger });
 
 /** Warnings and errors go to the log of the application. */
 function nestLogger(): HoldfastLogger {
@@ -97,6 +94,5 @@ function nestLogger(): HoldfastLogger {
       if (logLevel === 'warn') logger.warn(`${text}${cause}${subject.join('')}`);
       else logger.error(`${text}${cause}${subject.join('')}`, error?.stack);
     };
-  const nothing = (): undefined => undefined;
-  return { debug: nothing, info: nothing, warn: log('warn'), error: log('error') };
+  return { ...silentLogger, warn: log('warn'), error: log('error') };
 }

@@ -5,9 +5,8 @@ import { StreamableFile } from '@nestjs/common';
 import { isObservable, lastValueFrom, Observable, type Subscriber, type Subscription } from 'rxjs';
 import { checkWork, checkWorkResult } from '../../api/locks/index.ts';
 import { bindContext } from '../../platform/index.ts';
-import { neutralized } from '../refusals/neutral-error.ts';
+import { chosenStatus, neutralized } from '../refusals/neutral-error.ts';
 import { followResult, isNodeStream, isResponse, type LazyResult } from '../results/lazy-result.ts';
-import { chosenStatus } from '../routes/route-lock.ts';
 
 export interface NestResult extends LazyResult {
   /**
@@ -103,12 +102,9 @@ function followObservable(
 }
 
 function subscribeLater(locked: Promise<unknown>, subscriber: Subscriber<unknown>): void {
+  // For a subscriber that has left, this does no work, and releases the lock.
   locked.then(
-    (result) => {
-      if (!isObservable(result)) return;
-      // For a subscriber that has left, this does no work, and releases the lock.
-      result.subscribe(subscriber);
-    },
+    (result) => isObservable(result) && result.subscribe(subscriber),
     (error: unknown) => subscriber.error(error),
   );
 }

@@ -4,7 +4,7 @@ import {
   type OnApplicationBootstrap,
   type OnApplicationShutdown,
 } from '@nestjs/common';
-import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
+import { type DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { Leadership } from '../../api/election/index.ts';
 import { checkWork } from '../../api/locks/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
@@ -18,16 +18,12 @@ export interface LeaderMetadata {
   readonly value: string | undefined;
 }
 
+type Running = Record<'jobs' | 'calls' | 'lazyResults', Set<Promise<unknown>>>;
+
 export const leaderKey = 'holdfast:leader';
 
 /** How long an application may take to call `enableShutdownHooks` after its start, in milliseconds. */
 const hooksMs = 1_000;
-
-/** How Nest finds the providers of an application, and their methods. */
-export interface Discovery {
-  readonly discovery: DiscoveryService;
-  readonly scanner: MetadataScanner;
-}
 
 /**
  * Runs the methods with `@OnLeader`, and shuts down in two steps. Leaders and jobs end first, while the modules that they use
@@ -44,20 +40,16 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
   /** Of scheduled jobs. They end at once, because another process can take the tick. */
   readonly tickWaits: LockWaits = new LockWaits(0);
   readonly #discovery: DiscoveryService;
-  readonly #scanner: MetadataScanner;
+  readonly #scanner = new MetadataScanner();
   readonly #shutdown = new AbortController();
-  /** Campaigns and ticks. */
-  readonly #jobs = new Set<Promise<unknown>>();
-  /** Calls of methods that hold a lock, or wait for one. */
-  readonly #calls = new Set<Promise<unknown>>();
-  readonly #lazyResults = new Set<Promise<unknown>>();
+  /** `jobs` are campaigns and ticks, and `calls` those of methods that hold a lock or wait for one. */
+  readonly #running: Running = { jobs: new Set(), calls: new Set(), lazyResults: new Set() };
   #registry: JobRegistry | undefined;
   #hooksTimer: NodeJS.Timeout | undefined;
 
-  constructor(provider: HoldfastProvider, { discovery, scanner }: Discovery) {
+  constructor(provider: HoldfastProvider, discovery: DiscoveryService) {
     this.provider = provider;
     this.#discovery = discovery;
-    this.#scanner = scanner;
   }
 
   onApplicationBootstrap(): void {
@@ -71,31 +63,22 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
     this.waits.close();
     this.nestedWaits.close();
     this.tickWaits.close();
-    await Promise.allSettled(this.#jobs);
+    await Promise.allSettled(this.#running.jobs);
   }
 
   async onApplicationShutdown(): Promise<void> {
-    while (this.#calls.size > 0) await Promise.allSettled(this.#calls);
+    const { calls, lazyResults } = this.#running;
+    while (calls.size > 0) await Promise.allSettled(calls);
     // A stream or an Observable may never end.
-    await finishWork(this.#lazyResults);
+    await finishWork(lazyResults);
     // Further calls may have begun meanwhile.
-    while (this.#calls.size > 0) await Promise.allSettled(this.#calls);
+    while (calls.size > 0) await Promise.allSettled(calls);
     await this.provider.close();
   }
 
-  /** Lets the shutdown of the other modules wait for a job. */
-  job<T>(running: Promise<T>): Promise<T> {
-    return keptIn(this.#jobs, running);
-  }
-
-  /** Keeps the node or client open until a call has ended. */
-  call<T>(running: Promise<T>): Promise<T> {
-    return keptIn(this.#calls, running);
-  }
-
-  /** Gives a lazy result some time to end before the node or client closes. */
-  lazyResult<T>(running: Promise<T>): Promise<T> {
-    return keptIn(this.#lazyResults, running);
+  /** Lets the shutdown wait for this work. */
+  keep<T>(kind: keyof Running, work: Promise<T>): Promise<T> {
+    return keptIn(this.#running[kind], work);
   }
 
   /** The scheduled time for which `@Cron` calls this method now. */
@@ -141,7 +124,7 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
       }
       checkWork(method, `the method ${name}`);
       if (isBuilt) {
-        void this.job(this.#lead(metadata, (leadership, stop) => Reflect.apply(method, instance, [leadership, stop])));
+        void this.keep('jobs', this.#lead(metadata, method.bind(instance)));
         continue;
       }
       this.logger.warn(

@@ -1,6 +1,8 @@
 import { STATUS_CODES } from 'node:http';
 import { lockErrorIn } from '../../api/locks/index.ts';
 import type { LockError } from '../../errors.ts';
+import { fieldOf } from '../../platform/index.ts';
+import { refusalStatusOf } from './refusal.ts';
 
 const neutralErrors = new WeakSet<Error>();
 
@@ -22,3 +24,15 @@ export function neutralized(thrown: unknown, statusCode?: number): unknown {
   const error = lockErrorIn(thrown);
   return error === undefined ? thrown : neutralError(error, statusCode, thrown);
 }
+
+/** What the error handler of a framework gets if a wait has failed. */
+export function refusal(thrown: unknown): unknown {
+  const error = lockErrorIn(thrown);
+  return error === undefined ? thrown : neutralError(error, refusalStatusOf(error), thrown);
+}
+
+/** The status that the application has set for an error: on the error, or else on the response. */
+export const chosenStatus = (error: unknown, ofResponse?: number): number | undefined =>
+  [fieldOf(error, 'statusCode'), fieldOf(error, 'status'), ofResponse].find(
+    (status): status is number => typeof status === 'number' && status >= 400 && status <= 599,
+  );

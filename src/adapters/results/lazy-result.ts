@@ -4,14 +4,14 @@ import { types } from 'node:util';
 import { bindContext, fieldOf } from '../../platform/index.ts';
 import { headOf } from './response-head.ts';
 import { SourceEnd } from './source-end.ts';
-import { WebReader } from './web-reader.ts';
+import { sizeOf, WebReader } from './web-reader.ts';
 
 /** A result whose work happens while it is read, after the function that made it has returned. */
-export interface LazyResult {
+export interface LazyResult<Value = unknown> {
   /** What the reader gets in place of the result. */
-  readonly value: unknown;
+  readonly value: Value;
   /** Resolves when the result has ended, in whatever way. */
-  readonly ended: Promise<void>;
+  readonly ended: Promise<unknown>;
   /** Resolves when `stop`, or the reader of a web stream, has asked the work to end. */
   readonly cancelling: Promise<void>;
   /** Whether the work is known to have ended. What feeds a result that was cut off may go on. */
@@ -23,23 +23,20 @@ export interface LazyResult {
   stop(error?: Error): void;
 }
 
-/** What `followWebStream` returns. */
-export interface WebStreamResult extends LazyResult {
-  readonly value: ReadableStream;
-}
-
 /** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
 const unreadMs = 5_000;
 
-export const notReadInTime = (): Error => new Error('this result was not read in time, and no longer has its lock');
+export function stopUnread(lazy: LazyResult, onUnread: () => void): void {
+  onUnread();
+  lazy.stop(new Error('this result was not read in time, and no longer has its lock'));
+}
 
 /** Calls `onUnread` and stops the result if it has no reader. Returns a function that ends the watch. */
 export function stopUnlessRead(lazy: LazyResult, onUnread: () => void): () => void {
   const timer = setInterval(() => {
     if (lazy.hasReader()) return;
     clearInterval(timer);
-    onUnread();
-    lazy.stop(notReadInTime());
+    stopUnread(lazy, onUnread);
   }, unreadMs).unref();
   return () => clearInterval(timer);
 }
@@ -102,12 +99,14 @@ function followNodeStream(stream: Readable): LazyResult {
 /** Reads from a source, in the async context in which it was made, and notices when the source has ended. */
 class Reading {
   readonly #end = Promise.withResolvers<void>();
-  readonly ended = this.#end.promise;
+  readonly ended = this.#end.promise.then(() => (this.hasEnded = true));
+  readonly cancelling = Promise.withResolvers<void>();
   readonly #next: () => Promise<IteratorResult<unknown>>;
   readonly #cancel: () => Promise<unknown>;
   #error: Error | undefined;
   #isCancelled = false;
   hasBegun = false;
+  hasEnded = false;
 
   constructor(next: () => Promise<IteratorResult<unknown>>, cancel: () => Promise<unknown>) {
     this.#next = bindContext(next);
@@ -135,6 +134,7 @@ class Reading {
 
   stop(error: Error | undefined): void {
     this.#error ??= error;
+    this.cancelling.resolve();
     this.cancel().catch(nothing);
   }
 
@@ -144,20 +144,20 @@ class Reading {
   }
 }
 
-/** `onRead` is told when a read begins to wait for the source, and when it has its chunk. */
-export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) => void = nothing): WebStreamResult {
-  const cancelling = Promise.withResolvers<void>();
-  const reading = new Reading(
-    () => reader.read(),
-    () => {
-      cancelling.resolve();
-      return reader.cancel();
-    },
-  );
+/** `onRead` is called when a read begins to wait for the source, and then with the size of its chunk. */
+export function followWebStream(
+  reader: WebReader,
+  onRead: (bytes?: number) => void = nothing,
+): LazyResult<ReadableStream> {
+  const cancel = (): Promise<void> => {
+    reading.cancelling.resolve();
+    return reader.cancel();
+  };
+  const reading = new Reading(() => reader.read(), cancel);
   const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
-    onRead(true);
+    onRead();
     const step = await reading.next();
-    onRead(false);
+    onRead(sizeOf(step.value));
     if (step.done === true) controller.close();
     else controller.enqueue(step.value);
   };
@@ -165,7 +165,7 @@ export function followWebStream(reader: WebReader, onRead: (isWaiting: boolean) 
   return {
     value,
     ended: Promise.race([reading.ended, reader.completed]),
-    cancelling: cancelling.promise,
+    cancelling: reading.cancelling.promise,
     isComplete: () => reader.isComplete,
     hasReader: () => value.locked,
     stop: (error) => reading.stop(error),
@@ -191,20 +191,13 @@ function followGenerator(source: AsyncGenerator, onThrow: (error: unknown) => vo
     return: (result?: unknown) => reading.cancel().then(() => ({ done: true, value: result })),
     throw: (error?: unknown) => reading.cancel().then(() => Promise.reject(error)),
   };
-  const cancelling = Promise.withResolvers<void>();
-  let hasEnded = false;
   return {
     value,
+    ended: reading.ended,
+    cancelling: reading.cancelling.promise,
     // `return` resolves only when the generator has left its body.
-    ended: reading.ended.then(() => {
-      hasEnded = true;
-    }),
-    cancelling: cancelling.promise,
-    isComplete: () => hasEnded,
+    isComplete: () => reading.hasEnded,
     hasReader: () => reading.hasBegun,
-    stop: (error) => {
-      cancelling.resolve();
-      reading.stop(error);
-    },
+    stop: (error) => reading.stop(error),
   };
 }

@@ -3,7 +3,9 @@ import { types } from 'node:util';
 
 /** For `readAhead`: a source that never waits would block the turn. */
 const aheadChunksMax = 16_384;
-const aheadBytesMax = 16 * 1_024 * 1_024;
+
+/** What a paused client keeps in memory. Finished text and JSON get more: they are byte streams, except on Bun. */
+const aheadBytesMax = (isBytes: boolean): number => (isBytes || 'bun' in process.versions ? 16 : 1) * 1_024 * 1_024;
 
 /** Reads a web stream, and knows whether it has ended by itself. `cancel` does not stop a running `start` or `pull`. */
 export class WebReader {
@@ -11,7 +13,6 @@ export class WebReader {
   readonly completed: Promise<void>;
   isComplete = false;
   readonly #reader: ReadableStreamDefaultReader;
-  readonly #sliceBytesMax: number;
   readonly #isBytes: boolean;
   readonly #ahead: Promise<IteratorResult<unknown>>[] = [];
   #readingAhead: Promise<void> | undefined;
@@ -19,8 +20,7 @@ export class WebReader {
   #cancelled: Promise<void> | undefined;
 
   /** The source must have no reader. */
-  constructor(source: ReadableStream, sliceBytesMax: number = Number.POSITIVE_INFINITY) {
-    this.#sliceBytesMax = sliceBytesMax;
+  constructor(source: ReadableStream) {
     this.#isBytes = isByteStream(source);
     this.#reader = source.getReader();
     this.completed = new Promise((resolve) => {
@@ -32,12 +32,8 @@ export class WebReader {
     });
   }
 
-  async read(): Promise<IteratorResult<unknown>> {
-    const step = await (this.#ahead.shift() ?? this.#reader.read());
-    const { value } = step;
-    if (!types.isUint8Array(value) || value.length <= this.#sliceBytesMax) return step;
-    this.#ahead.unshift(Promise.resolve({ value: value.subarray(this.#sliceBytesMax) }));
-    return { value: value.subarray(0, this.#sliceBytesMax) };
+  read(): Promise<IteratorResult<unknown>> {
+    return this.#ahead.shift() ?? this.#reader.read();
   }
 
   /** Reads for one whole turn of the event loop, so that a finished source can close. */
@@ -53,12 +49,12 @@ export class WebReader {
 
   async #readAhead(chunksMax: number): Promise<void> {
     const turn = setImmediate().then(() => setImmediate(undefined));
-    for (let chunks = 0, bytes = 0; chunks < chunksMax && bytes < aheadBytesMax; chunks += 1) {
+    for (let chunks = 0, bytes = 0; chunks < chunksMax && bytes < aheadBytesMax(this.#isBytes); chunks += 1) {
       const next = this.#reader.read();
       this.#ahead.push(next);
       const step = await Promise.race([next.catch(() => undefined), turn]);
       if (step === undefined || step.done) return;
-      if (types.isUint8Array(step.value)) bytes += step.value.length;
+      bytes += sizeOf(step.value);
     }
     await Promise.race([this.completed, turn]);
   }
@@ -71,6 +67,10 @@ export class WebReader {
     await this.#reader.cancel();
   }
 }
+
+/** Some servers also take text as a chunk. */
+export const sizeOf = (chunk: unknown): number =>
+  types.isUint8Array(chunk) || typeof chunk === 'string' ? chunk.length : 0;
 
 /** Only a byte stream has this kind of reader. */
 function isByteStream(source: ReadableStream): boolean {

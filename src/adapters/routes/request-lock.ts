@@ -36,13 +36,12 @@ export class RequestLock {
     report(this.#logger, { logLevel: 'warn', text, about: { lock: this.handle.name } });
   }
 
-  /** For an error of the handler that its framework does not get. */
-  logThrown(err: unknown): void {
-    this.#log('error', 'a handler has thrown after the loss of its lock', err);
+  log(logLevel: 'warn' | 'error', text: string, err: unknown): void {
+    report(this.#logger, { logLevel, text, err, about: { lock: this.handle.name } });
   }
 
   logLoss(loss: LockLostError): void {
-    this.#log('error', `the lock of this request was lost while its handler ran${partiesTextOf(loss)}`, loss);
+    this.log('error', `the lock of this request was lost while its handler ran${partiesTextOf(loss)}`, loss);
   }
 
   /** The work may still run when the lock ends. So the hold will end as a loss. */
@@ -93,13 +92,9 @@ export class RequestLock {
       await this.handle.release();
     } catch (error) {
       if (error instanceof LockLostError) return afterEffect(error);
-      this.#log('warn', 'the release of a lock is not confirmed yet', error);
+      this.log('warn', 'the release of a lock is not confirmed yet', error);
     }
     // Only the first release rejects, and the handler may have made that one.
     return this.loss;
-  }
-
-  #log(logLevel: 'warn' | 'error', text: string, err: unknown): void {
-    report(this.#logger, { logLevel, text, err, about: { lock: this.handle.name } });
   }
 }

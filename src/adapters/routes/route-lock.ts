@@ -1,11 +1,7 @@
-// What the adapters for HTTP share: the lock of a route, from its options to the error of a refusal.
+// What the adapters for HTTP share: the options of the lock of a route.
 
-import { checkAcquireOptions, lockErrorIn, type ReentrantOptions } from '../../api/locks/index.ts';
-import { fieldOf } from '../../platform/index.ts';
-import type { NameTemplate } from '../application/name-template.ts';
-import { checkCancelOnDisconnect } from '../connection/disconnect.ts';
-import { neutralError } from '../refusals/neutral-error.ts';
-import { refusalStatusOf } from '../refusals/refusal.ts';
+import { checkAcquireOptions, type ReentrantOptions } from '../../api/locks/index.ts';
+import { wrongType } from '../../errors.ts';
 
 /** How a request waits for the lock of its route. */
 export interface RouteWait {
@@ -13,28 +9,22 @@ export interface RouteWait {
   readonly cancelOnDisconnect: boolean;
 }
 
-/** Throws a TypeError or RangeError for an invalid option. The name is left to the caller. */
+type WaitOptions = ReentrantOptions & { readonly cancelOnDisconnect?: boolean | undefined };
+
+/** Throws a TypeError or RangeError for an invalid option. */
+export function checkWait(given: WaitOptions = {}): RouteWait {
+  const { cancelOnDisconnect = false, ...options } = given ?? {};
+  if (typeof cancelOnDisconnect !== 'boolean')
+    throw wrongType(`cancelOnDisconnect must be true or false, not ${typeof cancelOnDisconnect}`);
+  // The rest of a wrong value, such as a number, would pass as options.
+  checkAcquireOptions('cancelOnDisconnect' in Object(given) ? options : given);
+  return { options, cancelOnDisconnect };
+}
+
+/** Like `checkWait`. The name is left to the caller. */
 export function checkRouteLock<Name>(
-  lock: string | (ReentrantOptions & { readonly name: Name; readonly cancelOnDisconnect?: boolean | undefined }),
-): RouteWait & { readonly name: Name | string } {
-  const { name, cancelOnDisconnect = false, ...options } = typeof lock === 'string' ? { name: lock } : lock;
-  checkCancelOnDisconnect(cancelOnDisconnect);
-  checkAcquireOptions(options);
-  return { name, options, cancelOnDisconnect };
+  lock: string | (WaitOptions & { name: Name }),
+): RouteWait & { name: Name | string } {
+  const { name, ...wait } = typeof lock === 'string' ? { name: lock } : lock;
+  return { name, ...checkWait(wait) };
 }
-
-/** The lock name for the parameters of a route. */
-export const nameFor = (template: NameTemplate, params: unknown): string =>
-  template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
-
-/** What the error handler of a framework gets if a wait has failed. */
-export function refusal(thrown: unknown): unknown {
-  const error = lockErrorIn(thrown);
-  return error === undefined ? thrown : neutralError(error, refusalStatusOf(error), thrown);
-}
-
-/** The status that the application has set for an error: on the error, or else on the response. */
-export const chosenStatus = (error: unknown, ofResponse?: number): number | undefined =>
-  [fieldOf(error, 'statusCode'), fieldOf(error, 'status'), ofResponse].find(
-    (status): status is number => typeof status === 'number' && status >= 400 && status <= 599,
-  );

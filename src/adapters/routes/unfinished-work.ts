@@ -1,6 +1,6 @@
 // An adapter cannot always know that work has ended. Then its hold ends as a loss, so that the work is told.
 
-import type { LockHandle } from '../../api/locks/index.ts';
+import { type LockHandle, ownAbortOf, tolerateAbort } from '../../api/locks/index.ts';
 import { silenceMs } from '../connection/disconnect.ts';
 
 /** Why work may outlast its lock. What any client can cause by leaving has the reason `closed`, which raises no alert. */
@@ -24,15 +24,13 @@ export const unansweredText = (route: string, limitMs: number): string =>
   `${route}: the client has left, and the response was not ended within ${limitMs / 1_000} s: giving up the lock. ` +
   'Await all work in the handler, and answer even if the client has left';
 
-const givenUp = new WeakSet<LockHandle>();
-
 /** Aborts the signal of the handle, and lets the lock pass on after its lock delay. */
 export function giveUp(handle: LockHandle, { text, reason }: Doubt): void {
-  if (handle.abandon(text, reason)) givenUp.add(handle);
+  if (handle.abandon(text, reason) && handle.loss !== undefined) tolerateAbort(handle.loss, 'given-up');
 }
 
 /** Whether `giveUp` has caused the loss of this handle. That is no failure to report. */
-export const isGivenUp = (handle: LockHandle): boolean => givenUp.has(handle);
+export const isGivenUp = (handle: LockHandle): boolean => ownAbortOf(handle.loss) === 'given-up';
 
 /**
  * Waits for the end of a stream that was cut off, but for `silenceMs` at most. It can wait for an event that never comes, or

@@ -1,15 +1,22 @@
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream/promises';
 import { fieldOf } from '../../platform/index.ts';
-import { type HttpCaller, hasLeft, silenceMs, whenDisconnected } from '../connection/disconnect.ts';
+import { type ClientWatch, watchClient } from '../connection/client-watch.ts';
+import {
+  type HttpCaller,
+  hasLeft,
+  patienceMs,
+  silenceMs,
+  streamOf,
+  whenDisconnected,
+} from '../connection/disconnect.ts';
 import { intercepted } from '../connection/intercepted.ts';
 import { closeWithConnection, repeatClose } from '../connection/missed-close.ts';
-import { limitStall } from '../connection/stalled-client.ts';
 import { SourceEnd } from '../results/source-end.ts';
 import type { RequestLock } from './request-lock.ts';
 import { cutOff, unansweredText } from './unfinished-work.ts';
 
-/** In place of `silenceMs`, for a handler whose work is all in callbacks, and that has sent nothing yet. Milliseconds. */
+/** The least time for a handler that has returned no promise, and has sent nothing yet. Milliseconds. */
 const callbackSilenceMs = 60_000;
 
 /**
@@ -25,10 +32,11 @@ export class WatchedResponse {
   readonly #over = Promise.withResolvers<void>();
   /** What was piped to the response before the answer. Later streams are those of the framework, or of the next handler. */
   readonly #sources: SourceEnd[] = [];
-  readonly #forgetStall: () => void;
+  readonly #client: ClientWatch;
   #forgetClient: (() => void) | undefined;
   #silence: NodeJS.Timeout | undefined;
-  #hasPromise = false;
+  /** The time for the first output after a disconnect. */
+  #firstOutputMs = silenceMs;
   /** After a disconnect, `headersSent` does not show a write. */
   #hasOutput = false;
   #isOverdue = false;
@@ -50,13 +58,13 @@ export class WatchedResponse {
     raw.on('pipe', (source) => {
       if (!this.isAnswered) this.#sources.push(new SourceEnd(source));
     });
-    this.#forgetStall = limitStall(caller, (text) => lock.warn(`${route}: ${text}`));
+    this.#client = watchClient(caller, (text) => lock.warn(`${route}: ${text}`));
   }
 
   /** Calls the handler. */
   call(handler: () => unknown): unknown {
     const result = handler();
-    this.#hasPromise = typeof fieldOf(result, 'then') === 'function';
+    if (typeof fieldOf(result, 'then') !== 'function') this.#firstOutputMs = callbackSilenceMs;
     return result;
   }
 
@@ -67,13 +75,14 @@ export class WatchedResponse {
 
   /** For a handler that has settled. Resolves when it has answered, or its client has left and its time is up. */
   awaitAnswer(): Promise<void> {
-    if (!this.isAnswered) this.#forgetClient ??= whenDisconnected(this.#caller, () => this.#noteClose());
+    this.#client.noteSettled();
+    if (!this.isAnswered) this.#forgetClient ??= this.#awaitClose();
     return this.#over.promise;
   }
 
   /** Call this before the lock ends. If work may go on, the hold will end as a loss. */
   async conclude(): Promise<void> {
-    this.#forgetStall();
+    this.#client.end();
     this.#stopWaiting();
     if (this.#isOverdue && !this.isAnswered) {
       this.#lock.doubt({ reason: 'closed', text: 'its client has left, and its handler has not answered in time' });
@@ -91,13 +100,22 @@ export class WatchedResponse {
   }
 
   get #limitMs(): number {
-    return this.#hasPromise || this.#hasOutput || this.#caller.response.headersSent ? silenceMs : callbackSilenceMs;
+    return this.#hasOutput || this.#caller.response.headersSent ? silenceMs : this.#firstOutputMs;
   }
 
-  #noteClose(): void {
-    // Middleware can have ended the response without its property `end`.
-    if (this.#caller.response.finished) this.noteAnswer();
-    else if (this.#silence === undefined) this.#restartSilence();
+  /** A handler that settles while its client is there cannot have skipped its answer, so a callback is at work. */
+  #awaitClose(): () => void {
+    const { request, response } = this.#caller;
+    const [hasCallback, stream] = [!hasLeft(this.#caller), streamOf(this.#caller)];
+    const hasArrived = stream?.state.remoteClose === 1;
+    return whenDisconnected(this.#caller, () => {
+      // The callback may wait for the rest of an upload. With HTTP/2, `complete` is true after any disconnect.
+      const isComplete = stream === undefined ? request.complete : hasArrived || request.readableEnded;
+      if (hasCallback && isComplete) this.#firstOutputMs = patienceMs;
+      // Middleware can have ended the response without its property `end`.
+      if (response.finished) this.noteAnswer();
+      else if (this.#silence === undefined) this.#restartSilence();
+    });
   }
 
   #noteOutput(): undefined {

@@ -8,19 +8,16 @@ import { NameTemplate } from '../application/name-template.ts';
 import { type Caller, whileConnected } from '../connection/disconnect.ts';
 import type { HandlerLock } from './handler-lock.ts';
 import { lockForRequest, type RequestLock } from './request-lock.ts';
-import { checkRouteLock, nameFor } from './route-lock.ts';
+import { checkRouteLock } from './route-lock.ts';
 
 type Provider = Pick<HoldfastProvider, 'acquireLock'>;
 
-/** Waits for the lock of one request. `args`: what the framework has passed to the handler. */
-export type Acquire<Args> = (provider: Provider, args: Args, caller: Caller) => Promise<RequestLock>;
-
-/** Checks the arguments of `withLock`, and throws a TypeError, RangeError or `InvalidNameError`. */
+/** Checks the arguments of `withLock`. Returns the wait for one request, whose `args` are those of the framework. */
 export function acquirer<Args extends readonly unknown[]>(
   lock: string | HandlerLock<Args>,
   handler: unknown,
   paramsOf: (args: Args) => unknown,
-): Acquire<Args> {
+): (provider: Provider, args: Args, caller: Caller) => Promise<RequestLock> {
   if (typeof lock !== 'string' && fieldOf(lock, 'name') === undefined)
     throw wrongType("the second argument of withLock must be a lock name, or an object such as { name: () => 'x' }");
   if (typeof handler !== 'function')
@@ -31,7 +28,7 @@ export function acquirer<Args extends readonly unknown[]>(
     throw wrongType('withLock takes neither owner nor reentrant, because requests of one owner would share the lock');
   const source = typeof name === 'function' ? name : new NameTemplate(name);
   return async (provider, args, caller) => {
-    const filled = source instanceof NameTemplate ? nameFor(source, await paramsOf(args)) : await source(...args);
+    const filled = source instanceof NameTemplate ? source.fillFrom(await paramsOf(args)) : await source(...args);
     const wait = (signal: AbortSignal | undefined): Promise<RequestLock> =>
       lockForRequest(provider.acquireLock(filled, { ...options, signal }));
     return cancelOnDisconnect ? whileConnected(caller, options.signal, wait) : wait(options.signal);

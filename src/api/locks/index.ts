@@ -64,6 +64,7 @@ export {
   stealHold,
   writeTarget,
 } from './operators.ts';
+export { ownAbortOf, tolerateAbort } from './own-aborts.ts';
 export { OwnerScope } from './owner-scope.ts';
 export type { QueueListener, QueuePlace } from './queue-position.ts';
 export { ReaderWriterHandle, type ReaderWriterMode } from './reader-writer-handle.ts';

@@ -3,6 +3,7 @@
 import { types } from 'node:util';
 import { wrongType } from '../../errors.ts';
 import type { Hold } from '../../session/index.ts';
+import { tolerateAbort } from './own-aborts.ts';
 
 /** What work has thrown, which can be any value. */
 export interface WorkFailure {
@@ -38,7 +39,10 @@ export function beginWork(handle: WorkHandle): (failure?: WorkFailure) => void {
  * rejects at the first failure, and its other branches would go on beside the next holder.
  */
 export const abortReasonOf = ({ error }: WorkFailure): DOMException =>
-  new DOMException('the work under this lock has failed', { name: 'AbortError', cause: error });
+  tolerateAbort(
+    new DOMException('the work under this lock has failed', { name: 'AbortError', cause: error }),
+    'failed',
+  );
 
 const advice = 'its body would run after the release of the lock. Iterate it inside an async function';
 

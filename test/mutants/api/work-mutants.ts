@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const close = { tests: ['test/testing/work/close.test.ts'] };
 const disposal = { tests: ['test/testing/disposal.test.ts'] };
 const failure = { tests: ['test/testing/work/failure.test.ts'] };
-const losses = { tests: ['test/api/locks/reported-losses.test.ts'] };
+const ownAborts = { tests: ['test/testing/work/own-aborts.test.ts'] };
 const turns = { tests: ['test/session/hand-off/writes.long.test.ts'] };
 const generators = { tests: ['test/testing/work/generators.test.ts'] };
 const reentry = { tests: ['test/testing/stale-reentry.test.ts'] };
@@ -220,11 +220,19 @@ export const workMutants: readonly Mutant[] = [
     killer: turns,
   },
   {
-    id: 'mutex-releases-next-hold',
-    guard: 'the release of a mutex ends the oldest hold',
-    in: 'Mutex',
-    find: 'this.#holds.entries().find(',
-    plant: '[...this.#holds].findLast(',
-    killer: losses,
+    id: 'own-abort-hides-rejection',
+    guard: 'a rejection ends the process, also if an abort of Holdfast has caused it',
+    in: 'monitor',
+    find: "origin !== 'uncaughtException'",
+    plant: 'origin === undefined',
+    killer: ownAborts,
+  },
+  {
+    id: 'own-abort-hides-loss',
+    guard: 'only the aborts of Holdfast itself are tolerated',
+    in: 'monitor',
+    find: "ownAbortOf(fieldOf(err, 'cause')) !== undefined && ",
+    plant: '',
+    killer: ownAborts,
   },
 ];

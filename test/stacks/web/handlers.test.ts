@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
+import { join } from 'node:path';
 import type { HoldfastNode } from 'holdfast';
 import { beforeAll, expect, it } from 'vitest';
 import { document } from '../../docs/markdown.ts';
@@ -43,6 +44,35 @@ it.for(['express.js', 'serve-hono.js', 'koa.js'])('the recipe %s compiles and lo
   await using server = start(nodeJs, folder, [file]);
 
   await expectLockedRoute(server, port);
+});
+
+it('the download and the server-sent events of the manual end their locks, also if their clients leave', async () => {
+  const [{ node, address }, [port = 0]] = await Promise.all([cluster(), freePorts(1)]);
+  const rows = 'a,1\n'.repeat(8_000_000);
+  const files = { 'streams.ts': filesOf(document('docs/handlers.md'))['streams.ts'] ?? '' };
+  const folder = application(project.path, files, { '127.0.0.1:7400': address, 3000: `${port}` });
+  writeFileSync(join(folder, 'orders.csv'), rows);
+  await compile(folder);
+  await using server = start(nodeJs, folder, ['streams.js']);
+  await whileRunning(server, 'an answer', () => answers(port));
+  const url = `http://127.0.0.1:${port}`;
+
+  for (const [path, name, first] of [
+    ['export', 'export', /^a,1/],
+    ['events', 'ticker', /^data: \d+\n\n/],
+  ] as const) {
+    const reader = (await fetch(`${url}/${path}`)).body?.getReader();
+    expect(String(Buffer.from((await reader?.read())?.value ?? []))).toMatch(first);
+    expect(await node.tryAcquireLock(name)).toBeNull();
+    await reader?.cancel();
+    await node.createLock(name).use(() => undefined);
+  }
+  expect((await (await fetch(`${url}/export`)).text()) === rows).toBe(true);
+  const events = await fetch(`${url}/events`);
+  await node.forceRelease('ticker', { actor: 'ann', reason: '' });
+
+  expect(await events.text()).toMatch(/^data: /);
+  expect([server.isRunning, server.stderr]).toEqual([true, expect.not.stringContaining('giving up the lock')]);
 });
 
 it('the 500 after a loss has the headers of a middleware of Hono, and none of the handler', async () => {
