@@ -14,6 +14,7 @@ import { dieTogether } from './processes/children.ts';
 import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
 import { soakSuite } from './soak/suite.ts';
+import { streamsSuite } from './streams/suite.ts';
 import { type Run, recordFailure, type SharedSettings, type Suite } from './suite.ts';
 import { tableSuite } from './table/suite.ts';
 import { threadSuite } from './thread/suite.ts';
@@ -28,6 +29,7 @@ const suites: readonly Suite<object>[] = [
   tableSuite,
   diskSuite,
   featuresSuite,
+  streamsSuite,
   soakSuite,
 ];
 

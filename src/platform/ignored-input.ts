@@ -112,7 +112,9 @@ const unknownOptionsIn = (options: unknown, known: readonly string[]): readonly 
 
 /** Only own keys count: a handle or a request has a `signal` too. */
 const keysSetIn = (value: unknown): readonly string[] =>
-  typeof value === 'object' && value !== null ? Object.keys(value).filter((key) => Reflect.get(value, key) !== undefined) : [];
+  typeof value === 'object' && value !== null
+    ? Object.keys(value).filter((key) => Reflect.get(value, key) !== undefined)
+    : [];
 
 const isBuiltIn = (value: unknown, name: string): boolean =>
   typeof value === 'object' && Object.prototype.toString.call(value) === `[object ${name}]`;

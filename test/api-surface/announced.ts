@@ -3,6 +3,6 @@
  * upgrade step in the changelog. The list starts empty after each release.
  */
 export const announced: Readonly<Record<'api' | 'output', readonly string[]>> = {
-  api: [],
+  api: ['Mutex.release is gone'],
   output: [],
 };

@@ -9,7 +9,15 @@ import {
   validateOwner,
 } from '../../commands/index.ts';
 import { type FencedError, outOfRange, wrongType } from '../../errors.ts';
-import { acquireOptionNames, checkDuration, checkKeys, checkNotTimestamp, checkSignal, checkWhole, denyBareValue } from '../arguments.ts';
+import {
+  acquireOptionNames,
+  checkDuration,
+  checkKeys,
+  checkNotTimestamp,
+  checkSignal,
+  checkWhole,
+  denyBareValue,
+} from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 

@@ -163,14 +163,6 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     this.#isLossThrown = true;
   }
 
-  /**
-   * Whether its release has been called.
-   * @internal
-   */
-  get isReleased(): boolean {
-    return this.#release !== undefined;
-  }
-
   /** @internal */
   get isPassedOn(): boolean {
     return this.#hold.isPassedOn;
