@@ -2,6 +2,7 @@
 
 import { FencedError, LimitExceededError, outOfRange, wrongType } from '../errors.ts';
 import {
+  bareKindOf,
   foreignInputIn,
   hasKnownOption,
   hasSurplusObject,
@@ -57,6 +58,7 @@ export class Fence {
     if (!Number.isInteger(resourcesMax) || resourcesMax < 1 || resourcesMax > mapRoom) {
       throw outOfRange(`resourcesMax must be a whole number from 1 to ${mapRoom}, not ${resourcesMax}`);
     }
+    if (!(Symbol.iterator in Object(seen))) throw wrongType('seen must be a collection: pass { seen: fence.seen() }');
     this.#resourcesMax = resourcesMax;
     for (const each of seen) this.admit(each[0], each[1], each.length === 3 ? each[2] : 1);
   }
@@ -145,7 +147,7 @@ export const createFence = function (options?: FenceOptions): Fence {
 const known: readonly string[] = ['seen', 'resourcesMax'];
 
 function denySurplus(given: ArrayLike<unknown>): void {
-  if (hasSurplusObject(given, 1, known))
+  if (hasSurplusObject(given, 1, known) || bareKindOf(given[1]) === 'a collection')
     throw wrongType(surplusOptionsText('a fence', 1, 'pass all options in one object'));
 }
 
