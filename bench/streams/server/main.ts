@@ -6,7 +6,7 @@ import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
+import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { libraryAt } from '../../adapters/holdfast.ts';
 import type { Adapter, ServerSettings } from '../messages.ts';
 
@@ -50,7 +50,7 @@ const servers: Readonly<Record<Adapter, () => Promise<Server>>> = {
     return serverOf((request, response) => (isLocked(request) ? locked : write)(request, response, console.error));
   },
   fastify: async () => {
-    const app = Fastify(Object(isHttp2 ? { http2: true } : {}));
+    const app = Reflect.apply<undefined, [object], FastifyInstance>(Fastify, undefined, [{ http2: isHttp2 }]);
     await app.register(entry.holdfastPlugin, { provider: node });
     const handler = (request: FastifyRequest, reply: FastifyReply): unknown => write(request.raw, reply.hijack().raw);
     await app
