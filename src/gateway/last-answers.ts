@@ -20,7 +20,7 @@ const none: LastAnswers = { grant: 0, token: 0, change: 0 };
 export function withAnswer(last: LastAnswers | undefined, sequence: Sequence, answer: Answer): LastAnswers | undefined {
   const { grant, token, change } = last ?? none;
   if (tokenOf(answer) > token) return { grant: sequence, token: tokenOf(answer), change };
-  return isChange(answer) ? { grant, token, change: sequence } : last;
+  return isChange(answer) ? { grant, token, change: Math.max(change, sequence) } : last;
 }
 
 /** `answerOf`: see `TableReader.answerOf`. It gives `stale` for an answer whose receipt the table has recorded. */

@@ -82,25 +82,29 @@ describe('after all disks have gone back, a holder', () => {
     expect(handle.signal.reason).toMatchObject(forgotten);
   });
 
-  it('learns of its loss although it sends a request while the check takes long', async () => {
-    const { world, provider, goBack } = await setUp();
-    await world.settle(provider.acquireLock('kept'));
-    await world.advance(500);
-    const restore = goBack();
-    const handle = await world.settle(provider.acquireLock('later'));
-    const query = Runtime.prototype.query;
-    using _slow = vi.spyOn(Runtime.prototype, 'query').mockImplementation(function (this: Runtime, asked, done) {
-      const isCheck = asked.kind === 'inspect' && asked.name === 'barrier';
-      world.time.at(isCheck ? 3_000 : 0, () => query.call(this, asked, done));
-    });
-    await restore();
+  it.each(['an acquire', 'a guarded write'])(
+    'learns of its loss although it sends %s while the check takes long',
+    async (kind) => {
+      const { world, provider, goBack } = await setUp();
+      const kept = await world.settle(provider.acquireLock('kept'));
+      await world.advance(500);
+      const restore = goBack();
+      const handle = await world.settle(provider.acquireLock('later'));
+      const query = Runtime.prototype.query;
+      using _slow = vi.spyOn(Runtime.prototype, 'query').mockImplementation(function (this: Runtime, asked, done) {
+        const isCheck = asked.kind === 'inspect' && asked.name === 'barrier';
+        world.time.at(isCheck ? 3_000 : 0, () => query.call(this, asked, done));
+      });
+      await restore();
 
-    const next = world.call('holder', 'acquire', provider.acquireLock('next'));
-    await world.advance(3_000);
+      if (kind === 'an acquire') await world.settle(provider.acquireLock('next'));
+      else await world.settle(provider.createRegister('r').set('paid', { guard: kept }));
+      expect(handle.isHeld).toBe(true);
+      await world.advance(3_000);
 
-    expect(handle.signal.reason).toMatchObject(forgotten);
-    expect(await world.settle(next)).toBeUndefined();
-  });
+      expect(handle.signal.reason).toMatchObject(forgotten);
+    },
+  );
 
   it('keeps its locks if nothing of its own is missing', async () => {
     const { world, provider, goBack } = await setUp();
@@ -139,12 +143,18 @@ describe('a client that must attach at a follower without its last grant', () =>
     expect(handle.isHeld).toBe(true);
   });
 
-  it('keeps its lock while the disk of that node hangs', async () => {
-    const { world, handle } = await attachAtLagging(({ faults }, follower) => faults.stall(follower, 60_000));
-
-    await world.advance(30_000);
-
+  it('keeps its lock while that gets no entries, and its release still frees the lock', async () => {
+    const { world, handle } = await attachAtLagging(({ cluster }, follower) => {
+      cluster.arrivals = (_, to, packet) =>
+        to === follower && packet?.kind === 'raft' && packet.message.kind === 'append' ? [] : [1];
+    });
+    const next = world.startClient('waiter').provider.acquireLock('second');
+    await world.advance(25_000);
     expect(handle.isHeld).toBe(true);
+
+    void handle.release().catch(() => undefined);
+
+    expect(await world.settle(next)).toMatchObject({ isHeld: true });
   });
 });
 

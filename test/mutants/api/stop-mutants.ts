@@ -91,7 +91,7 @@ export const stopMutants: readonly Mutant[] = [
     id: 'close-hides-operator',
     guard: 'a session that an operator has closed is a loss for its releases',
     in: 'Session',
-    find: "if (by !== undefined || end === 'superseded') return false;",
+    find: "if (by !== undefined || end === 'superseded' || end === 'forgotten') return false;",
     plant: '',
     killer: finished,
   },

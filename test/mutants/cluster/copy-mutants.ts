@@ -106,10 +106,10 @@ export const copyMutants: readonly Mutant[] = [
   },
   {
     id: 'request-hides-a-forgotten-grant',
-    guard: 'requests wait for the check of their session',
-    in: 'SessionAttacher',
-    find: 'this.#unchecked.size === 0 || !changes',
-    plant: 'true || !changes',
+    guard: 'a request confirms no answer before the check of its session',
+    in: 'ClientStream',
+    find: '{ ...request, mark: 0 }',
+    plant: '{ ...request }',
     killer: answers,
   },
 ];
