@@ -1,4 +1,5 @@
 import type { CycleStep } from '../commands/index.ts';
+import { isSameParty, proofOfNoCycle, waitsOfParty } from './deadlock-shortcuts.ts';
 import type { OwnerIndex } from './owner-index.ts';
 import type { Lock, LockRecord } from './records.ts';
 
@@ -7,7 +8,7 @@ import type { Lock, LockRecord } from './records.ts';
  */
 const searchStepsMax = 20_000;
 
-/** The steps of the backward search before the forward one begins. It affects only the time, not the answer. */
+/** The steps that the shortcuts get before the search begins. It affects only the time, not the answer. */
 const headStartSteps = 128;
 
 /** A waiter that the search has reached, and the previous step towards it. */
@@ -25,14 +26,14 @@ interface Visit {
  * log, and the result is a shortest cycle. After `searchStepsMax` steps the search ends without a result, and the
  * request waits.
  *
- * That search passes the whole queue ahead of the request, but usually few wait for the party of the request. So a
- * backward search runs beside it, and ends it as soon as it has proved that there is no cycle.
+ * That search passes the whole queue ahead of the request. So shortcuts run beside it, and end it as soon as they have
+ * proved that there is no cycle. They never count towards `searchStepsMax`, so they cannot change an answer.
  */
 export function cycleThrough(request: readonly LockRecord[], owners: OwnerIndex): readonly CycleStep[] | undefined {
   const [first] = request;
   if (first === undefined || !mayCloseCycle(first, request.length, owners)) return undefined;
-  const backwards = mayWaitForItself(request, owners);
-  for (let step = 0; step < headStartSteps; step += 1) if (backwards.next().value === false) return undefined;
+  const isProved = proofOfNoCycle(request, owners);
+  for (let step = 0; step < headStartSteps; step += 1) if (isProved()) return undefined;
   const search = new Search(owners);
   const visits: Visit[] = request.map((record) => ({ record: record, from: undefined }));
   search.seen(request);
@@ -43,7 +44,7 @@ export function cycleThrough(request: readonly LockRecord[], owners: OwnerIndex)
       steps += 1;
       if (steps > searchStepsMax) return undefined;
       if (isSameParty(blocker, first)) return stepsTo(visit);
-      if (backwards.next().value === false) return undefined;
+      if (isProved()) return undefined;
       for (const record of search.waitsOf(blocker)) visits.push({ record: record, from: visit });
     }
   }
@@ -58,13 +59,6 @@ function mayCloseCycle({ details }: LockRecord, parts: number, owners: OwnerInde
   if (details?.upgrades !== undefined) return true;
   const row = details?.owner === undefined ? undefined : owners.get(details.owner);
   return row !== undefined && (row.holds.size > 0 || row.waits.size > parts);
-}
-
-/** An upgrade and the hold that it upgrades are one party, even without an owner. */
-function isSameParty(one: LockRecord, other: LockRecord): boolean {
-  const owner = one.details?.owner;
-  if (owner !== undefined || other.details?.owner !== undefined) return owner === other.details?.owner;
-  return (one.details?.upgrades ?? one) === (other.details?.upgrades ?? other);
 }
 
 function stepsTo(last: Visit): readonly CycleStep[] {
@@ -99,17 +93,9 @@ class Search {
 
   /** The waiters of the blocker's party that were not yet visited. */
   waitsOf(blocker: LockRecord): readonly LockRecord[] {
-    const fresh = [...this.#allWaitsOf(blocker)].filter((record) => !this.#seen.has(record));
+    const fresh = [...waitsOfParty(blocker, this.#owners)].filter((record) => !this.#seen.has(record));
     this.seen(fresh);
     return fresh;
-  }
-
-  #allWaitsOf(blocker: LockRecord): Iterable<LockRecord> {
-    const owner = blocker.details?.owner;
-    if (owner !== undefined) return this.#owners.get(owner)?.waits ?? [];
-    if (blocker.token === 0) return blocker.details?.group ?? [blocker];
-    const upgrade = blocker.pendingUpgrade;
-    return upgrade === undefined ? [] : [upgrade];
   }
 
   #excluding(record: LockRecord): readonly LockRecord[] {
@@ -138,45 +124,4 @@ class Search {
     walked.add(lock);
     return [...lock.holders];
   }
-}
-
-/**
- * Follows the edges of the deadlock search backwards: it visits those who wait for the party of a request, those who wait
- * for them, and so on. It yields after each record, so that the caller decides how much work it gets.
- *
- * Returns false if the request is not among them, which proves that it closes no cycle. True proves nothing, because every
- * waiter of a lock is taken to wait for every holder, whatever their modes.
- */
-export function* mayWaitForItself(request: readonly LockRecord[], owners: OwnerIndex): Generator<void, boolean> {
-  const waiters = new Set(request);
-  const visitedOwners = new Set<string>();
-  // The set grows during the loop.
-  for (const waiter of waiters) {
-    for (const record of partyOf(waiter, owners, visitedOwners)) {
-      const blocked = firstBlockedBy(record);
-      if (blocked !== undefined && request.includes(blocked)) return true;
-      if (blocked !== undefined) waiters.add(blocked);
-      yield;
-    }
-  }
-  return false;
-}
-
-/** The holds and waiters of the waiter's party, with the waiter itself. Those of an owner come only once. */
-function* partyOf(waiter: LockRecord, owners: OwnerIndex, visitedOwners: Set<string>): Iterable<LockRecord> {
-  const { owner, group = [waiter] } = waiter.details ?? {};
-  // The hold of an upgrade can be left out: all who wait for it are behind the upgrade.
-  if (owner === undefined) yield* group;
-  else if (!visitedOwners.has(owner)) {
-    visitedOwners.add(owner);
-    yield* owners.get(owner)?.holds ?? [];
-    yield* owners.get(owner)?.waits ?? [];
-  }
-}
-
-/** The first waiter that may wait for this record. The others are reached from there, because each waits for the one ahead. */
-function firstBlockedBy(record: LockRecord): LockRecord | undefined {
-  if (record.token === 0) return record.behind;
-  // An upgrade does not wait for its own hold.
-  return record.pendingUpgrade === undefined ? record.lock.queue.head : record.pendingUpgrade.behind;
 }

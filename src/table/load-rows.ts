@@ -22,6 +22,7 @@ import { readyWaiter } from './absence.ts';
 import { adminChangesKey } from './cluster/admin-changes.ts';
 import { restoreSeal } from './cluster/seal.ts';
 import {
+  formGroup,
   Lock,
   LockDelay,
   LockRecord,
@@ -405,8 +406,7 @@ function joinGroup(first: LockRecord, record: LockRecord): void {
   if (first.details.upgrades !== undefined || record.details.upgrades !== undefined) {
     throw new FieldError('its upgrade is part of a request for several locks');
   }
-  const group = [...(first.details.group ?? [first]), record];
-  for (const { details } of group) if (details !== undefined) details.group = group;
+  formGroup([...(first.details.group ?? [first]), record]);
 }
 
 function detailsField(cells: readonly unknown[], session: Session): LockRecordDetails {

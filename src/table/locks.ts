@@ -14,7 +14,7 @@ import {
 } from '../commands/index.ts';
 import { isSinglePlace, nextInTurn, readyWaiter } from './absence.ts';
 import { invariant } from './invariant.ts';
-import { Lock, LockRecord, type LockRecordDetails, leaseDetails, type Session } from './records.ts';
+import { formGroup, Lock, LockRecord, type LockRecordDetails, leaseDetails, type Session } from './records.ts';
 import { Results } from './results.ts';
 import type { TableState } from './state.ts';
 import { startHoldLimit, startMaxHold } from './time-limit-starts.ts';
@@ -121,7 +121,7 @@ export class Locks {
     const [first] = claims;
     invariant(first !== undefined, 'a request has a part');
     session.waiters.set(sequence, first);
-    if (claims.length > 1) for (const { details } of claims) if (details !== undefined) details.group = claims;
+    if (claims.length > 1) formGroup(claims);
     return claims;
   }
 

@@ -26,6 +26,8 @@ export class OwnerIndex {
     const row = this.#rows.getOrInsertComputed(owner, () => ({ holds: new Set(), waits: new Set() }));
     if (record.token > 0) row.holds.add(record);
     else row.waits.add(record);
+    if (row.waits.size > 2 && record.token === 0) record.lock.noteTies(record, 'waits');
+    else noteTiesOfFew(row);
   }
 
   /** Removes a lock record. Must be called before its token changes. */
@@ -35,5 +37,13 @@ export class OwnerIndex {
     if (record.token > 0) row.holds.delete(record);
     else row.waits.delete(record);
     if (row.holds.size === 0 && row.waits.size === 0) this.#rows.delete(owner);
+    else noteTiesOfFew(row);
   }
+}
+
+/** One record more or less changes the ties of an owner's other waiters only if it has at most two. */
+function noteTiesOfFew({ holds, waits }: OwnerUsage): void {
+  if (waits.size === 0 || waits.size > 2) return;
+  const ties = waits.size > 1 ? 'waits' : holds.size > 0 ? 'holds' : 'none';
+  for (const waiter of waits) waiter.lock.noteTies(waiter, ties);
 }

@@ -142,6 +142,19 @@ class WaiterQueue extends LinkedQueue<LockRecord> {
    * saves time, and is not stored.
    */
   lastPassed: LockRecord | undefined = undefined;
+  /** See `Lock.noteTies`. Most queues need neither set. */
+  tied: Set<LockRecord> | undefined = undefined;
+  waitingTwice: Set<LockRecord> | undefined = undefined;
+}
+
+/** What else the party of a waiter has: nothing, only holds, or further waiters. */
+export type Ties = 'none' | 'holds' | 'waits';
+
+/** Adds or removes a member. The set is made for the first one. */
+function withMember<T>(set: Set<T> | undefined, value: T, isMember: boolean): Set<T> | undefined {
+  if (isMember) return (set ?? new Set<T>()).add(value);
+  set?.delete(value);
+  return set;
 }
 
 /** The queue of all locks for which nobody has waited. */
@@ -242,6 +255,28 @@ export class Lock extends LinkedQueue<LockRecord> {
   dequeue(waiter: LockRecord): void {
     if (this.#waiters?.lastPassed === waiter) this.#waiters.lastPassed = waiter.ahead;
     this.#waiters?.remove(waiter);
+    if (waiter.details !== undefined) this.noteTies(waiter, 'none');
+  }
+
+  /**
+   * Call it whenever the ties of a waiter may have changed. They let the search for deadlocks skip a queue that leads nowhere.
+   * They follow from the holds and waiters, and are not stored.
+   */
+  noteTies(waiter: LockRecord, ties: Ties): void {
+    this.#waiters ??= new WaiterQueue();
+    const waiters = this.#waiters;
+    waiters.tied = withMember(waiters.tied, waiter, ties !== 'none');
+    waiters.waitingTwice = withMember(waiters.waitingTwice, waiter, ties === 'waits');
+  }
+
+  /** Whether any waiter has ties. */
+  get hasTiedWaiters(): boolean {
+    return (this.#waiters?.tied?.size ?? 0) > 0;
+  }
+
+  /** The waiters whose party has further waiters, in no particular order. */
+  get waitingTwice(): Iterable<LockRecord> {
+    return this.#waiters?.waitingTwice ?? [];
   }
 
   /** The first waiter that is not yet known to be passed over. */
@@ -388,6 +423,14 @@ export class LockRecord {
   get pendingUpgrade(): LockRecord | undefined {
     const { head } = this.lock.queue;
     return head?.details?.upgrades === this ? head : undefined;
+  }
+}
+
+/** Makes these waiters the parts of one request for several locks. */
+export function formGroup(parts: readonly LockRecord[]): void {
+  for (const part of parts) {
+    if (part.details !== undefined) part.details.group = parts;
+    part.lock.noteTies(part, 'waits');
   }
 }
 

@@ -16,20 +16,29 @@ import {
   readUpgradeable,
   release,
   TableHarness,
+  tokenOf,
   upgrade,
   write,
 } from './table-harness.ts';
 
-/** A request of session 1. Many owners share many locks, so that cycles are long, and most waits close none. */
-function randomRequest(stream: RandomStream, model: Model, sequence: number): Command {
+const shapes = [
+  // Cycles are long, and most waits close none.
+  { name: 'many locks', owners: 12, locks: 12, groups: 0.2, requests: 60, seeds: 120, lengths: [1, 2, 3, 4, 5] },
+  // Most waiters have nothing else, so the search can skip their queues until one of them gets more.
+  { name: 'crowded queues', owners: 40, locks: 6, groups: 0.03, requests: 120, seeds: 60, lengths: [1, 2, 3] },
+];
+
+/** A request of session 1. */
+function randomRequest(stream: RandomStream, shape: (typeof shapes)[number], model: Model, sequence: number): Command {
   const turn = [1, sequence] as const;
   const claim = model.claims.length === 0 ? undefined : stream.pick(model.claims);
   if (claim?.mode === 'U' && claim.token !== undefined) return upgrade(turn, { name: claim.name, token: claim.token });
   if (claim !== undefined && stream.chance(0.25)) {
     return claim.token === undefined ? cancel(turn, claim.sequence) : release(turn, claim.name, claim.token);
   }
-  const owner = stream.chance(0.3) ? undefined : `owner ${stream.int(1, 12)}`;
-  const locks = new Set(Array.from({ length: stream.chance(0.2) ? 3 : 1 }, () => stream.int(0, 11)));
+  const owner = stream.chance(0.3) ? undefined : `owner ${stream.int(1, shape.owners)}`;
+  const length = stream.chance(shape.groups) ? 3 : 1;
+  const locks = new Set(Array.from({ length }, () => stream.int(0, shape.locks - 1)));
   const parts = [...locks].map((lock) => randomPart(stream, lock));
   return acquireFor(owner, turn, parts);
 }
@@ -42,14 +51,14 @@ function randomPart(stream: RandomStream, lock: number): Part {
 }
 
 describe('the search for deadlocks', { timeout: 600_000 }, () => {
-  it('has the answers of the model, which always searches forwards to the end', () => {
+  it.each(shapes)('has the answers of the model, which searches the whole table, with $name', (shape) => {
     const cycleLengths = new Set<number>();
-    for (let seed = testSeed; seed < testSeed + runs(120); seed += 1) {
+    for (let seed = testSeed; seed < testSeed + runs(shape.seeds); seed += 1) {
       const stream = new RandomStream(seed, 'requests');
       const [harness, model] = [new TableHarness(), new Model(defaultTableLimits)];
       const open: Command = { kind: 'open', nonce: nonceOf(1), ttlMs: 1_000, home: undefined, label: '' };
-      for (let sequence = 0; sequence <= 60; sequence += 1) {
-        const command = sequence === 0 ? open : randomRequest(stream, model, sequence);
+      for (let sequence = 0; sequence <= shape.requests; sequence += 1) {
+        const command = sequence === 0 ? open : randomRequest(stream, shape, model, sequence);
         const events = harness.apply(command, 1);
         expect(events, `seed ${seed}`).toEqual(model.apply(1, command));
         const [event] = events;
@@ -60,7 +69,7 @@ describe('the search for deadlocks', { timeout: 600_000 }, () => {
       }
     }
 
-    expect([...cycleLengths]).toEqual(expect.arrayContaining([1, 2, 3, 4, 5]));
+    expect([...cycleLengths]).toEqual(expect.arrayContaining(shape.lengths));
   });
 
   it('finds a cycle through the last of many locks that an owner holds', () => {
@@ -85,5 +94,31 @@ describe('the search for deadlocks', { timeout: 600_000 }, () => {
     });
 
     expect(counts.at(-1)).toBe(counts[1]);
+  });
+
+  it.each([
+    ['one lock', [exclusive('ledger')], true],
+    ['one lock, while those who wait for a permit hold other locks', [exclusive('ledger')], false],
+    ['two locks at once', [exclusive('ledger'), exclusive('journal')], true],
+  ])('takes no longer in a crowd of owners with a permit that queue for %s', (_, parts, areOthersEmptyHanded) => {
+    const lookups = vi.spyOn(OwnerIndex.prototype, 'get');
+    onTestFinished(() => lookups.mockRestore());
+
+    const [few, many] = [10, 300].map((crowd) => {
+      const harness = harnessWith(1);
+      let sequence = 0;
+      const ask = (job: number, asked: Part | Part[]) => harness.ask(acquireFor(`job ${job}`, [1, ++sequence], asked));
+      for (let job = 0; job < 2 * crowd; job += 1) {
+        const own = ask(job, exclusive(`own ${job}`));
+        ask(job, permits('pool', 1, crowd));
+        if (areOthersEmptyHanded) harness.ask(release([1, ++sequence], `own ${job}`, tokenOf(own)));
+      }
+      for (let job = 0; job < crowd - 1; job += 1) ask(job, parts);
+      lookups.mockClear();
+      expect(ask(crowd - 1, parts).kind).toBe('queued');
+      return lookups.mock.calls.length;
+    });
+
+    expect(many).toBe(few);
   });
 });
