@@ -110,6 +110,9 @@ const partyFields: Readonly<Record<keyof Parties, true>> = {
 /** The most holders that a text names. */
 const namedMax = 3;
 
+/** A node tells only this many holders of each lock, so there may be more. */
+const toldMax = 16;
+
 function holdersText(holders: readonly LockHolder[]): string {
   const named = holders.slice(0, namedMax).map(({ label, owner, token }) => {
     // Leases have no label, and neither have sticky holds whose session has ended.
@@ -117,7 +120,11 @@ function holdersText(holders: readonly LockHolder[]): string {
     return `${who}${owner === null ? '' : ` for ${quoted(owner)}`} (token ${token})`;
   });
   const others = holders.length - named.length;
-  return others === 0 ? named.join(' and ') : `${named.join(', ')} and ${others} more`;
+  if (others === 0) return named.join(' and ');
+  const mayBeMore = Map.groupBy(holders, ({ lock }) => lock)
+    .values()
+    .some(({ length }) => length >= toldMax);
+  return `${named.join(', ')} and ${mayBeMore ? 'at least ' : ''}${others} more`;
 }
 
 const quoted = (text: string): string => JSON.stringify(text);

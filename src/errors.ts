@@ -111,7 +111,7 @@ export interface TimeoutErrorInit extends LockErrorInit {
 export class TimeoutError extends LockError {
   readonly code = 'TIMEOUT' as const;
   readonly retryable: boolean = true;
-  /** Who held the lock at the end of the wait. Empty if the node did not say so in time. */
+  /** Who held the lock at the end of the wait: the first 16 holders of each lock. Empty if the node did not say so in time. */
   readonly holders: readonly LockHolder[];
   /** The last position in the queue, where 1 is the next. Undefined if it is unknown, or if the call did not queue. */
   readonly position: number | undefined;

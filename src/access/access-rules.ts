@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { validateName } from '../commands/index.ts';
+import { type NameRange, validateName } from '../commands/index.ts';
 
 /**
  * - `acquire`: take locks, queue for them, and write registers under them.
@@ -126,6 +126,13 @@ export class Permissions {
   /** Whether there is anything that it may see. */
   get mayInspectAny(): boolean {
     return this.#patterns('inspect').length > 0;
+  }
+
+  /** The names that it may inspect. */
+  get visibleNames(): readonly NameRange[] {
+    return this.#patterns('inspect').map((pattern) =>
+      pattern.endsWith('*') ? { name: pattern.slice(0, -1), isPrefix: true } : { name: pattern, isPrefix: false },
+    );
   }
 
   /** Whether it may acquire or operate on a lock, or hold the feature level. Everything else needs no session. */

@@ -119,6 +119,14 @@ export interface ListQuery {
   readonly limit?: number;
   /** Only names after this one. */
   readonly after?: string | undefined;
+  /** Only names in any of these ranges. */
+  readonly within?: readonly NameRange[] | undefined;
+}
+
+/** One name, or all names that begin with it. */
+export interface NameRange {
+  readonly name: string;
+  readonly isPrefix: boolean;
 }
 
 /** A session as shown to users. It contains nothing that would allow others to act for the session. */

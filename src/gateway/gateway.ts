@@ -1,6 +1,7 @@
 import type {
   Answer,
   HoldName,
+  NameRange,
   OperatorAction,
   Release,
   RevokedHold,
@@ -175,6 +176,8 @@ export type Query =
       readonly limit: number;
       /** Only names after this one, in the order of UTF-16 code units. */
       readonly after: string | undefined;
+      /** Only names in any of these ranges. A node sets it for a client with limited permissions. It is never sent. */
+      readonly within?: readonly NameRange[];
       readonly consistency: Consistency;
     }
   | { readonly kind: 'sessions'; readonly consistency: Consistency }

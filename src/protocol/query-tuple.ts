@@ -33,6 +33,7 @@ const sentQueries = namedUnion<SentQuery>({
     limit: count,
     after: nullable(compared(text(Number.POSITIVE_INFINITY))),
     consistency,
+    within: omitted(),
   },
   sessions: { consistency },
   'session-page': { after: count, consistency },

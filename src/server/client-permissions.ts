@@ -1,5 +1,5 @@
 import { type AccessControl, type Credentials, noPermissions, type Permissions } from '../access/index.ts';
-import { actorBytesMax, levelHold, type SessionRequest } from '../commands/index.ts';
+import { actorBytesMax, levelHold, type NameRange, type SessionRequest } from '../commands/index.ts';
 import type { ClientMessage } from '../protocol/index.ts';
 import { isOfEveryUser, type Need, needsOf } from './message-permissions.ts';
 
@@ -64,6 +64,10 @@ export class ClientPermissions {
   /** `name`: undefined for what belongs to no single lock. */
   maySee(name: string | undefined): boolean {
     return this.#permissions.may('inspect', name);
+  }
+
+  get visibleNames(): readonly NameRange[] {
+    return this.#permissions.visibleNames;
   }
 
   get isAdmin(): boolean {

@@ -1,23 +1,86 @@
-import { expect, it } from 'vitest';
-import { defaultPageLimits, type Query, type QueryOutcome } from '../../src/gateway/index.ts';
+import * as fc from 'fast-check';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Permissions } from '../../src/access/access-rules.ts';
+import type { ListQuery, LockSummary } from '../../src/commands/index.ts';
+import { Holdfast, type ListOptions } from '../../src/index.ts';
 import { VisibleQueries } from '../../src/server/visible-queries.ts';
+import { PagedMap } from '../../src/table/collections/paged-map.ts';
+import { runs } from '../linearizability/runs.ts';
+import { temporaryDirectory } from '../support/directory.ts';
+import { acquire, harnessWith } from '../table/table-harness.ts';
 
-it('a list without the hidden locks has the index of its first step, so that the events after it miss nothing', () => {
-  const steps = [['app/1', 'hidden/1'], ['hidden/2', 'hidden/3'], ['hidden/4']];
-  let appliedIndex = 6;
-  const query = (_: Query, done: (outcome: QueryOutcome) => void): void => {
-    appliedIndex += 1;
-    done({ ok: true, value: steps.shift()?.map((name) => ({ name })), appliedIndex });
-  };
-  const outcomes: QueryOutcome[] = [];
-
-  new VisibleQueries(
-    { query, pages: { ...defaultPageLimits, listRows: 2 } },
-    (name) => name?.startsWith('app/') === true,
-    () => false,
-  ).query({ kind: 'list', prefix: '', limit: 2, after: undefined, consistency: 'local' }, (each) =>
-    outcomes.push(each),
+/** Returns the list of a client with these patterns, in a table with these locks. */
+function listOf(names: readonly string[], inspect: readonly string[]) {
+  const harness = harnessWith(1);
+  for (const [at, name] of names.entries()) harness.ask(acquire([1, at + 1], name));
+  const permissions = new Permissions(inspect.map((pattern) => ({ who: '*', inspect: [pattern] })));
+  const visible = new VisibleQueries(
+    {
+      query: (query, done) => done({ ok: true, value: harness.table.views.list(query as ListQuery), appliedIndex: 1 }),
+    },
+    { maySee: (name) => permissions.may('inspect', name), visibleNames: permissions.visibleNames, isAdmin: false },
   );
+  return (prefix: string, after: string | undefined, limit: number): readonly string[] => {
+    let locks: readonly LockSummary[] = [];
+    visible.query({ kind: 'list', prefix, after, limit, consistency: 'local' }, (outcome) => {
+      if (outcome.ok) locks = outcome.value as LockSummary[];
+    });
+    return locks.map(({ name }) => name);
+  };
+}
 
-  expect([steps, outcomes]).toEqual([[], [{ ok: true, value: [{ name: 'app/1' }], appliedIndex: 7 }]]);
+/** Few characters, so that names and patterns overlap. The last two have another order in UTF-8. */
+const text = (minLength: number, maxLength: number) =>
+  fc.string({ unit: fc.constantFrom('a', 'a', '/', '/', '-', '\uff5e', '😀'), minLength, maxLength });
+
+it('a limited list has the locks of the whole table that the client may inspect, from any place and with any limit', async () => {
+  const pattern = fc.oneof(
+    text(1, 3),
+    text(0, 2).map((start) => `${start}/*`),
+  );
+  const page = fc.tuple(
+    text(0, 2),
+    fc.option(text(0, 3), { nil: undefined, freq: 2 }),
+    fc.integer({ min: 1, max: 12 }),
+  );
+  const names = fc.uniqueArray(text(1, 4), { maxLength: 80, size: 'max' });
+
+  await fc.assert(
+    fc.property(names, fc.array(pattern, { maxLength: 8 }), fc.array(page), (all, patterns, pages) => {
+      const list = listOf(all, patterns);
+      const isVisible = (name: string): boolean =>
+        patterns.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each));
+
+      for (const [prefix, after, limit] of [['', undefined, 1_000] as const, ...pages]) {
+        const expected = all.filter((name) => isVisible(name) && name.startsWith(prefix) && name > (after ?? ''));
+        expect(list(prefix, after, limit)).toEqual(expected.sort().slice(0, limit));
+      }
+    }),
+    { numRuns: runs(200) },
+  );
+});
+
+it('a limited list does not read foreign locks, even if they begin with a name that the client may inspect', () => {
+  const foreign = ['billing/', 'report/', 'users/'].flatMap((start) =>
+    Array.from({ length: 50 }, (_, at) => start + at),
+  );
+  const list = listOf([...foreign, 'report', 'shop/1'], ['shop/*', 'report']);
+  const pages = vi.spyOn(PagedMap.prototype, 'page');
+  onTestFinished(() => pages.mockRestore());
+
+  expect(list('', undefined, 1_000)).toEqual(['report', 'shop/1']);
+  expect(pages.mock.results.flatMap(({ value }) => value)).toHaveLength(2);
+});
+
+it('a node applies the permissions of a client to its lists', async () => {
+  using directory = temporaryDirectory();
+  const auth = { rules: [{ who: '*', inspect: ['shop/*', 'report'] }] };
+  await using node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth, insecure: true });
+  await using client = await Holdfast.connect({ endpoints: node.status().members.map(({ address }) => address) });
+  await node.acquireAll(['billing', 'report', 'reports', 'shop/1', 'shop/2', 'users'].map((lock) => ({ lock })));
+  const names = async (options: ListOptions) => (await client.list(options)).locks.map(({ name }) => name);
+
+  expect(await names({})).toEqual(['report', 'shop/1', 'shop/2']);
+  expect(await names({ after: 'report', limit: 1 })).toEqual(['shop/1']);
+  expect(await names({ prefix: 'reports' })).toEqual([]);
 });

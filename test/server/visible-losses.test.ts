@@ -16,8 +16,7 @@ it('a client gets neither names nor counts of losses that it may not inspect, an
 
   new VisibleQueries(
     { query },
-    (name) => name?.startsWith('app/') === true,
-    () => false,
+    { maySee: (name) => name?.startsWith('app/') === true, visibleNames: [], isAdmin: false },
   ).query(
     { kind: 'losses', prefix: '', isExact: false, withinMs: undefined, limit: 1, consistency: 'local' },
     (outcome) => values.push(outcome.ok && outcome.value),

@@ -200,7 +200,7 @@ function answerTo(
     case 'inspect':
       return table.views.inspect(query.name, present, limitClock) ?? null;
     case 'list':
-      return table.views.list({ prefix: query.prefix, limit: query.limit, after: query.after }, present, limitClock);
+      return table.views.list(query, present, limitClock);
     case 'sessions':
       return table.views.sessions(present);
     case 'session-page':

@@ -58,6 +58,23 @@ describe.each(providers)('a TimeoutError of %s', (_name, provider) => {
     expect(partiesTextOf(error)).toMatch(/held by "b" \(token \d+\), "b" \(token \d+\), "b" \(token \d+\) and 2 more$/);
     await held.release();
   });
+
+  it.each([
+    [15, 15, ' and 12 more'],
+    [40, 16, ' and at least 13 more'],
+  ])('at a semaphore with %i holders lists the first %i, and its count is true', async (limit, listed, ending) => {
+    const caller = provider();
+    const pool = cluster.node('b').createSemaphore(`pool/${limit}`, limit);
+    const held = await Promise.all(Array.from({ length: limit }, () => pool.acquire()));
+    const tokens = held.map(({ fencingToken }) => fencingToken).sort((a, b) => a - b);
+    const error = await cluster.settle(outcomeOf(caller.acquireSemaphore(pool.name, limit, { timeout: 50 })));
+
+    expect(error).toMatchObject({ holders: tokens.slice(0, listed).map((token) => ({ token })) });
+    expect(partiesTextOf(error).slice(-ending.length)).toBe(ending);
+    expect((await caller.inspect(pool.name)).holders).toHaveLength(limit);
+    expect((await caller.list({ prefix: pool.name, limit: 1 })).locks[0]?.holders).toHaveLength(limit);
+    await Promise.all(held.map((each) => each.release()));
+  });
 });
 
 it('a caller that waits behind others of its process also gets the holder in its error', async () => {
@@ -84,8 +101,7 @@ it('a client that may not see locks gets its error without the holder', async ()
   const answer = { ok: true, value: [{ name: 'secret' }], appliedIndex: 1 } as const;
   const visible = new VisibleQueries(
     { query: (_query, done) => done(answer) },
-    (name) => name === 'public',
-    () => false,
+    { maySee: (name) => name === 'public', visibleNames: [], isAdmin: false },
   );
   const query = { kind: 'list', limit: 0, after: undefined, consistency: 'local' } as const;
   const reported: unknown[] = [];
