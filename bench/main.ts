@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { clientsSuite } from './clients/suite.ts';
+import { crowdsSuite } from './crowds/suite.ts';
 import { diskSuite } from './disk/suite.ts';
 import { everydaySuite } from './everyday/suite.ts';
 import { featuresSuite } from './features/suite.ts';
@@ -30,6 +31,7 @@ const suites: readonly Suite<object>[] = [
   diskSuite,
   featuresSuite,
   streamsSuite,
+  crowdsSuite,
   soakSuite,
 ];
 

@@ -25,7 +25,7 @@ const deaf: SessionListener = {
   ended: nothing,
 };
 
-/** Many sessions on each connection, directly on the gateway: they hold nothing, and cost the generator little. */
+/** Many sessions on each connection, directly on the gateway: they cost the generator little. */
 export class LightSessions {
   readonly #endpoints: readonly string[];
 
@@ -33,12 +33,19 @@ export class LightSessions {
     this.#endpoints = endpoints;
   }
 
-  /** These sessions send no heartbeats, so they end after `silentMs`. */
-  async openSilent(count: number, silentMs: number): Promise<void> {
+  /** These sessions send no heartbeats, so they end after `silentMs`. Each asks for its `locksOf`, and ignores the answers. */
+  async openSilent(
+    count: number,
+    silentMs: number,
+    locksOf?: (session: SessionId) => readonly string[],
+  ): Promise<void> {
     await inParallel(sharesOf(count), 8, async (share) => {
       const gateway = await this.#connect();
       await inParallel(Array.from({ length: share }), openingsPerConnection, async () => {
-        await retried(() => openSession(gateway, deaf, silentMs));
+        const session = await retried(() => openSession(gateway, deaf, silentMs));
+        for (const [at, name] of (locksOf?.(session) ?? []).entries()) {
+          gateway.submit({ kind: 'acquire', session, sequence: at + 1, mark: 0, name, mode: 'X', waits: true });
+        }
       });
     });
   }
