@@ -28,13 +28,13 @@ export interface Call {
   readonly signal: AbortSignal | undefined;
 }
 
+/** All callers of a flight share them. */
 export interface CallerDeps {
   readonly clock: Clock;
   /** The time limit of a call with a `timeout` of 0, in milliseconds. */
   readonly ttlMs: number;
   /** Its timeout has passed, or its signal has aborted. */
   readonly givesUp: (caller: Caller, why: 'timeout' | 'signal') => void;
-  readonly done: (ending: Ending) => void;
 }
 
 /**
@@ -49,14 +49,16 @@ export class Caller {
    */
   seen: number | undefined;
   readonly #deps: CallerDeps;
+  readonly #done: (ending: Ending) => void;
   readonly #timers: Timer[] = [];
   readonly #forgetSignal: (() => void) | undefined;
   #ending: Ending | undefined;
   #isSettled = false;
 
-  constructor(call: Call, deps: CallerDeps) {
+  constructor(call: Call, deps: CallerDeps, done: (ending: Ending) => void) {
     this.call = call;
     this.#deps = deps;
+    this.#done = done;
     const { timeoutMs, signal } = call;
     if (timeoutMs !== undefined) {
       this.#timers.push(deps.clock.after(timeoutMs || deps.ttlMs, () => this.#giveUp('timeout')));
@@ -79,7 +81,7 @@ export class Caller {
     if (this.#ending === undefined || this.#isSettled) return;
     this.#isSettled = true;
     this.endWait();
-    this.#deps.done(this.#ending);
+    this.#done(this.#ending);
   }
 
   settleWithin(ms: number): void {
