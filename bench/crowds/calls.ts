@@ -28,6 +28,8 @@ export const flightRows: OpenRows = async (settings) => {
       });
     const results = times(1 + side * crowd, call);
     await begun.promise;
+    // Otherwise the sample could pay for moving the whole crowd out of the young generation.
+    globalThis.gc?.();
     await pause(settleMs);
     const us = await cpuUsDuring(() => many(calls, 1, () => nextTurn(results.push(call()))));
     work.resolve();
