@@ -21,6 +21,8 @@ import type { EventBuffer } from './event-buffer.ts';
 export class EventRecorder {
   readonly #buffer: EventBuffer;
   #table: Table;
+  /** The time of the last entry that has one; undefined if none was applied to this table. */
+  #stamp: number | undefined;
   #command: UnguardedCommand | undefined;
   /** Whether the current command was answered before. The table then repeats the answer and changes nothing. */
   #isRepeated = false;
@@ -34,6 +36,11 @@ export class EventRecorder {
 
   get buffer(): EventBuffer {
     return this.#buffer;
+  }
+
+  /** Call it for each entry that has a time, whether it has commands or not. */
+  stamped(stamp: number): void {
+    this.#stamp = stamp;
   }
 
   /** Call it before each command is executed. It needs one or two lookups, or more for a command that ends sessions. */
@@ -146,6 +153,7 @@ export class EventRecorder {
     if (this.#waits.size > 0) this.#waits.clear();
   }
 
+  /** A configuration has no time of its own. The leader sees to it that an entry shortly before has one; see `ChangeStamps`. */
   configured(index: number, configuration: Configuration): void {
     this.#buffer.enter(index);
     const members = membersOf(configuration).map(({ id, address }) => ({
@@ -153,12 +161,13 @@ export class EventRecorder {
       address,
       voter: hasVoteIn(configuration, id),
     }));
-    this.#record({ kind: 'membership', members });
+    this.#buffer.add({ kind: 'membership', members }, this.#stamp ?? this.#table.stamp);
   }
 
   /** The table was replaced by a snapshot. */
   replacedBy(table: Table, index: number): void {
     this.#table = table;
+    this.#stamp = undefined;
     this.#buffer.skipTo(index);
   }
 

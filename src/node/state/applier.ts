@@ -172,6 +172,7 @@ export class Applier {
       case 'commands': {
         const { stamp, commands } = decodeBatch(entry.payload);
         this.#commandsSinceCheckpoint += commands.length;
+        this.#recorder.stamped(stamp);
         for (const command of commands) {
           this.#checkLevel(command);
           this.#recorder.begins(entry.index, command);

@@ -7,6 +7,7 @@ import {
   wholeEntry,
 } from '../../../src/gateway/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
+import { MemoryDisk } from '../../../storage/index.ts';
 import { grantedTo, openOn, readyCluster } from '../client.ts';
 import { fallBehind, laggingFollower, untilCaughtUp, upToDate } from '../forwarding/lagging-follower.ts';
 import { add, ask, clusterWith } from '../member-cluster.ts';
@@ -71,6 +72,30 @@ describe('the events of a cluster', () => {
     const a = { id: 'a', address: 'a:7400', voter: true };
     expect(changes[0]?.members).toEqual([a, { id: 'b', address: 'b:7400', voter: false }]);
     expect(changes.at(-1)?.members).toEqual([a, { id: 'b', address: 'b:7400', voter: true }]);
+  });
+
+  it('date each step of a replacement, although no command has a recent time', () => {
+    const { cluster, leader, followers } = readyCluster();
+    const [other, lost] = followers;
+    const wall = (): number => cluster.clock(leader).wall();
+    cluster.kill(lost);
+    cluster.disks.set(lost, new MemoryDisk());
+    cluster.start(lost);
+    cluster.time.advance(60_000);
+    cluster.isolate(lost);
+    const askedAt = wall();
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: lost }, () => undefined);
+    cluster.time.advance(60_000);
+    cluster.heal();
+    const isReplaced = (): boolean => cluster.runtime(leader).status().members.length === 3;
+    cluster.time.until(isReplaced, 30_000, 'it is replaced');
+    const replacedAt = wall();
+    cluster.time.advance(60_000);
+
+    for (const nodeId of [leader, other, lost]) {
+      const times = eventsOf(cluster, nodeId).flatMap(({ kind, time }) => (kind === 'membership' ? [time] : []));
+      expect([times.at(-3), times.at(-1)]).toEqual([expect.closeTo(askedAt, -3), expect.closeTo(replacedAt, -3)]);
+    }
   });
 
   it('are delivered as soon as they are applied', () => {
