@@ -40,7 +40,7 @@ export interface MemberState {
    * - `returning`: it has lost its data, and gets them again.
    * - `reverted`: it lacks entries that it has acknowledged to the leader.
    * - `blank`: it runs without its data.
-   * - `halted`: it answers, but is quarantined, has failed or is closed.
+   * - `halted`: it runs, but is quarantined, has failed or is closed.
    * - `down`: nobody hears it. It may still run, even in a majority that the observer cannot see.
    */
   readonly state: 'running' | 'stalled' | 'cut-off' | 'returning' | 'reverted' | 'blank' | 'halted' | 'down';
@@ -156,7 +156,10 @@ function memberState(
   if (reply !== undefined && isHalted(reply.status)) return { ...known, state: 'halted' };
   const hasSuccessor = best.members.filter((each) => each.id === id).length > 1;
   if (!hasSuccessor && source.checkup?.revertedMembers?.includes(id) === true) return { ...known, state: 'reverted' };
-  if (reply === undefined) return { ...known, state: stateWithoutReply(known, best) };
+  if (reply === undefined) {
+    const state = stateWithoutReply(known, best);
+    return { ...known, state: state === 'down' ? (stateInHandshakes(known, replies) ?? state) : state };
+  }
   if (isHeard || !hasLeaderView) return { ...known, state: 'running' };
   return { ...known, state: hasSuccessor ? 'returning' : 'cut-off' };
 }
@@ -167,6 +170,19 @@ function stateWithoutReply({ id, silence, witness }: Omit<MemberState, 'state'>,
   // A follower names its leader for a moment after that has died.
   const isFollowed = id === best.leader && silence?.cause !== 'refused';
   return witness !== undefined || isFollowed ? 'running' : 'down';
+}
+
+/** What its peers have learned of a member that has not answered the observer, unless its process has just ended. */
+function stateInHandshakes(
+  { id, silence }: Omit<MemberState, 'state'>,
+  replies: readonly Reply[],
+): 'blank' | 'halted' | undefined {
+  if (silence?.cause === 'refused') return undefined;
+  const refusals = replies
+    .flatMap(({ status, checkup }) => (status.role === 'blank' ? [] : (checkup?.refusals ?? [])))
+    .filter(({ nodeId }) => nodeId === id);
+  if (refusals.some(({ code, isBlank }) => code === 'OTHER_INCARNATION' && isBlank === true)) return 'blank';
+  return refusals.some(({ code, by }) => code === 'QUARANTINED' && by === 'peer') ? 'halted' : undefined;
 }
 
 /** The nodes judge who works. What a member says of itself is more exact than what the leader sees of it. */

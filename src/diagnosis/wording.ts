@@ -1,3 +1,5 @@
+import type { NodeStatus } from '../gateway/index.ts';
+
 /** Such as `a, b and c`. */
 export const listOf = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
@@ -16,6 +18,13 @@ export const lookAt = (nodes: string): string =>
 
 /** A blank node may only have been started in the wrong place. */
 export const findData = (nodes: string): string => `check the path and the volume of the data directory of ${nodes}`;
+
+/** Follows the name of a node that answers, but has stopped working. */
+export const haltOf = (role: NodeStatus['role']): string =>
+  role === 'quarantined' ? 'is in quarantine' : role === 'failed' ? 'has failed' : 'is closed';
+
+/** Follows the name of a blank node that the cluster knows as a member. */
+export const withoutData = 'runs without its data';
 
 export const numberWord = (count: number): string =>
   ['none', 'one', 'two', 'three', 'four', 'five'][count] ?? String(count);

@@ -46,6 +46,8 @@ export interface PeerRefusal {
   /** A `RefusalCode` of the transport. Later releases may add some. */
   readonly code: string;
   readonly text: string;
+  /** Set if this node has refused a peer that has no data. */
+  readonly isBlank?: true | undefined;
 }
 
 export interface FailedSnapshots {
@@ -115,7 +117,15 @@ const answerSchema = z.object({
     sicknessCause: z.enum(sicknessCauses).optional().catch(undefined),
     revertedMembers: z.array(z.string()).optional(),
     refusals: z
-      .array(z.object({ nodeId: z.string(), by: z.enum(['peer', 'us']), code: z.string(), text: z.string() }))
+      .array(
+        z.object({
+          nodeId: z.string(),
+          by: z.enum(['peer', 'us']),
+          code: z.string(),
+          text: z.string(),
+          isBlank: z.literal(true).optional(),
+        }),
+      )
       .optional(),
     addressMismatches: z
       .array(z.object({ nodeId: z.string(), advertised: z.string(), reachedAt: z.string() }))

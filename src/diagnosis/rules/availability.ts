@@ -1,7 +1,7 @@
 import { type ClusterState, isHalted, type MemberState, refusalOf } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
 import { isDistrust, type Reply } from '../observation.ts';
-import { findData, listOf, lookAt, mendCredentials, numberWord, startAgain } from '../wording.ts';
+import { findData, listOf, lookAt, mendCredentials, numberWord, startAgain, withoutData } from '../wording.ts';
 import { unseenFounders } from './endpoints.ts';
 import { refusalRemedy } from './links.ts';
 
@@ -64,7 +64,7 @@ const idsOf = (members: readonly MemberState[]): string => listOf(members.map(({
 
 function withoutMajority(votes: Votes, state: ClusterState): Finding {
   const { voters, missing, needed, spare } = votes;
-  const [run, answer] = missing.some((member) => isStalled(member) || member.reply !== undefined)
+  const [run, answer] = missing.some((member) => member.state !== 'down' || member.reply !== undefined)
     ? ['work', 'work']
     : ['run', 'answer'];
   const count = `${voters.length - missing.length} of ${voters.length} voters ${run}, and ${needed} are needed`;
@@ -197,17 +197,27 @@ function withoutSpare({ voters, missing }: Votes): Finding {
   };
 }
 
+/** Whether members have told this blank node that they know it with other data. */
+const hasLostData = ({ status, checkup }: Reply): boolean =>
+  status.role === 'blank' &&
+  (checkup?.refusals ?? []).some(({ by, code }) => by === 'peer' && code === 'OTHER_INCARNATION');
+
 /** All nodes that answer are blank or halted. */
 function withoutMembers(replies: readonly Reply[]): Finding {
-  const states = replies.map(({ status }) => {
-    const { nodeId, role, reason } = status;
-    return reason === undefined ? `${nodeId} is ${role}` : `${nodeId} is ${role}: ${reason}`;
+  const states = replies.map((reply) => {
+    const { nodeId, role, reason } = reply.status;
+    return `${nodeId} ${hasLostData(reply) ? withoutData : `is ${role}`}${reason === undefined ? '' : `: ${reason}`}`;
   });
+  const message = `no member of a cluster answers: ${states.join('; ')}`;
+  const found = { check: 'grants', severity: 'error', message } as const;
+  const lost = replies.find(hasLostData)?.status.nodeId;
+  if (lost !== undefined) {
+    const remedy = `${findData(lost)}. If the data is lost, "holdfast doctor" with the address of another node says what to do`;
+    return { ...found, remedy, brief: `node ${lost} ${withoutData}` };
+  }
   const isAnyHalted = replies.some(({ status }) => isHalted(status));
   return {
-    check: 'grants',
-    severity: 'error',
-    message: `no member of a cluster answers: ${states.join('; ')}`,
+    ...found,
     remedy: isAnyHalted
       ? 'see its log, and run "holdfast status" with the address of another node if there is one'
       : 'if a node is running but does not answer the others, compare its listen address with its entry in members or founders, and check the firewall. A blank node cannot tell whether a cluster runs elsewhere, but "holdfast status" with the addresses of all members can. If it had data, check the path and the volume of its data directory',

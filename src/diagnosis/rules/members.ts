@@ -9,7 +9,7 @@ import {
 } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
 import { isDistrust, type Reply, reasonOf } from '../observation.ts';
-import { findData, lookAt, mendCredentials, startAgain } from '../wording.ts';
+import { findData, haltOf, lookAt, mendCredentials, startAgain, withoutData } from '../wording.ts';
 import { refusalRemedy } from './links.ts';
 
 const warning = { check: 'member', severity: 'warning' } as const;
@@ -59,9 +59,9 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
     case 'blank':
       return {
         ...found,
-        message: `${nodeId} runs without its data`,
+        message: `${nodeId} ${withoutData}`,
         remedy: refill(nodeId, state),
-        brief: 'it runs without its data',
+        brief: `it ${withoutData}`,
       };
     case 'reverted': {
       const message = `${nodeId} has lost entries that it had stored: it was started from an old copy, or its disk drops synced writes`;
@@ -81,7 +81,9 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
       return { ...found, message, remedy, brief: 'the leader does not hear it' };
     }
     case 'halted':
-      return undefined;
+      // One that answers has a finding with its own reason.
+      if (reply !== undefined) return undefined;
+      return { ...found, message: `${nodeId} ${haltOf('quarantined')}`, remedy: replaceDisk(state) };
     default:
       return member.state satisfies never;
   }
@@ -143,11 +145,10 @@ function outOfReach({ id, silence, witness }: MemberState): Finding | undefined 
 
 function halted(reply: Reply, cluster: ClusterState): Finding {
   const { nodeId, role, reason } = reply.status;
-  const state = role === 'quarantined' ? 'is in quarantine' : role === 'failed' ? 'has failed' : 'is closed';
   return {
     ...warning,
     ...about(reply),
-    message: `${nodeId} ${state}${reason === undefined ? '' : `: ${reason}`}`,
+    message: `${nodeId} ${haltOf(role)}${reason === undefined ? '' : `: ${reason}`}`,
     remedy: role === 'quarantined' ? replaceDisk(cluster) : 'see its log, and start it again',
     brief: reason,
   };

@@ -1,5 +1,6 @@
 import { nodeIdOf } from '../../../raft/index.ts';
 import type { Failure, PeerRefusal } from '../../gateway/index.ts';
+import { BoundedMap } from '../../platform/index.ts';
 import type { PeerHandlers, Rejection } from '../../transport/index.ts';
 
 /** Failures of the connection to one peer since it was last established. */
@@ -12,17 +13,25 @@ interface PeerFailure {
   readonly dial?: 'refused' | 'failed';
 }
 
+/** Anybody can begin a handshake, under any id. */
+const nodesMax = 1_000;
+
 /** Records why peers are unreachable. A node that finds no leader reports this in its errors. */
 export class PeerFailures {
   readonly #failures = new Map<string, PeerFailure>();
   readonly #refusals = new Map<string, PeerRefusal>();
   readonly #linked = new Set<string>();
+  /** Whether a node had no data in its latest handshake. */
+  readonly #wasBlank = new BoundedMap<string, boolean>(nodesMax);
 
   /** Wraps the handlers to record failures. */
   observe(handlers: PeerHandlers): PeerHandlers {
     return {
       hello: () => handlers.hello(),
-      judge: (hello, weDialled) => handlers.judge(hello, weDialled),
+      judge: (hello, weDialled) => {
+        this.#wasBlank.set(hello.nodeId, hello.clusterId === undefined);
+        return handlers.judge(hello, weDialled);
+      },
       inquiry: () => handlers.inquiry(),
       answer: (question, done) => handlers.answer(question, done),
       receive: (from, packet) => handlers.receive(from, packet),
@@ -53,7 +62,8 @@ export class PeerFailures {
   #refused(nodeId: string, { by, code, text }: Rejection): void {
     // Nodes refuse each other like this whenever one starts or stops.
     const isOrdinary = code === 'NOT_READY' || code === 'SHUTTING_DOWN';
-    if (!isOrdinary && !this.#linked.has(nodeId)) this.#refusals.set(nodeId, { nodeId, by, code, text });
+    const blank = by === 'us' && this.#wasBlank.get(nodeId) === true ? { isBlank: true as const } : {};
+    if (!isOrdinary && !this.#linked.has(nodeId)) this.#refusals.set(nodeId, { nodeId, by, code, text, ...blank });
     const { byPeer, byUs } = this.#failures.get(nodeId) ?? {};
     this.#failures.set(nodeId, by === 'peer' ? { byPeer: text, byUs } : { byPeer, byUs: text });
   }
