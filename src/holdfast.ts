@@ -147,17 +147,18 @@ async function open(
 }
 
 /**
- * `Holdfast.open` for `serve`, which may open the same data again.
+ * `Holdfast.open` for `serve`, which may open the same data again, and shows why a node waits.
  *
  * @internal
  */
 export async function openWith(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
   reopening: Reopening | undefined,
+  waiting?: HostListener['waiting'],
 ): Promise<HoldfastNode | FleetProvider> {
   const mode = modeOf(options);
   const Kind = mode === 'embedded' ? HoldfastNode : FleetProvider;
-  return await openProvider<HoldfastNode | FleetProvider>(Kind, mode, options, reopening);
+  return await openProvider<HoldfastNode | FleetProvider>(Kind, mode, options, reopening, waiting);
 }
 
 async function connect(options: ConnectOptions): Promise<HoldfastClient> {
@@ -171,11 +172,12 @@ async function openProvider<P extends Provider>(
   mode: Mode,
   options: object,
   reopening?: Reopening,
+  waiting?: HostListener['waiting'],
 ): Promise<P> {
   const plan = modes[mode](options);
   const { settings, label } = plan;
   return await opening({ signal: settings.signal, what: mode === 'client' ? 'connect' : 'open' }, async () => {
-    const inbox = new HostInbox();
+    const inbox = new HostInbox(waiting);
     const host = await openHost(mode, plan, inbox, reopening).catch(rethrow);
     return new Kind({ host, inbox, label, sessionLabel: settings.label, isShared: mode === 'shared', settings });
   });

@@ -1,27 +1,38 @@
 import type { Holder, LockDetails, TextPart, Waiter } from '../src/dashboard/answers.ts';
+import { chainView } from './chain-view.ts';
 import { type Child, element, update } from './elements.ts';
 import { kindText } from './locks-view.ts';
 import { lossesView } from './losses-view.ts';
-import { listedMax, metadataLine, nameText, partyName, sentence } from './names.ts';
+import { listedMax, metadataLine, nameText, ownerOf, partyName, sentence } from './names.ts';
 import { type Operation, operationButton } from './operation-dialog.ts';
 import { disconnectedMark, lifeOf } from './overview-view.ts';
 import { Part } from './part.ts';
+import type { Poll } from './poll.ts';
 import { ask } from './server.ts';
 import { quiet, section, table } from './tables.ts';
 import { clockTime, duration } from './times.ts';
 
 const everyMs = 2_000;
 
-/** The page of one lock: holders, queue, losses and newest events. */
+/** The page of one lock: holders, queue, why a request waits, losses and newest events. */
 export class LockView {
   readonly element: HTMLElement;
   readonly part: Part;
 
   /** `listAt`: the address of the first page. */
-  constructor(name: string, listAt: string) {
+  constructor(name: string, listAt: string, poll: Poll) {
     const content = element('div', { class: 'content' });
+    /** The request whose chain the user has asked for. */
+    let request = '';
     this.part = new Part(everyMs, async (signal) => {
-      update(content, this.#describe(await ask<LockDetails>('lock', { name }, signal)));
+      update(content, this.#describe(await ask<LockDetails>('lock', { name, request }, signal)));
+    });
+    content.addEventListener('click', ({ target }) => {
+      const chosen = target instanceof Element ? target.closest('button')?.dataset['request'] : undefined;
+      if (chosen === undefined) return;
+      request = chosen;
+      content.querySelector('.cause')?.scrollIntoView({ block: 'nearest' });
+      poll.refresh([this.part]);
     });
     const back = element('a', { href: listAt, 'data-focus': 'back', 'aria-keyshortcuts': 'Escape' }, '← All locks');
     this.element = element(
@@ -53,6 +64,7 @@ export class LockView {
       holding > holders.length
         ? quiet(`These are the first ${holders.length} holders. `, commandFor(holding))
         : undefined,
+      causeView(lock),
       kind === null ? undefined : queueView(lock),
       section('losses', 'Recent losses', { content: lossesView(lock.losses, lock.asOf.now, false) }),
       eventsView(lock),
@@ -144,9 +156,33 @@ function successorAt({ queue }: LockDetails): readonly TextPart[] {
   return [' Next in the queue is ', { name: next.label === '' ? `session ${next.session}` : next.label }, '.'];
 }
 
-function queueView({ queue, waiting, asOf: { now } }: LockDetails): HTMLElement {
-  const columns = [{ title: 'Position' }, { title: 'Process' }, { title: 'Mode' }, { title: 'Waits', isNumber: true }];
-  const rows = queue.map((waiter) => ({ key: `${waiter.session} ${waiter.since}`, cells: waiterCells(waiter, now) }));
+function causeView({ explained }: LockDetails): HTMLElement | undefined {
+  if (explained === null) return undefined;
+  const { waiter, chain } = explained;
+  const remark = `the request at position ${waiter.position}`;
+  return section('cause', 'Why it waits', { remark, content: [chainView(chain, 'chain')] });
+}
+
+/** Requests for one lock can wait for different reasons, because they have other modes or need further locks. */
+function causeButton({ request }: Waiter, { explained }: LockDetails): HTMLElement {
+  const isShown = String(request === explained?.waiter.request);
+  const attributes = { 'data-request': request, 'data-focus': `why ${request}`, 'aria-pressed': isShown };
+  return element('button', { type: 'button', ...attributes }, 'Why?');
+}
+
+function queueView(lock: LockDetails): HTMLElement {
+  const { queue, waiting, asOf } = lock;
+  const columns = [
+    { title: 'Position' },
+    { title: 'Process' },
+    { title: 'Mode' },
+    { title: 'Waits', isNumber: true },
+    { title: 'Chain', isNumber: true },
+  ];
+  const rows = queue.map((waiter) => ({
+    key: waiter.request,
+    cells: [...waiterCells(waiter, asOf.now), causeButton(waiter, lock)],
+  }));
   const remark =
     waiting > queue.length ? [`The first ${queue.length} of ${waiting}. `, commandFor(waiting)] : undefined;
   const content = waiting === 0 ? quiet('Nobody waits.') : table('Waiting requests', columns, rows);
@@ -161,12 +197,7 @@ const commandFor = (count: number): Child => [
 
 const waiterCells = (waiter: Waiter, now: number): readonly Child[] => [
   String(waiter.position),
-  [
-    partyName(waiter),
-    waiter.owner === null ? undefined : [' (', nameText(waiter.owner), ')'],
-    disconnectedMark(waiter),
-    metadataLine(waiter),
-  ],
+  [partyName(waiter), ownerOf(waiter), disconnectedMark(waiter), metadataLine(waiter)],
   waiter.mode,
   duration(now - waiter.since),
 ];

@@ -7,7 +7,7 @@ import { offerOperations } from './operation-dialog.ts';
 import { contentionView, healthView, membersView, timelineView, unknownView, waitsView } from './overview-view.ts';
 import { Part } from './part.ts';
 import { Poll } from './poll.ts';
-import { keepScrollPlace, returnToScrollPlace } from './scroll-place.ts';
+import { keepScrollPlace, leaveList, returnToList, returnToScrollPlace, scrollToWhenLoaded } from './scroll-place.ts';
 import { takeSecretFromAddress } from './secret.ts';
 import { secretForm } from './secret-form.ts';
 import { ask } from './server.ts';
@@ -30,7 +30,7 @@ const oldMark = byId('old-mark');
 let shown: 'nothing' | 'overview' | 'lock' = 'nothing';
 /** The address of the first page, to which the page of a lock leads back. */
 let listAt = '#/';
-/** What gets the focus when the first page is back: the link that opened a lock, or the search. */
+/** The link that opened a lock. It gets the focus when the first page is back. */
 let focusAtList: string | undefined;
 
 /** The last answer about the whole cluster. */
@@ -69,11 +69,14 @@ function showOverview(): void {
   sessionsView.showSearch();
   poll.follow([locksView.part, sessionsView.part]);
   if (shown === 'overview') return;
+  if (shown === 'lock') returnToList();
   shown = 'overview';
   arrangeOverview();
   document.title = 'Holdfast';
-  if (focusAtList === undefined || !(focusOn(focusAtList) || focusOn('search'))) return;
-  document.activeElement?.scrollIntoView({ block: 'center' });
+  if (focusAtList === undefined) return;
+  returnToScrollPlace();
+  // The lists above it may have changed.
+  if (focusOn(focusAtList) || focusOn('search')) document.activeElement?.scrollIntoView({ block: 'nearest' });
 }
 
 function showLock(name: string): void {
@@ -81,7 +84,7 @@ function showLock(name: string): void {
   // The entry in the history keeps the way back through a reload.
   if (typeof history.state === 'string') listAt = history.state;
   else history.replaceState(listAt, '');
-  const lockView = new LockView(name, listAt);
+  const lockView = new LockView(name, listAt, poll);
   poll.follow([lockView.part]);
   view.replaceChildren(places.health, login, lockView.element);
   const title = visibleRuns(name).map(({ text }) => text);
@@ -127,9 +130,12 @@ function showAge(): void {
   update(oldMark, text);
 }
 
+/** The last answer before a refusal may lack what was no longer allowed, and so look quiet. */
+const hasContent = (): boolean => overview !== undefined && overviewPart.error?.kind !== 'permission';
+
 /** Undefined while everything that is shown is current. */
 function ageText(): string | undefined {
-  if (overview === undefined) return undefined;
+  if (overview?.hasTable !== true || !hasContent()) return undefined;
   const { staleSince, now } = overview.asOf;
   if (staleSince === 'unknown') return 'Old data of unknown age: this node knows no leader.';
   const { late } = poll;
@@ -142,24 +148,25 @@ function ageText(): string | undefined {
 /** Shows the state of the cluster while it is current, and else why it is unknown. */
 function showHealth(): void {
   const { isOld, error, asOfText } = overviewPart;
-  view.classList.toggle('empty', isOld && overview === undefined);
+  view.classList.toggle('empty', isOld && !hasContent());
   login.hidden = error?.kind !== 'secret';
-  if (isOld) update(places.health, unknownView(error, asOfText));
+  if (isOld) update(places.health, unknownView(error, hasContent() ? asOfText : undefined));
   else if (overview !== undefined) update(places.health, healthView(overview));
 }
 
 function onKey(event: KeyboardEvent): void {
-  const isTyping = event.target instanceof HTMLInputElement;
+  const { key, target } = event;
+  const isTyping = target instanceof HTMLInputElement && target.type !== 'checkbox';
   if (event.ctrlKey || event.metaKey || event.altKey || isTyping || document.querySelector('dialog') !== null) return;
-  if (event.key === '/') {
-    event.preventDefault();
-    focusAtList = 'search';
-    if (focusOn('search')) document.activeElement?.scrollIntoView({ block: 'nearest' });
+  if (shown === 'lock' && (key === '/' || key === 'Escape')) {
+    // At once, because the next keys are meant for the search.
+    history.pushState(null, '', listAt);
+    route();
   }
-  if (shown !== 'lock' || (event.key !== '/' && event.key !== 'Escape')) return;
-  // At once, because the next keys are meant for the search.
-  history.pushState(null, '', listAt);
-  route();
+  if (key !== '/') return;
+  event.preventDefault();
+  focusOn('search');
+  scrollToWhenLoaded(locksView.element);
 }
 
 document.addEventListener('click', ({ target }) => {
@@ -168,6 +175,7 @@ document.addEventListener('click', ({ target }) => {
   if (link === null || shown !== 'overview') return;
   focusAtList = link.getAttribute('data-focus') ?? undefined;
   listAt = listAddress();
+  leaveList();
 });
 document.addEventListener('keydown', onKey);
 wide.addEventListener('change', () => shown === 'overview' && arrangeOverview());

@@ -45,6 +45,12 @@ export function partyName({ session, label, lease }: Pick<Party, 'session' | 'la
   return label === '' ? `session ${session}` : nameText(label);
 }
 
+/** Follows the name of a holder or waiter. */
+export const ownerOf = ({ owner }: Pick<Party, 'owner'>): Child =>
+  owner === null ? undefined : [' (', nameText(owner), ')'];
+
+export const stickyMark = (): HTMLElement => element('span', { class: 'mark bad' }, 'session ended, lock is sticky');
+
 /** The metadata of a holder or waiter, below its name in a table. */
 export const metadataLine = ({ metadata }: Pick<Party, 'metadata'>): Child =>
   metadata === null || metadata === '' ? undefined : element('div', { class: 'metadata' }, nameText(metadata));

@@ -50,7 +50,8 @@ export function offerOperations(done: () => void): void {
 /** The attributes of a field that needs more than spaces. */
 const filled = { required: '', pattern: '.*\\S.*', title: 'More than spaces', autocomplete: 'off' };
 
-const sent = 'The request is sent, and cannot be taken back. It can take effect even if you close this dialog.';
+const sent =
+  'The request is sent, and cannot be taken back. It can take effect even if you close this dialog, which opens again after a failure.';
 
 function openDialog(operation: Operation, done: () => void): void {
   const { title, affected, warning, session } = operation;
@@ -77,6 +78,8 @@ function openDialog(operation: Operation, done: () => void): void {
   const dialog = element('dialog', { 'aria-labelledby': 'dialog-title' }, form);
   cancel.addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => {
+    // A failure has opened it again meanwhile.
+    if (dialog.open) return;
     dialog.remove();
     done();
   });
@@ -90,18 +93,20 @@ function openDialog(operation: Operation, done: () => void): void {
     void run(operation, { actor, reason: why.value }).then(({ text, isDone }) => {
       update(result, text);
       result.className = isDone ? 'good' : 'bad';
-      if (!isDone) {
-        confirm.disabled = false;
-        confirm.focus();
-        return;
-      }
-      confirm.remove();
-      cancel.focus();
+      confirm.disabled = false;
+      if (isDone) confirm.remove();
+      // A key that was meant for the page must not repeat the request.
+      if (!isDone && !dialog.open) show(dialog, cancel);
+      else (isDone ? cancel : confirm).focus();
     });
   });
+  show(dialog, actor === '' ? who : why);
+}
+
+function show(dialog: HTMLDialogElement, focused: HTMLElement): void {
   document.body.append(dialog);
   dialog.showModal();
-  (actor === '' ? who : why).focus();
+  focused.focus();
 }
 
 /** Says what becomes of the locks of a session when it ends. */

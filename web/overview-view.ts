@@ -1,6 +1,7 @@
-import type { AsOf, ChainStep, Contention, Holder, LongWait, Member, Overview } from '../src/dashboard/answers.ts';
+import type { AsOf, Contention, Holder, LongWait, Member, Overview } from '../src/dashboard/answers.ts';
+import { chainView } from './chain-view.ts';
 import { type Child, element } from './elements.ts';
-import { lockLink, nameText, otherHolders, partyName, sentence } from './names.ts';
+import { lockLink, nameText, otherHolders, ownerOf, partyName, sentence, stickyMark } from './names.ts';
 import { noAnswer, type ServerError } from './server.ts';
 import { quiet, section, table } from './tables.ts';
 import { clockTime, duration } from './times.ts';
@@ -13,7 +14,7 @@ const levels = {
 } as const;
 
 /** The state of the cluster in one sentence. */
-export const healthView = ({ health, asOf }: Overview): HTMLElement =>
+export const healthView = ({ health, hasTable, asOf }: Overview): HTMLElement =>
   element(
     'section',
     { class: `health ${health.level}`, 'aria-label': 'Health of the cluster' },
@@ -21,7 +22,7 @@ export const healthView = ({ health, asOf }: Overview): HTMLElement =>
     element('h1', { 'aria-live': 'polite' }, nameText(health.sentence)),
     health.detail === '' ? undefined : element('p', {}, nameText(health.detail)),
     health.remarks.map((remark) => element('p', {}, nameText(remark))),
-    stalenessView(asOf),
+    hasTable ? stalenessView(asOf) : undefined,
   );
 
 function stalenessView({ staleSince, now }: AsOf): HTMLElement | undefined {
@@ -59,15 +60,31 @@ export const unknownView = (error: ServerError | undefined, asOfText: string | u
 /** Stands in place of statements that need all stored events. */
 const reading = 'Stored events are being read.';
 
+/** Stands in place of a section that needs the lock table or the events of the node. */
+const unknownSection = (name: string, heading: string, { node, members }: Overview): HTMLElement =>
+  section(name, heading, {
+    content: [
+      quiet('Unknown: node ', nameText(node), members.length === 0 ? ' knows no cluster.' : ' does not serve.'),
+    ],
+  });
+
+/** Says that a list is empty. Without a leader, a node does not learn what happens. */
+function nothingText({ isReading, asOf }: Overview, text: string): HTMLElement {
+  if (asOf.staleSince !== null) return quiet('Unknown: this node knows no leader.');
+  return quiet(isReading ? reading : text);
+}
+
 /** The longest waits with their cause. */
-export function waitsView({ waits, awaited, waitsRemark, isReading, asOf }: Overview): HTMLElement {
+export function waitsView(overview: Overview): HTMLElement {
+  const { waits, awaited, waitsRemark, hasTable, asOf } = overview;
+  if (!hasTable) return unknownSection('waiting', 'Longest waits', overview);
   const list = element(
     'ol',
     { class: 'waits' },
     waits.map((wait) => waitItem(wait, waits, asOf)),
   );
-  const content =
-    waits.length === 0 ? quiet(isReading ? reading : 'No request has waited for longer than a second.') : list;
+  const none = waitsRemark === '' ? 'No request has waited for longer than a second.' : 'No long wait is known yet.';
+  const content = waits.length === 0 ? nothingText(overview, none) : list;
   const all = element('button', { type: 'button', class: 'all-waits', 'data-focus': 'all waits' }, 'Show all');
   const isShortened = waits.length > 0 && awaited > waits.length;
   const rest = isShortened ? quiet(`${waits.length} of ${awaited} locks with waiters. `, all) : undefined;
@@ -87,43 +104,28 @@ const waitItem = (wait: LongWait, all: readonly LongWait[], asOf: AsOf): HTMLEle
         'p',
         {},
         element('b', {}, partyName(wait.waiter)),
-        ownerOf(wait.waiter.owner),
+        ownerOf(wait.waiter),
         disconnectedMark(wait.waiter),
         ' waits',
-
         others(wait),
       ),
       holdersOf(wait, asOf),
-      wait.chain.length === 0 ? undefined : chainOf(wait, wait.chain),
-      wait.chainEnd === 'unknown'
-        ? quiet('The last holder may also be waiting: there is too much to check.')
-        : undefined,
+      restOfChain(wait),
     ),
   );
 
 const others = ({ waiting }: LongWait): string => (waiting < 2 ? '' : `, and ${waiting - 1} more`);
 
-const ownerOf = (owner: string | null): Child => (owner === null ? undefined : [' (', nameText(owner), ')']);
+/** The line on the holders says the same as a first step that leads to them. */
+function restOfChain({ name, holding, chain }: LongWait): HTMLElement | undefined {
+  const [first] = chain.steps;
+  const isSaid = first?.lock === name && first.blocker.kind === 'holder' && first.blocker.holding === holding;
+  return chainView(chain, `chain/${name}`, isSaid ? 1 : 0);
+}
 
-/** How many other locks of a request are named. */
-const togetherMax = 3;
-
-function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, asOf: AsOf): HTMLElement {
+function holdersOf({ holders, holding, lockDelay }: LongWait, asOf: AsOf): HTMLElement {
   const { now } = asOf;
   const [first] = holders;
-  if (first === undefined && together.length > 0) {
-    const named = together.slice(0, togetherMax).map((other) => ({ name: other }));
-    const others = named.map(
-      (other, at): Child => [at === 0 ? '' : ', ', lockLink(other.name, `together/${name}`, named)],
-    );
-    return element(
-      'p',
-      {},
-      'Nobody holds it. The first request in its queue needs several locks, and waits for ',
-      others,
-      together.length > named.length ? ` and ${together.length - named.length} more` : undefined,
-    );
-  }
   if (first === undefined) {
     const why =
       lockDelay === null ? 'Nobody holds it at the moment.' : 'Nobody holds it: its lock delay has not passed.';
@@ -134,7 +136,7 @@ function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, as
     {},
     'Held by ',
     element('b', {}, partyName(first)),
-    ownerOf(first.owner),
+    ownerOf(first),
     otherHolders(holding),
     ` for ${duration(now - first.since)}, since ${clockTime(first.since, now)}; `,
     lifeOf(first, asOf),
@@ -151,32 +153,15 @@ export function disconnectedMark({ disconnected }: LongWait['waiter']): Child {
 /** Whether the session of a holder exists. If its process is dead, the session ends within its TTL. */
 export const lifeOf = ({ session, lease }: Holder, { staleSince }: AsOf): HTMLElement => {
   if (lease === true) return element('span', { class: 'mark good' }, 'needs no session');
-  if (session === 0) return element('span', { class: 'mark bad' }, 'session ended, lock is sticky');
+  if (session === 0) return stickyMark();
   if (staleSince !== null) return element('span', { class: 'mark warning' }, 'session not checked: no leader');
   return element('span', { class: 'mark good' }, 'session lives');
 };
 
-/** Of several holders, it names the one that waits. */
-const chainOf = ({ name, chainEnd }: LongWait, chain: readonly ChainStep[]): HTMLElement =>
-  element(
-    'p',
-    { class: 'chain' },
-    lockLink(name, 'chain'),
-    ' is held by ',
-    nameText(chain[0]?.owner ?? ''),
-    chain.map(
-      ({ lock, heldBy }, at): Child => [
-        ', who waits for ',
-        lockLink(lock, `chain/${name}`),
-        ', held by ',
-        nameText(chain[at + 1]?.owner ?? heldBy),
-      ],
-    ),
-    chainEnd === 'longer' ? ', who is also waiting' : undefined,
-  );
-
 /** The locks for which most requests had to wait. */
-export function contentionView({ contention, isReading, asOf: { now } }: Overview): HTMLElement {
+export function contentionView(overview: Overview): HTMLElement {
+  const { contention, hasTable, asOf } = overview;
+  if (!hasTable) return unknownSection('contention', 'Most contended', overview);
   const { locks, count, isPartial } = contention;
   const most = String(Math.max(1, ...locks.map(({ queued }) => queued)));
   const list = element(
@@ -192,12 +177,12 @@ export function contentionView({ contention, isReading, asOf: { now } }: Overvie
       ),
     ),
   );
-  const content = locks.length === 0 ? quiet(isReading ? reading : 'No request had to wait.') : list;
+  const content = locks.length === 0 ? nothingText(overview, 'No request had to wait.') : list;
   const rest =
     count > locks.length
       ? quiet(`${locks.length} of ${isPartial ? 'at least ' : ''}${count} contended locks.`)
       : undefined;
-  return section('contention', 'Most contended', { remark: periodOf(contention, now), content: [content, rest] });
+  return section('contention', 'Most contended', { remark: periodOf(contention, asOf.now), content: [content, rest] });
 }
 
 /** Requests that began to wait before the period can end in it. */
@@ -213,6 +198,7 @@ const periodOf = ({ since, isPartial }: Contention, now: number): string => {
 export function timelineView(overview: Overview): HTMLElement {
   const { incidents, hasOlderIncidents, completeSince, watchedSince, isReading, asOf } = overview;
   const { now } = asOf;
+  if (!overview.hasTable) return unknownSection('history', 'Timeline', overview);
   const list = element(
     'ol',
     { class: 'timeline', tabindex: '0', 'aria-label': 'Timeline' },
@@ -225,8 +211,9 @@ export function timelineView(overview: Overview): HTMLElement {
       ),
     ),
   );
-  if (isReading) {
-    return section('history', 'Timeline', { content: [incidents.length === 0 ? undefined : list, quiet(reading)] });
+  if (isReading || asOf.staleSince !== null) {
+    const text = asOf.staleSince === null ? reading : 'Events may be missing: this node knows no leader.';
+    return section('history', 'Timeline', { content: [incidents.length === 0 ? undefined : list, quiet(text)] });
   }
   // Events earlier in the same second may be missing.
   const since = clockTime(Math.ceil(completeSince / 1_000) * 1_000, now);
@@ -254,7 +241,8 @@ export function membersView({ members, node }: Overview): HTMLElement {
     ],
   }));
   const remark = `seen from node ${node}`;
-  return section('members', 'Members', { remark, content: [table('Members of the cluster', columns, rows)] });
+  const content = rows.length === 0 ? quiet('It knows no cluster.') : table('Members of the cluster', columns, rows);
+  return section('members', 'Members', { remark, content: [content] });
 }
 
 function behindText({ behind, isBehindAtMost }: Member): string {

@@ -46,17 +46,44 @@ export interface Holder extends Party {
 }
 
 export interface Waiter extends Party {
+  /** Names the request in all its queues. */
+  readonly request: string;
   readonly position: number;
   /** Null unless the request is not granted because its process is disconnected. */
   readonly disconnected: 'keeps-turn' | 'passed-over' | null;
 }
 
-/** One step of a chain: the owner, who holds a lock that is waited for, waits for `lock` itself. */
+/** Who waits or holds in a chain. */
+export type ChainParty = Pick<Party, 'session' | 'label' | 'owner' | 'lease'>;
+
+/** One request of a chain, and why it does not get one of its locks. */
 export interface ChainStep {
-  readonly owner: string;
+  readonly waiter: ChainParty;
   readonly lock: string;
-  /** Who holds `lock`. */
-  readonly heldBy: string;
+  readonly blocker:
+    | { readonly kind: 'holder'; readonly holder: ChainParty; readonly holding: number }
+    /** No holder excludes the request, but it is not its turn. */
+    | { readonly kind: 'queue'; readonly ahead: ChainParty }
+    | { readonly kind: 'delay' }
+    /** The process of the waiter itself is. */
+    | { readonly kind: 'disconnected' };
+}
+
+/** Why a request waits. Each step after the first is a request of the blocker before it. */
+export interface Chain {
+  readonly steps: readonly ChainStep[];
+  /** How many steps are left out in the middle. */
+  readonly skipped: number;
+  /**
+   * - `blocker`: the last blocker waits for nothing.
+   * - `deadlock`: the chain leads into a cycle that no other holder can end.
+   * - `cycle`: it leads into one that another holder can end.
+   * - `cut`: it may go on, but that would take too many reads.
+   * - `no-owner`: the process of the last holder waits for `lock`, and only owners would tell whether in the same task.
+   */
+  readonly end:
+    | { readonly kind: 'blocker' | 'deadlock' | 'cycle' | 'cut' }
+    | { readonly kind: 'no-owner'; readonly lock: string };
 }
 
 /** The longest wait for one lock, and its cause. */
@@ -70,11 +97,7 @@ export interface LongWait {
   /** The number of all holders that are shown anywhere, at most 1,000. */
   readonly holding: number;
   readonly lockDelay: number | null;
-  /** If nobody holds the lock: what the first request in the queue waits for as well, because it needs several locks. */
-  readonly together: readonly string[];
-  readonly chain: readonly ChainStep[];
-  /** Whether the last holder is also waiting. `unknown`: that would take too many reads. */
-  readonly chainEnd: 'complete' | 'longer' | 'unknown';
+  readonly chain: Chain;
 }
 
 export interface ContendedLock {
@@ -134,6 +157,8 @@ export interface Overview {
   readonly asOf: AsOf;
   /** Whether stored events are still being read, so that waits, contention and timeline are incomplete. */
   readonly isReading: boolean;
+  /** False if the node has no lock table to show. Nothing is known of waits, contention and events then. */
+  readonly hasTable: boolean;
   /** The node that answers. */
   readonly node: string;
   readonly health: Health;
@@ -218,6 +243,8 @@ export interface LockDetails {
   /** At most 100. */
   readonly queue: readonly Waiter[];
   readonly waiting: number;
+  /** Why one of the requests waits. Null if none does. */
+  readonly explained: { readonly waiter: Waiter; readonly chain: Chain } | null;
   /** The newest first. */
   readonly events: readonly LockEvent[];
   /** Whether older events of this lock are left out. */

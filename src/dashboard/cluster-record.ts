@@ -34,6 +34,7 @@ export class ClusterRecord {
   readonly #provider: WatchedProvider;
   readonly #clock: Clock;
   readonly #feed: EventFeed;
+  #hasBegun = false;
   #lastEventAt: number | undefined;
   /** The time of the first event that is known; 0 if the nodes still stored all events. */
   #knownSince = 0;
@@ -61,8 +62,20 @@ export class ClusterRecord {
 
   /** Call it while the page is open. Events are then read for a while. */
   want(): void {
+    this.#hasBegun = true;
     this.#feed.want();
     if (this.#scan === 'needed' && this.#clock.now() >= this.#nextScanAt) this.#startScan();
+  }
+
+  /** Whether events were ever wanted. */
+  get hasBegun(): boolean {
+    return this.#hasBegun;
+  }
+
+  /** Ends the reading of events and of the status. */
+  close(): void {
+    this.#feed.close();
+    this.status.close();
   }
 
   /** Whether stored events are still being read. */

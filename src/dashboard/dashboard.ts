@@ -1,16 +1,18 @@
 import type { LockInspection, LockList, SessionList } from '../api/queries/index.ts';
+import { isHalted } from '../diagnosis/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
 import { type Clock, raceClock } from '../platform/index.ts';
 import type { LockDetails, LockPage, Overview, SessionPage } from './answers.ts';
 import { awaitedLocks, type LockRange } from './awaited-locks.ts';
 import { ClusterRecord } from './cluster-record.ts';
+import { hasCode } from './error-codes.ts';
 import { FreshValue } from './fresh-value.ts';
-import { healthOf, membersOf } from './health.ts';
+import { healthOf, membersOf, needsCheckup } from './health.ts';
 import { LongWaitSearch } from './long-waits.ts';
 import { holderOf, partitionsAt, type SessionTtls, waiterOf } from './parties.ts';
 import { RefusedRequest } from './refusal.ts';
 import { lossesAt } from './remembered-losses.ts';
-import type { WatchedProvider } from './watched-provider.ts';
+import { checkupOf, startWaitOf, type WatchedProvider } from './watched-provider.ts';
 
 /** How long viewers share an answer, in milliseconds. */
 const overviewAges = { usualMs: 1_000, longestMs: 1_500 };
@@ -21,6 +23,9 @@ const quorumMsMax = 1_000;
 
 /** How long the first answer waits for the events that are stored, in milliseconds. */
 const readingMsMax = 1_000;
+
+/** How long the node may take for an answer from its own memory, in milliseconds. */
+const answerMsMax = 2_000;
 
 /** More sessions are not read again only to find the TTL of a new one. */
 const rereadSessionsMax = 5_000;
@@ -39,10 +44,9 @@ export class Dashboard {
   readonly #provider: WatchedProvider;
   readonly #clock: Clock;
   readonly #canOperate: boolean;
-  readonly #record: ClusterRecord;
+  #record: ClusterRecord;
   readonly #overview: FreshValue<Overview>;
   readonly #sessions: FreshValue<ReadSessions>;
-  #mayInspect = false;
 
   constructor(provider: WatchedProvider, clock: Clock, options: { readonly canOperate: boolean }) {
     this.#provider = provider;
@@ -54,9 +58,7 @@ export class Dashboard {
   }
 
   /** The state of the cluster. All viewers of the same second get the same one. */
-  async overview(): Promise<Overview> {
-    this.#record.want();
-    await this.#record.whenRead(readingMsMax);
+  overview(): Promise<Overview> {
     return this.#overview.get();
   }
 
@@ -97,11 +99,15 @@ export class Dashboard {
     };
   }
 
-  /** One lock with its queue, its losses and its newest events. */
-  async lock(name: string): Promise<LockDetails> {
-    this.#record.want();
-    const [lock] = await Promise.all([this.#inspect(name), this.#record.whenRead(readingMsMax)]);
-    const [ttls, losses] = await Promise.all([this.#ttlsFor([lock]), lossesAt(this.#provider, { name })]);
+  /** One lock with its queue, its losses and its newest events, and why `request` waits, or else the longest waiter. */
+  async lock(name: string, request?: string): Promise<LockDetails> {
+    const status = await this.#statusWithTable();
+    const [lock] = await Promise.all([this.#inspect(name, status), this.#readEvents()]);
+    const [ttls, losses, explained] = await Promise.all([
+      this.#ttlsFor([lock]),
+      lossesAt(this.#provider, { name }),
+      this.#newSearch().explain(lock, request),
+    ]);
     const { kind, limit, lockDelay, holders, queue, waiting, appliedIndex } = lock;
     const events = this.#record.history.of(name, eventsMax + 1);
     return {
@@ -112,6 +118,7 @@ export class Dashboard {
       losses,
       lockDelay,
       waiting,
+      explained,
       canOperate: this.#canOperate,
       asOf: this.#record.status.asOf(appliedIndex),
       holders: holders.slice(0, pageMax).map((holder) => holderOf(holder, limit, ttls)),
@@ -145,44 +152,74 @@ export class Dashboard {
   /** Call it before reading the lock table: a read would wait while no node answers, or the node is blank. */
   async #statusWithTable(): Promise<NodeStatus> {
     const status = await this.#record.status.read();
-    if (status.members.length > 0) return status;
-    throw new RefusedRequest(503, `node ${status.nodeId} knows no cluster, so it cannot show locks or sessions`);
+    if (this.#hasTable(status)) return status;
+    const state = status.members.length === 0 ? 'knows no cluster' : 'does not serve';
+    throw new RefusedRequest(503, `node ${status.nodeId} ${state}, so it cannot show locks or sessions`);
+  }
+
+  #hasTable(status: NodeStatus): boolean {
+    return status.members.length > 0 && !isHalted(status) && startWaitOf(this.#provider) === undefined;
   }
 
   async #awaited(range: LockRange, { appliedIndex }: NodeStatus): Promise<LockList> {
-    this.#record.want();
-    await this.#record.whenRead(readingMsMax);
+    await this.#readEvents();
     return { locks: await awaitedLocks(this.#provider, this.#record.waits, range), appliedIndex };
   }
 
   async #readOverview(): Promise<Overview> {
-    const { members } = await this.#record.status.read();
-    if (members.length > 0) await this.#checkPermission();
-    const { waits, waitsRemark } = this.#record;
-    const search = new LongWaitSearch(this.#provider, waits);
-    const now = this.#clock.wall();
-    const longWaits = members.length > 0 ? await search.find(now, (locks) => this.#ttlsFor(locks)) : [];
+    const hasTable = this.#hasTable(await this.#record.status.read());
+    if (hasTable) await this.#readEvents();
+    const record = this.#record;
+    const waits = hasTable ? await this.#newSearch().find((locks) => this.#ttlsFor(locks)) : [];
     // The search can take long, and the health must be that of the present.
-    const status = await this.#record.status.read();
+    const status = await record.status.read();
+    const checkup = needsCheckup(status)
+      ? await raceClock(this.#clock, answerMsMax, checkupOf(this.#provider, status))
+      : undefined;
+    const asOf = record.status.asOf(status.appliedIndex);
     return {
-      asOf: this.#record.status.asOf(status.appliedIndex),
-      isReading: this.#record.isReading,
+      asOf,
+      hasTable,
+      isReading: hasTable && record.isReading,
       node: status.nodeId,
-      health: healthOf(status, this.#record.status.leaderlessMs),
-      waits: longWaits,
-      awaited: members.length > 0 ? waits.names.length : 0,
-      waitsRemark,
-      contention: this.#record.contentionAt(now),
-      ...this.#record.timeline,
-      watchedSince: this.#record.status.startedAt,
-      members: membersOf(status, this.#record.status.stored),
+      health: healthOf(status, record.status.leaderlessMs, { checkup, startWait: startWaitOf(this.#provider) }),
+      waits,
+      awaited: hasTable ? record.waits.size : 0,
+      waitsRemark: record.waitsRemark,
+      contention: record.contentionAt(asOf.now),
+      ...record.timeline,
+      watchedSince: record.status.startedAt,
+      members: membersOf(status, record.status.stored),
     };
   }
 
-  /** Rejects if the provider may inspect nothing. It gets no events then, which would look like a quiet cluster. */
-  async #checkPermission(): Promise<void> {
-    if (!this.#mayInspect) await this.#provider.list({ ...local, limit: 1 });
-    this.#mayInspect = true;
+  #newSearch(): LongWaitSearch {
+    const { waits, isReading, waitsRemark } = this.#record;
+    const isPartial = isReading || waitsRemark !== '';
+    return new LongWaitSearch(this.#provider, { waits, isPartial, now: this.#clock.wall() });
+  }
+
+  /**
+   * Resolves when the record is up to date, or soon in any case. Rejects unless the provider may inspect everything: nodes leave
+   * out the events that it may not see, which would look like a quiet cluster. Rules can change at any time.
+   */
+  async #readEvents(): Promise<void> {
+    // No rule but that for all names covers a lock of this name.
+    const allowed = this.#provider.inspect('*', local).catch((error: unknown) => {
+      if (hasCode(error, 'PERMISSION_DENIED')) this.#forgetEvents();
+      throw error;
+    });
+    const answer = await raceClock(this.#clock, answerMsMax, allowed);
+    if (answer === undefined) throw new RefusedRequest(503, 'the cluster does not answer');
+    this.#record.want();
+    await this.#record.whenRead(readingMsMax);
+  }
+
+  /** Events may have been left out without a sign. So they are read anew, once that is allowed. */
+  #forgetEvents(): void {
+    if (!this.#record.hasBegun) return;
+    this.#record.close();
+    this.#record = new ClusterRecord(this.#provider, this.#clock);
   }
 
   /** Those that wait most come first, then those that hold most. */
@@ -213,8 +250,7 @@ export class Dashboard {
   }
 
   /** A quorum confirms the answer if there is one. */
-  async #inspect(name: string): Promise<LockInspection> {
-    const { leader } = await this.#statusWithTable();
+  async #inspect(name: string, { leader }: NodeStatus): Promise<LockInspection> {
     if (leader === undefined) return this.#provider.inspect(name, local);
     const confirmed = this.#provider.inspect(name).catch(() => undefined);
     return (await raceClock(this.#clock, quorumMsMax, confirmed)) ?? this.#provider.inspect(name, local);

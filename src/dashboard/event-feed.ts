@@ -89,6 +89,11 @@ export class EventFeed {
     });
   }
 
+  close(): void {
+    this.#idle?.cancel();
+    this.#reading?.abort();
+  }
+
   async #read(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {

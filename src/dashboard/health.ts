@@ -1,5 +1,14 @@
-import { contactOf, diagnose, type Finding, stateOf, summaryOf } from '../diagnosis/index.ts';
-import type { NodeStatus } from '../gateway/index.ts';
+import {
+  type ClusterState,
+  contactOf,
+  diagnose,
+  type Finding,
+  haltOf,
+  isHalted,
+  stateOf,
+  summaryOf,
+} from '../diagnosis/index.ts';
+import type { Checkup, NodeStatus } from '../gateway/index.ts';
 import type { Health, Member } from './answers.ts';
 
 /** The members, and whether they answer, as far as this node can know. `stored`: see `StatusWatch`. */
@@ -23,19 +32,47 @@ export function membersOf(status: NodeStatus, stored: ReadonlyMap<string, number
   });
 }
 
+/** What the node has told beside its status. */
+interface NodeAccount {
+  readonly checkup?: Checkup | undefined;
+  /** Set while the node starts: why it cannot serve yet. */
+  readonly startWait?: string | undefined;
+}
+
+/** Whether something is wrong whose cause a checkup may tell. A healthy node is spared the question. */
+export const needsCheckup = (status: NodeStatus): boolean =>
+  status.leader === undefined ||
+  status.sickness !== undefined ||
+  status.members.some(
+    (member) => (member.fault ?? member.sickness) !== undefined || contactOf(member, status) === 'none',
+  );
+
+/** What tells why a member is missing or sick. The rest is for `doctor`: it would come and go with `needsCheckup`. */
+function causesIn({ electionTimeoutMs, sicknessCause, revertedMembers, refusals }: Checkup): Checkup {
+  return { electionTimeoutMs, sicknessCause, revertedMembers, refusals, failedSnapshots: [] };
+}
+
 /**
- * Says in one sentence whether locks are granted, and adds the other findings that follow from the status of this one
+ * Says in one sentence whether locks are granted, and adds the other findings that follow from the answer of this one
  * node. `leaderlessMs`: for how long it has known no leader.
  */
-export function healthOf(status: NodeStatus, leaderlessMs: number): Health {
-  const { nodeId, role, reason = '' } = status;
-  if (role === 'quarantined' || role === 'failed' || role === 'stopped') {
-    const state = role === 'quarantined' ? 'is in quarantine' : role === 'failed' ? 'has failed' : 'is closed';
-    const why = reason === '' ? '' : `${reason.replace(/\.$/, '')}. `;
-    const sentence = `Node ${nodeId} ${state}, so this page cannot see the cluster.`;
+export function healthOf(status: NodeStatus, leaderlessMs: number, { checkup, startWait }: NodeAccount = {}): Health {
+  const { nodeId, role, reason } = status;
+  if (isHalted(status)) {
+    const why = reason === undefined ? '' : `${reason.replace(/\.$/, '')}. `;
+    const sentence = `Node ${nodeId} ${haltOf(role)}, so this page cannot see the cluster.`;
     return { level: 'bad', sentence, detail: `${why}${askAnother}`, remarks: [] };
   }
-  const state = stateOf({ answers: [{ endpoint: 'this page', status }], leaderlessMs });
+  const reply = { endpoint: 'this page', status, checkup: checkup && causesIn(checkup) };
+  const health = healthIn(stateOf({ answers: [reply], leaderlessMs }), nodeId);
+  const wait = role === 'blank' && reason !== undefined ? `node ${nodeId} ${reason}` : startWait;
+  if (wait === undefined) return health;
+  const why = sentenceOf(wait, [nodeId]);
+  if (health.level === 'bad') return { ...health, remarks: [why, ...health.remarks] };
+  return { ...health, level: 'bad', sentence: `Node ${nodeId} is not ready yet.`, detail: why };
+}
+
+function healthIn(state: ClusterState, nodeId: string): Health {
   const findings = diagnose(state);
   const asSentence = (text: string): string => sentenceOf(text, [nodeId, ...state.members.map(({ id }) => id)]);
   const remarkOn = ({ message, remedy }: Finding): string => `${asSentence(message)} ${asSentence(remedy)}`;
@@ -53,10 +90,13 @@ export function healthOf(status: NodeStatus, leaderlessMs: number): Health {
     level: 'bad',
     sentence: asSentence(error.brief ?? error.message),
     detail: `${asSentence(error.remedy)}${mayBeCutOff ? vantage : ''}`,
-    // The sentence names the missing members already.
-    remarks: warnings.filter(({ check }) => check !== 'member' || error.check !== 'majority').map(remarkOn),
+    remarks: warnings.filter((warning) => error.check !== 'majority' || !isOnSilence(warning, state)).map(remarkOn),
   };
 }
+
+/** A finding on the majority says this much already. */
+const isOnSilence = ({ check, nodeId }: Finding, { members }: ClusterState): boolean =>
+  check === 'member' && members.some(({ id, state }) => id === nodeId && state === 'down');
 
 const askAnother = 'Run "holdfast doctor" with the address of another node: it says what to do.';
 

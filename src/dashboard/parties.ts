@@ -1,10 +1,10 @@
 import type { LockInspection } from '../api/queries/index.ts';
 import { partitionCountAt, partitionsText } from '../commands/index.ts';
-import type { Holder, Party, Waiter } from './answers.ts';
+import type { ChainParty, Holder, Party, Waiter } from './answers.ts';
 import type { KnownSessions } from './known-sessions.ts';
 
-type HolderView = LockInspection['holders'][number];
-type WaiterView = LockInspection['queue'][number];
+export type HolderView = LockInspection['holders'][number];
+export type WaiterView = LockInspection['queue'][number];
 
 const modes = { X: 'exclusive', R: 'read', U: 'upgradeable', W: 'write' } as const;
 
@@ -29,6 +29,20 @@ const plainPartyOf = (view: HolderView | WaiterView): Party => ({
   sticky: view.sticky,
 });
 
+export const chainPartyOf = (view: HolderView | WaiterView): ChainParty => ({
+  session: view.session,
+  label: view.label,
+  owner: view.owner,
+  ...('lease' in view && { lease: true }),
+});
+
+/** A node or client can have several sessions at once. They have this number in common. */
+export const processOf = ({ session, firstSession }: HolderView | WaiterView): number => firstSession ?? session;
+
+/** Names a request in all its queues. */
+export const requestKeyOf = ({ session, sequence }: Pick<WaiterView, 'session' | 'sequence'>): string =>
+  `${session}/${sequence}`;
+
 export type SessionTtls = Pick<KnownSessions, 'ttlMsOf'>;
 
 /** `limit`: that of the lock. */
@@ -43,6 +57,7 @@ export const holderOf = (view: HolderView, limit: number | null, ttls: SessionTt
 
 export const waiterOf = (view: WaiterView, limit: number | null): Waiter => ({
   ...partyOf(view, limit),
+  request: requestKeyOf(view),
   position: view.position,
   disconnected: view.disconnected ?? null,
 });

@@ -30,6 +30,7 @@ export class StatusWatch {
   /** By node id: a log entry that the member was seen to have. */
   readonly #stored = new Map<string, number>();
   #clusterId: string | undefined;
+  #isClosed = false;
   /** The question that the provider has not answered yet. */
   #asked: Promise<NodeStatus> | undefined;
 
@@ -50,6 +51,10 @@ export class StatusWatch {
     const status = await raceClock(this.#clock, answerMsMax, this.#asked);
     if (status === undefined) throw new RefusedRequest(503, 'the cluster does not answer');
     return status;
+  }
+
+  close(): void {
+    this.#isClosed = true;
   }
 
   /** A log entry that each member was seen to have, by node id. A new leader knows nothing of those that are down. */
@@ -99,6 +104,7 @@ export class StatusWatch {
 
   /** The timer does not keep the process running. */
   #poll(): void {
+    if (this.#isClosed) return;
     this.read().then(
       ({ role }) => {
         if (role !== 'stopped' && role !== 'failed') this.#clock.after(pollMs, () => this.#poll());

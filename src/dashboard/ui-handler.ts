@@ -157,7 +157,7 @@ class Site {
         return this.#dashboard.locks(parameters.get('prefix') ?? '', parameters.get('after') ?? undefined, which);
       }
       case 'lock':
-        return this.#dashboard.lock(parameters.get('name') ?? '');
+        return this.#dashboard.lock(parameters.get('name') ?? '', parameters.get('request') ?? undefined);
       case 'sessions':
         return this.#dashboard.sessions(parameters.get('search') ?? '');
       case 'session-locks':

@@ -33,6 +33,7 @@ it.runIf(isPosix)('holdfast ui says that a blank node has no locks to show, and 
   const textOf = (question: string) => async (): Promise<string> => (await get(question)).text;
 
   await expect.poll(textOf('overview')).toMatch(/Node [ab] belongs to no cluster yet/);
+  expect(await textOf('overview')()).toContain('"hasTable":false');
   for (const question of ['locks', 'lock?name=ledger', 'sessions']) {
     await expect.poll(textOf(question)).toMatch(/node [ab] knows no cluster/);
   }

@@ -144,3 +144,22 @@ it('a member that a new leader has never heard is behind by at most what it was 
   expect(behindWith(new Map([['a', 37]]))).toMatchObject({ behind: 2, isBehindAtMost: true });
   expect(behindWith(new Map())).toMatchObject({ behind: null });
 });
+
+it.each([
+  [{ by: 'us', code: 'OTHER_INCARNATION', isBlank: true }, /^c runs without its data\. .*"holdfast replace c"/],
+  [{ by: 'peer', code: 'QUARANTINED' }, /^c is in quarantine\./],
+  [{ by: 'us', code: 'OTHER_INCARNATION' }, /^c takes no part, because its handshake with b fails\./],
+] as const)('a member that a handshake has shown to run is not called silent: %j', (refusal, remark) => {
+  const checkup = { electionTimeoutMs: 500, failedSnapshots: [], refusals: [{ nodeId: 'c', text: 'no', ...refusal }] };
+
+  const { remarks } = healthOf(statusOf({ leader: 'b', gone: ['c'] }), 0, { checkup });
+
+  expect(remarks).toContainEqual(expect.stringMatching(remark));
+  expect(remarks.join()).not.toContain('does not answer');
+});
+
+it('a node that follows a leader, but is not open yet, grants nothing', () => {
+  const health = healthOf(statusOf({ leader: 'a' }), 0, { startWait: 'it is catching up' });
+
+  expect(health).toMatchObject({ level: 'bad', sentence: 'Node b is not ready yet.', detail: 'It is catching up.' });
+});

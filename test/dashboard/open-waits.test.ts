@@ -128,3 +128,12 @@ it('a read of a lock does not change its place among those whose waits began at 
 
   expect(waits.oldest(2).map(({ name }) => name)).toEqual(['a', 'b']);
 });
+
+it('keeps a request that has come after the queue was read, and knows that its owner is unread', () => {
+  const first = queued('a', 1, 1, 10);
+  const waits = waitsAfter(first, queued('a', 2, 1, 20));
+
+  waits.correct(lockWith('a', first.index, [[1, 10]]));
+
+  expect([waits.oldest(1), waits.index.unread]).toMatchObject([[{ since: 10 }], [{ name: 'a', since: 20 }]]);
+});

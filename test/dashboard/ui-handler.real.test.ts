@@ -160,7 +160,10 @@ it('a long wait is shown with its cause and the chain of owners', async () => {
     waiting: 1,
     waiter: { label: 'reports', owner: 'order/8' },
     holders: [{ label: 'billing', owner: 'order/7', ttlMs: 10_000 }],
-    chain: [{ owner: 'order/7', lock: 'stock', heldBy: 'order/9' }],
+    chain: {
+      steps: [{ lock: 'ledger' }, { lock: 'stock', blocker: { holder: { owner: 'order/9' } } }],
+      end: { kind: 'blocker' },
+    },
   });
 });
 
@@ -176,7 +179,7 @@ it('many readers that wait for nothing end a chain', async () => {
 
   await expect
     .poll(async () => (await ask<Overview>(base, 'overview')).waits.find(({ name }) => name === 'catalogue'))
-    .toMatchObject({ holding: 4, chain: [], chainEnd: 'complete' });
+    .toMatchObject({ holding: 4, chain: { steps: [{ blocker: { holding: 4 } }], end: { kind: 'blocker' } } });
 });
 
 describe('a chain of owners in one session', () => {
@@ -196,25 +199,22 @@ describe('a chain of owners in one session', () => {
     }, polling);
   }
 
-  it('is followed from each of its locks, and says if it goes on', async () => {
+  it('is followed from each of its locks, and loses its middle if it is long', async () => {
     const waits = await waitsInChainOf(8);
 
-    expect(waits.map(({ name, chain, chainEnd }) => `${name} ${chain.length} ${chainEnd}`).sort()).toEqual([
-      'l1 5 longer',
-      'l2 5 longer',
-      'l3 5 complete',
-      'l4 4 complete',
-      'l5 3 complete',
-      'l6 2 complete',
-      'l7 1 complete',
-      'l8 0 complete',
-    ]);
+    expect(
+      waits
+        .map(({ name, chain }) => `${name}: ${chain.steps.map(({ lock }) => lock).join(' ')}, ${chain.skipped} skipped`)
+        .sort()
+        .slice(0, 2),
+    ).toEqual(['l1: l1 l2 l3 l6 l7 l8, 2 skipped', 'l2: l2 l3 l4 l5 l6 l7 l8, 0 skipped']);
+    expect(waits.filter(({ chain }) => chain.end.kind !== 'blocker')).toEqual([]);
   });
 
   it('does not look complete if there are too many waits to follow it', async () => {
     const waits = await waitsInChainOf(100);
 
-    expect(waits.filter(({ chainEnd }) => chainEnd === 'complete')).toEqual([]);
+    expect(waits.filter(({ chain }) => chain.end.kind !== 'cut')).toEqual([]);
   });
 });
 
@@ -227,7 +227,11 @@ it('a wait for a free lock is explained by the other locks that its first waiter
   await vi.waitFor(async () => {
     const { waits } = await ask<Overview>(base, 'overview');
     const free = waits.find(({ name }) => name === 'account/2');
-    expect(free).toMatchObject({ holding: 0, waiter: { label: 'transfer' }, together: ['account/1'] });
+    expect(free).toMatchObject({
+      holding: 0,
+      waiter: { label: 'transfer' },
+      chain: { steps: [{ lock: 'account/1' }] },
+    });
   }, polling);
 });
 

@@ -26,6 +26,7 @@ it('a free lock whose only waiter was killed is shown, backed up, and loaded aft
   expect(out).toMatch(/^1 +exclusive .* disconnected, passed over$/m);
   const page = await ask<LockDetails>(await serve(uiHandler(client, { hosts: [] })), 'lock', { name: 'job' });
   expect(page).toMatchObject({ holders: [], queue: [{ disconnected: 'passed-over' }] });
+  expect(page.explained?.chain.steps).toMatchObject([{ blocker: { kind: 'disconnected' } }]);
 
   expect(await run(['backup', join(cluster.folder, 'live.jsonl'), ...endpoints])).toMatchObject({ code: 0 });
   await cluster.node('a').kill('SIGTERM');

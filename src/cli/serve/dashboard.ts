@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { WatchedProvider } from '../../dashboard/index.ts';
 import { messageOf } from '../../platform/index.ts';
 import { tokenIn } from '../common/token-file.ts';
 import { messageFor, usageFailure } from '../output/exit-codes.ts';
-import type { ServedProcess } from './node-opener.ts';
 import type { UiSettings } from './settings.ts';
 import type { NodeLog } from './terminal-log.ts';
 
@@ -13,7 +13,7 @@ import type { NodeLog } from './terminal-log.ts';
  * terminal gets the secret, because logs are collected and read by others.
  */
 export async function openDashboard(
-  node: ServedProcess,
+  node: WatchedProvider,
   settings: UiSettings | undefined,
   { logger, isTerminal }: { readonly logger: NodeLog; readonly isTerminal: boolean },
 ): Promise<() => Promise<void>> {

@@ -7,6 +7,9 @@ import type { NodeLog } from './terminal-log.ts';
 /** A node, or a process that hosts one when the cluster needs it. */
 export type ServedProcess = HoldfastNode | FleetProvider;
 
+/** A node, or a process of a fleet, that has started and cannot serve yet. */
+export type WaitingHost = Parameters<NonNullable<Parameters<typeof openWith>[2]>>[0];
+
 /**
  * How long a starting node waits for a leader before it exits. After a power failure, the first node may have to wait
  * long for the others, so it must not give up within seconds.
@@ -29,8 +32,8 @@ export class NodeOpener {
     this.#logger = logger;
   }
 
-  /** Resolves when the node can serve. The previous one must be closed. */
-  async open(): Promise<ServedProcess> {
+  /** Resolves when the node can serve. The previous one must be closed. `waiting` gets each host that has started. */
+  async open(waiting?: (host: WaitingHost) => void): Promise<ServedProcess> {
     const options = { ...nodeOptions(this.#settings), logger: this.#logger, readyTimeout: readyTimeoutMs };
     const opened = (files: OwnFiles): void => {
       this.#files = files;
@@ -39,7 +42,7 @@ export class NodeOpener {
       const previous = this.#files;
       if (previous !== undefined) this.#logger.warn({}, 'the lock file was removed, so this node opens its data again');
       try {
-        return await openWith(options, { previous, opened });
+        return await openWith(options, { previous, opened }, waiting);
       } catch (error) {
         if (!this.mayReopenAfter(error)) throw error;
       }

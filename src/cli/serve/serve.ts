@@ -12,8 +12,8 @@ import type { BackgroundWriter } from '../output/background-writer.ts';
 import { exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { printError } from '../output/output.ts';
 import { endProcess } from '../output/process-end.ts';
-import { openDashboard } from './dashboard.ts';
 import { askHealth, healthUrl } from './health-request.ts';
+import { NodeDashboard } from './node-dashboard.ts';
 import { NodeOpener, type ServedProcess } from './node-opener.ts';
 import { ServeReport } from './report.ts';
 import type { ServeSettings } from './settings.ts';
@@ -114,7 +114,9 @@ async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<n
     warn: (err, message) => logger.warn({ err }, message),
   });
   for (let isFirst = true; ; isFirst = false) {
-    const node = await Promise.race([opener.open(), signals.first]).catch((error: unknown) =>
+    await using dashboard = new NodeDashboard(settings, outputs);
+    const opening = opener.open((host) => dashboard.showWaiting(host));
+    const node = await Promise.race([opening, signals.first]).catch((error: unknown) =>
       refused(error, settings, outputs),
     );
     if (typeof node === 'number') return node;
@@ -122,7 +124,7 @@ async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<n
     // after a crash.
     if (node === undefined) return 0;
     running = node;
-    const closeViews = await openViews(node, settings, outputs);
+    const closeViews = await openViews(node, dashboard, settings, outputs);
     if (isFirst) announceReady(systemd);
     const failure = await Promise.race([signals.first, node.whenFailed()]);
     if (failure === undefined) return await stop({ node, closeViews }, systemd, settings, outputs);
@@ -139,13 +141,14 @@ interface Running {
   readonly closeViews: () => Promise<void>;
 }
 
-/** Opens the dashboard, and says that the node is ready. Returns a function that ends the dashboard and the terminal's report. */
+/** Shows the node in the dashboard, and says that the node is ready. Returns a function that ends the dashboard and the terminal's report. */
 async function openViews(
   node: ServedProcess,
+  dashboard: NodeDashboard,
   settings: ServeSettings,
   { logger, isTerminal }: ServeOutput,
 ): Promise<Running['closeViews']> {
-  const closeDashboard = await openDashboard(node, settings.ui, { logger, isTerminal });
+  await dashboard.show(node);
   const report =
     isTerminal && node instanceof HoldfastNode
       ? new ServeReport(node, settings, (text) => logger.info({}, text))
@@ -153,7 +156,7 @@ async function openViews(
   if (report === undefined) logger.info({ status: await node.status() }, `node ${settings.nodeId} is ready`);
   return () => {
     report?.close();
-    return closeDashboard();
+    return dashboard.close();
   };
 }
 

@@ -92,6 +92,7 @@ export class JoiningHost extends SwitchingHost {
         throw new ConnectionError(`healthListen: ${messageOf(cause)}`, { cause });
       });
       if (!this.#settings.own.waitForLeader) return this.#searchInBackground();
+      this.#listener.waiting?.(this);
       const failure = await this.#served();
       if (failure !== undefined) throw failure;
     } catch (error) {

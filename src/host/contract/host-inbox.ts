@@ -16,6 +16,12 @@ export class HostInbox implements HostListener {
   #earlyFailure: Failure | undefined;
   #catchingUp: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
 
+  readonly waiting: HostListener['waiting'];
+
+  constructor(waiting?: HostListener['waiting']) {
+    this.waiting = waiting;
+  }
+
   /** Resolves at the call of `caughtUp`. Undefined after that. */
   get catchingUp(): Promise<void> | undefined {
     return this.#catchingUp?.promise;

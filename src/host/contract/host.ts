@@ -51,6 +51,8 @@ export interface HostListener {
   readonly failed: (failure: Failure) => void;
   /** An embedded node can serve for the first time, or has ended before. */
   readonly caughtUp: () => void;
+  /** The host has started, and `open` now waits until it can serve. Not called with a thread, or for a shared node. */
+  readonly waiting?: ((host: WaitingHost) => void) | undefined;
   readonly roleChanged: (role: FleetRole) => void;
   /** Another node serves a client, or none. `failure` has the reason for the latter. */
   readonly served: (server: ServingNode | undefined, failure: Failure) => void;
@@ -63,3 +65,6 @@ export interface HostListener {
     type: MetricsSource['type'],
   ) => string | undefined | Promise<string | undefined>;
 }
+
+/** What can be asked of a host before it is open. */
+export type WaitingHost = Pick<Host, 'node' | 'gateway' | 'outage'>;

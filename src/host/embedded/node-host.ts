@@ -193,6 +193,7 @@ export class NodeHost implements Host {
     };
     const host = await NodeHost.start(settings, await lockFor(settings, settings.signal), owner);
     try {
+      listener.waiting?.(host);
       await (settings.waitForLeader ? host.#ready() : host.#notFailed());
     } catch (error) {
       await host.shutDown(0);

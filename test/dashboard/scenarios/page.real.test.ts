@@ -115,6 +115,56 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
+    it('shows the failure of a request whose dialog was closed', async () => {
+      const { page } = await openPage(browser, `${url}/#/lock/order%2F1`);
+      const dialog = page.getByRole('dialog');
+      const closed = Promise.withResolvers<void>();
+      await page.route('**/operate/*', (route) => closed.promise.then(() => route.abort()));
+      await page.getByRole('button', { name: 'Release by force' }).click();
+      await page.getByLabel('Your name').fill('ops');
+      await page.getByLabel('Why?').fill('it hangs');
+      await page.keyboard.press('Enter');
+      await dialog.getByRole('button', { name: 'Close' }).click();
+      await dialog.waitFor({ state: 'detached' });
+
+      closed.resolve();
+
+      await dialog.getByText('No confirmation came.').waitFor();
+      expect(await page.locator(':focus').textContent()).toBe('Close');
+      await page.close();
+    });
+
+    it('shows the results with the search, also from the checkbox, and a name of 43 characters on one line', async () => {
+      const name = `invoices/${'0123456789'.repeat(3)}/pdf`;
+      await queuer.acquireLock(name);
+      const { page } = await openPage(browser, url);
+      await page.setViewportSize({ width: 1280, height: 900 });
+      await page.getByText(/^10 of 2[56] locks with waiters\./).waitFor();
+      await page.getByLabel('Only with waiters').focus();
+      await page.evaluate('scrollTo(0, 0)');
+
+      await page.keyboard.press('/');
+
+      expect(await page.locator(':focus').getAttribute('type')).toBe('search');
+      expect(await isInView(page.locator('.held .lock').nth(5))).toBe(true);
+      expect((await page.getByRole('link', { name }).boundingBox())?.height).toBeLessThan(25);
+      await page.close();
+    });
+
+    it('returns to its place in the list after a reload of a lock', async () => {
+      const { page } = await openPage(browser, url);
+      await page.getByText(/^10 of 2[56] locks with waiters\./).waitFor();
+      const link = page.locator('.held').getByRole('link', { name: 'queue/24' });
+      await link.click();
+      await page.reload();
+      await page.getByRole('heading', { name: 'Why it waits' }).waitFor();
+
+      await page.goBack();
+
+      await expect.poll(() => isInView(link)).toBe(true);
+      await page.close();
+    });
+
     it('says how many locks have waiters, and lists only those', async () => {
       const { page, problems } = await openPage(browser, url);
       const listed = page.locator('.held .lock');

@@ -66,7 +66,7 @@ export interface ThreadCalls {
 }
 
 /** What the thread asks of the application, or tells it. The host in the thread has the calls of its listener. */
-export interface ApplicationCalls extends HostListener {
+export interface ApplicationCalls extends Omit<HostListener, 'waiting'> {
   /** The program of the thread has begun. */
   started(): void;
   log(logLevel: keyof Logger, context: object, text: string): void;
