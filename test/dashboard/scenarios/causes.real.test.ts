@@ -71,7 +71,7 @@ describe.skipIf(browserPath === undefined)('a browser (skipped if there is no Ch
   it.runIf(isPosix)('names the missing rule once inspect is withdrawn, and misses no event afterwards', async () => {
     await using cluster = await ProcessCluster.prepare(['a']);
     const rules = join(cluster.folder, 'auth.json');
-    const allow = (inspect: readonly string[]): void =>
+    const allow = (inspect?: readonly string[]): void =>
       writeFileSync(rules, JSON.stringify({ rules: [{ who: '*', acquire: ['*'], operate: ['*'], inspect }] }));
     allow(['*']);
     const node = cluster.start('a', { flags: ['--auth', rules, '--insecure'] });
@@ -90,7 +90,7 @@ describe.skipIf(browserPath === undefined)('a browser (skipped if there is no Ch
 
     await expect.poll(textOf(page, '.health')).toContain('it needs a rule with "inspect": ["*"]');
     expect(await page.getByText('No request has waited').isVisible()).toBe(false);
-    allow([]);
+    allow();
     node.signal('SIGHUP');
     await page.reload();
     await expect.poll(textOf(page, '.health')).toMatch(/it may inspect nothing.*needs a rule with "inspect"/s);
