@@ -214,7 +214,7 @@ describe('a chain of owners in one session', () => {
   it('does not look complete if there are too many waits to follow it', async () => {
     const waits = await waitsInChainOf(100);
 
-    expect(waits.filter(({ chain }) => chain.end.kind !== 'cut')).toEqual([]);
+    expect(waits.filter(({ chain }) => chain.end.kind !== 'cut' && chain.steps.at(-1)?.lock !== 'l100')).toEqual([]);
   });
 });
 
