@@ -14,7 +14,8 @@ const numRuns = Math.ceil(120 * Number(process.env['HOLDFAST_TEST_RUNS'] ?? 0.5)
 const exclusive = fc.constantFrom('x1', 'x2', 'x3', 'x4', 'x5');
 const anyName = fc.constantFrom('x1', 'x2', 'x3', 'x4', 'x5', 'rw', 'pool');
 const client = fc.nat(3);
-const asker = { client, owner: fc.constantFrom('ann', 'ben', 'cem', 'dan', 'eve', undefined, undefined) };
+const owner = fc.constantFrom<string | undefined>('ann', 'ben', 'cem', 'dan', 'eve', undefined, undefined);
+const asker = { client, owner };
 const kind = <K extends string>(...kinds: K[]) => fc.constantFrom(...kinds);
 const weighted = <T>(weight: number, arbitrary: fc.Arbitrary<T>) => ({ weight, arbitrary });
 

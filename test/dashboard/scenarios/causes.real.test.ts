@@ -103,12 +103,16 @@ describe.skipIf(browserPath === undefined)('a browser (skipped if there is no Ch
   describe('shows a chain', () => {
     let cluster: ProcessCluster;
     let page: Page;
-    let [a, b, c]: HoldfastClient[] = [];
+    let a: HoldfastClient;
+    let b: HoldfastClient;
+    let c: HoldfastClient;
 
     beforeAll(async () => {
       cluster = await ProcessCluster.start(['a'], { flags: withUi });
       closeAtEnd(() => cluster.stop());
-      [a, b, c] = await Promise.all(['A', 'B', 'C'].map((label) => cluster.connect({ label })));
+      a = await cluster.connect({ label: 'A' });
+      b = await cluster.connect({ label: 'B' });
+      c = await cluster.connect({ label: 'C' });
       page = await pageOf(cluster, 'a');
     });
 
