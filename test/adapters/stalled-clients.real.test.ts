@@ -121,17 +121,21 @@ it('the limit ends with its own response, although the handler goes on', async (
   work.resolve();
 });
 
-it('a handler that goes on writing to a stalled client does not extend the limit', async () => {
+it.each([
+  ['less than 30 kB/s is cut off', 1_000_000, true],
+  ['more gets the time for those bytes too', 4_000_000, false],
+])('a stalled client to which the handler goes on writing %s', async (_what, bytes, isCut) => {
   const { port, begun } = await lockedServer('Express', provider(), freshName(), ({ answer }) => answer(large()));
   fakeTimeouts();
   await take(request(port), 1);
   const { handle, response } = await begun;
 
-  for (let step = 0; step < 30 && !response.destroyed; step += 1) {
+  for (let step = 0; step < 20 && !response.destroyed; step += 1) {
     await stateAfter(100_000, handle);
-    if (step > 0) response.write(Buffer.alloc(4_000_000));
+    response.write(Buffer.alloc(bytes));
   }
-  expect(response.destroyed).toBe(true);
+  expect(response.destroyed).toBe(isCut);
+  response.destroy();
 });
 
 describe.each(adapters)('with %s', (adapter) => {
@@ -250,21 +254,23 @@ describe('with Fastify', () => {
     ['a length from end', '1.1', (response) => finished(response.end(Buffer.alloc(largeBytes))), true],
     ['neither', '1.0', piped((response) => response.writeHead(200, ['Vary', 'Content-Length'])), false],
     ['neither', '1.1', piped((response) => response.removeHeader('transfer-encoding')), false],
-  ])('a stalled answer with %s over HTTP/%s', (_what, version, send, showsCut) => {
+  ])('a stalled answer with %s over HTTP/%s', (what, version, send, showsCut) => {
     const text = plainRequest.replace('1.1', version);
     const handler = (reply: FastifyReply): unknown => send(reply.hijack().raw);
 
-    it(showsCut ? 'is cut' : 'is reset', async () => {
+    const isReset = !/length/.test(what) || what === 'a length from end';
+
+    it(isReset ? 'is reset' : 'is cut', async () => {
       const { url, begun } = await serving({}, handler);
       const client = request(Number(new URL(url).port), text);
       await take(client, 1);
       expect(await endsWithinAnHour(await begun)).toBe(true);
 
       // A write fails at once after a reset. Otherwise the client first gets what was sent.
-      const ended = showsCut
-        ? finished(client.resume(), { writable: false })
-        : promisify(client.write.bind(client))('.');
-      expect(await ended.then(nothing, ({ code }) => code)).toBe(showsCut ? undefined : 'ECONNRESET');
+      const ended = isReset
+        ? promisify(client.write.bind(client))('.')
+        : finished(client.resume(), { writable: false });
+      expect(await ended.then(nothing, ({ code }) => code)).toBe(isReset ? 'ECONNRESET' : undefined);
     });
 
     it(`and TLS ${showsCut ? 'is cut' : 'stays open'}, with one warning`, async () => {

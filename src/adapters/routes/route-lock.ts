@@ -13,11 +13,12 @@ type WaitOptions = ReentrantOptions & { readonly cancelOnDisconnect?: boolean | 
 
 /** Throws a TypeError or RangeError for an invalid option. */
 export function checkWait(given: WaitOptions = {}): RouteWait {
-  const { cancelOnDisconnect = false, ...options } = given ?? {};
+  const { cancelOnDisconnect = false, ...rest } = given ?? {};
   if (typeof cancelOnDisconnect !== 'boolean')
     throw wrongType(`cancelOnDisconnect must be true or false, not ${typeof cancelOnDisconnect}`);
-  // The rest of a wrong value, such as a number, would pass as options.
-  checkAcquireOptions('cancelOnDisconnect' in Object(given) ? options : given);
+  // The rest of a wrong value, such as a number, would pass as options, and that of an instance would lack its getters.
+  const options = 'cancelOnDisconnect' in Object(given) ? rest : (given ?? {});
+  checkAcquireOptions(options);
   return { options, cancelOnDisconnect };
 }
 

@@ -184,8 +184,8 @@ export const adapterMutants: readonly Mutant[] = [
     id: 'adapter-keeps-stalled-client',
     guard: 'a client cannot keep a lock by not reading',
     in: 'limitStall',
-    find: 'leftMs - checkMs',
-    plant: 'leftMs',
+    find: 'idleMs + checkMs',
+    plant: 'idleMs',
     killer: stalled,
   },
   {
