@@ -54,14 +54,14 @@ export interface Parties {
 export function withoutParties(error: object, hasParties: (error: object) => boolean): Record<string, unknown> {
   const views = new Map<object, Record<string, unknown>>();
   const leadsToParties = (value: unknown, seen = new Set<unknown>()): value is object => {
-    if (seen.has(value) || !(Array.isArray(value) || isError(value))) return false;
+    if (seen.has(value) || !(Array.isArray(value) || isPlain(value) || isError(value))) return false;
     seen.add(value);
     return hasParties(value) || fieldsOf(value).some((name) => leadsToParties(Reflect.get(value, name), seen));
   };
   const viewOf = (source: object): Record<string, unknown> => {
     const known = views.get(source);
     if (known !== undefined) return known;
-    const view = Array.isArray(source) ? [] : Object.create(source);
+    const view = Array.isArray(source) ? [] : isError(source) ? Object.create(source) : {};
     views.set(source, view);
     // With `toJSON`, some serializers would go on calling it for ever.
     const hidden = hasParties(source) ? [...Object.keys(partyFields), 'toJSON'] : [];
@@ -91,6 +91,9 @@ export function partiesText(parties: Parties & object): string {
 /** Also true for an error of another VM context, and for an object that inherits from an error. */
 const isError = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && 'stack' in value && 'message' in value;
+
+const isPlain = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && [null, Object.prototype].includes(Object.getPrototypeOf(value));
 
 /** The getters of a `DOMException` do not work for a view, so it needs their values. */
 const standardFields = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed'];

@@ -106,6 +106,8 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       new DOMException('aborted', { name: 'AbortError', cause: error }),
       new SuppressedError(new Error('a bug'), error),
       new AggregateError([error]),
+      { error },
+      Object.assign(new Error('refused'), { options: { cause: error } }),
     ];
     const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
     for (const each of wrappers) {
