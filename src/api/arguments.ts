@@ -60,7 +60,7 @@ export const lockOptionNames: readonly string[] = [...acquireOptionNames, 'permi
 
 /** Throws a TypeError for options after the `declared` arguments. Other surplus values, which a callback gets, cause a warning. */
 export function denySurplusOptions(call: string, given: ArrayLike<unknown>, declared: number, remedy: string): void {
-  if (hasSurplusObject(given, declared, lockOptionNames)) throw wrongType(surplusOptionsText(call, declared, remedy));
+  if (hasSurplusObject(given, declared)) throw wrongType(surplusOptionsText(call, declared, remedy));
   warnOfSurplus(call, given, declared, remedy);
 }
 

@@ -147,15 +147,13 @@ export const createFence = function (options?: FenceOptions): Fence {
 const known: readonly string[] = ['seen', 'resourcesMax'];
 
 function denySurplus(given: ArrayLike<unknown>): void {
-  if (hasSurplusObject(given, 1, known) || bareKindOf(given[1]) === 'a collection')
+  if (hasSurplusObject(given, 1) || bareKindOf(given[1]) === 'a collection')
     throw wrongType(surplusOptionsText('a fence', 1, 'pass all options in one object'));
 }
 
 /** A fence that has ignored its former tokens would admit stale ones. */
 function checkOptionNames(options: unknown): void {
-  // As a callback, `createFence` gets a name or an index.
-  const foreign =
-    typeof options !== 'object' || hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
+  const foreign = hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
   if (foreign !== undefined) {
     throw wrongType(
       `a fence takes { seen, resourcesMax }, not ${foreign}: to restore a fence, pass { seen: fence.seen() }`,

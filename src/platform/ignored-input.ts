@@ -44,10 +44,10 @@ export function hasSurplusOptions(given: ArrayLike<unknown>, declared: number, k
   return isBuiltIn(given[declared], 'AbortSignal') || keysSetIn(given[declared]).some((key) => known.includes(key));
 }
 
-/** Like `hasSurplusOptions`, for a call that is no callback of a promise or an event. So any key of a plain object counts too. */
-export function hasSurplusObject(given: ArrayLike<unknown>, declared: number, known: readonly string[]): boolean {
+/** Like `hasSurplusOptions`, for a call that is no callback of a promise or an event. So any key of an object counts too. */
+export function hasSurplusObject(given: ArrayLike<unknown>, declared: number): boolean {
   const surplus = given[declared];
-  return hasSurplusOptions(given, declared, isLiteral(surplus) ? Object.keys(surplus) : known);
+  return hasSurplusOptions(given, declared, bareKindOf(surplus) === undefined ? keysSetIn(surplus) : []);
 }
 
 /** The reason to refuse a call for which `hasSurplusOptions` holds. */
