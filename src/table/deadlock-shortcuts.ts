@@ -6,16 +6,6 @@
 import type { OwnerIndex } from './owner-index.ts';
 import type { LockRecord } from './records.ts';
 
-/**
- * Returns a function that takes one more step in each direction, and is true when that completes a proof. It may never be
- * true, even without a cycle. The records of the request are already in their queues.
- */
-export function proofOfNoCycle(request: readonly LockRecord[], owners: OwnerIndex): () => boolean {
-  const backwards = mayWaitForItself(request, owners);
-  const forwards = mayReachOwnParty(request, owners);
-  return () => backwards.next().value === false || forwards.next().value === false;
-}
-
 /** An upgrade and the hold that it upgrades are one party, even without an owner. */
 export function isSameParty(one: LockRecord, other: LockRecord): boolean {
   const owner = one.details?.owner;
@@ -39,7 +29,7 @@ export function waitsOfParty(record: LockRecord, owners: OwnerIndex): Iterable<L
  * Returns false if none of them belongs to the party of the request, which proves that it closes no cycle. True proves
  * nothing, because modes and the order of waiters are ignored.
  */
-function* mayReachOwnParty(request: readonly LockRecord[], owners: OwnerIndex): Generator<void, boolean> {
+export function* mayReachOwnParty(request: readonly LockRecord[], owners: OwnerIndex): Generator<void, boolean> {
   const [first] = request;
   const locks = new Set(request.map(({ lock }) => lock));
   // The set grows during the loop.
@@ -67,7 +57,7 @@ function* mayReachOwnParty(request: readonly LockRecord[], owners: OwnerIndex): 
  * Returns false if the request is not among them, which proves that it closes no cycle. True proves nothing, because every
  * waiter of a lock is taken to wait for every holder, whatever their modes.
  */
-function* mayWaitForItself(request: readonly LockRecord[], owners: OwnerIndex): Generator<void, boolean> {
+export function* mayWaitForItself(request: readonly LockRecord[], owners: OwnerIndex): Generator<void, boolean> {
   const waiters = new Set(request);
   const visitedOwners = new Set<string>();
   // The set grows during the loop.

@@ -1,5 +1,5 @@
 import type { CycleStep } from '../commands/index.ts';
-import { isSameParty, proofOfNoCycle, waitsOfParty } from './deadlock-shortcuts.ts';
+import { isSameParty, mayReachOwnParty, mayWaitForItself, waitsOfParty } from './deadlock-shortcuts.ts';
 import type { OwnerIndex } from './owner-index.ts';
 import type { Lock, LockRecord } from './records.ts';
 
@@ -26,14 +26,15 @@ interface Visit {
  * log, and the result is a shortest cycle. After `searchStepsMax` steps the search ends without a result, and the
  * request waits.
  *
- * That search passes the whole queue ahead of the request. So shortcuts run beside it, and end it as soon as they have
- * proved that there is no cycle. They never count towards `searchStepsMax`, so they cannot change an answer.
+ * That search passes the whole queue ahead of the request. So two shortcuts first try to prove that there is no cycle, and
+ * the backward one goes on beside the search. They never count towards `searchStepsMax`, so they cannot change an answer.
  */
 export function cycleThrough(request: readonly LockRecord[], owners: OwnerIndex): readonly CycleStep[] | undefined {
   const [first] = request;
   if (first === undefined || !mayCloseCycle(first, request.length, owners)) return undefined;
-  const isProved = proofOfNoCycle(request, owners);
-  for (let step = 0; step < headStartSteps; step += 1) if (isProved()) return undefined;
+  const [backwards, forwards] = [mayWaitForItself(request, owners), mayReachOwnParty(request, owners)];
+  for (let step = 0; step < headStartSteps; step += 1)
+    if (backwards.next().value === false || forwards.next().value === false) return undefined;
   const search = new Search(owners);
   const visits: Visit[] = request.map((record) => ({ record: record, from: undefined }));
   search.seen(request);
@@ -44,7 +45,7 @@ export function cycleThrough(request: readonly LockRecord[], owners: OwnerIndex)
       steps += 1;
       if (steps > searchStepsMax) return undefined;
       if (isSameParty(blocker, first)) return stepsTo(visit);
-      if (isProved()) return undefined;
+      if (backwards.next().value === false) return undefined;
       for (const record of search.waitsOf(blocker)) visits.push({ record: record, from: visit });
     }
   }
