@@ -19,6 +19,9 @@ export interface LockHolder {
   readonly since: number;
 }
 
+/** A call that times out asks for only this many holders of each lock, so there may be more. */
+export const holdersOfErrorMax = 16;
+
 /** Who ended or requested the end of another session's hold, and why. */
 export interface ForcedBy {
   /** The person or program, as given by the caller. */
@@ -113,9 +116,6 @@ const partyFields: Readonly<Record<keyof Parties, true>> = {
 /** The most holders that a text names. */
 const namedMax = 3;
 
-/** A node tells only this many holders of each lock, so there may be more. */
-const toldMax = 16;
-
 function holdersText(holders: readonly LockHolder[]): string {
   const named = holders.slice(0, namedMax).map(({ label, owner, token }) => {
     // Leases have no label, and neither have sticky holds whose session has ended.
@@ -126,7 +126,7 @@ function holdersText(holders: readonly LockHolder[]): string {
   if (others === 0) return named.join(' and ');
   const mayBeMore = Map.groupBy(holders, ({ lock }) => lock)
     .values()
-    .some(({ length }) => length >= toldMax);
+    .some(({ length }) => length >= holdersOfErrorMax);
   return `${named.join(', ')} and ${mayBeMore ? 'at least ' : ''}${others} more`;
 }
 

@@ -580,4 +580,4 @@ identifyByName({
 });
 
 export { type InvalidArgument, outOfRange, wrongType } from './error-identity.ts';
-export { type DeadlockStep, type ForcedBy, type LockHolder, partiesText } from './error-parties.ts';
+export { type DeadlockStep, type ForcedBy, holdersOfErrorMax, type LockHolder, partiesText } from './error-parties.ts';

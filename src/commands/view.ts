@@ -121,6 +121,8 @@ export interface ListQuery {
   readonly after?: string | undefined;
   /** Only names in any of these ranges. */
   readonly within?: readonly NameRange[] | undefined;
+  /** Shows fewer holders of each lock than usual. */
+  readonly holdersMax?: number | undefined;
 }
 
 /** One name, or all names that begin with it. */

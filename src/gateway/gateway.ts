@@ -178,6 +178,8 @@ export type Query =
       readonly after: string | undefined;
       /** Only names in any of these ranges. A node sets it for a client with limited permissions. It is never sent. */
       readonly within?: readonly NameRange[];
+      /** With the limit 0: the most holders in the answer. A node of the last release ignores it. */
+      readonly holdersMax?: number;
       readonly consistency: Consistency;
     }
   | { readonly kind: 'sessions'; readonly consistency: Consistency }

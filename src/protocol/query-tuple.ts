@@ -34,6 +34,7 @@ const sentQueries = namedUnion<SentQuery>({
     after: nullable(compared(text(Number.POSITIVE_INFINITY))),
     consistency,
     within: omitted(),
+    holdersMax: omitted(),
   },
   sessions: { consistency },
   'session-page': { after: count, consistency },
@@ -43,23 +44,27 @@ const sentQueries = namedUnion<SentQuery>({
   position: { session: count, sequence: count, consistency },
 });
 
-export const queryCodec: Codec<Query> = mapped(sentQueries, lossesFromList, lossesAsList);
+export const queryCodec: Codec<Query> = mapped(sentQueries, withTermsRead, withTermsInList);
 
 /**
- * The query for losses travels as a `list` with the limit 0, and has its terms in the place of `after`, which such a list
- * does not use. A kind of its own would need a new feature level.
+ * A `list` with the limit 0 does not use `after`. So its `holdersMax` travels there, and so do the terms of a query for losses.
+ * A field or kind of their own would need a new feature level.
  */
-function lossesAsList(query: Query): SentQuery {
+function withTermsInList(query: Query): SentQuery {
+  if (query.kind === 'list' && query.limit === 0 && query.holdersMax !== undefined)
+    return { ...query, after: `holders ${query.holdersMax}` };
   if (query.kind !== 'losses') return query;
   const { prefix, isExact, withinMs, limit, consistency } = query;
   const after = `losses ${isExact ? 'name' : 'prefix'} ${limit} ${withinMs ?? 'all'}`;
   return { kind: 'list', prefix, limit: 0, after, consistency };
 }
 
-/** The inverse of `lossesAsList`. */
-function lossesFromList(query: SentQuery): Query {
+/** The inverse of `withTermsInList`. */
+function withTermsRead(query: SentQuery): Query {
   if (query.kind !== 'list' || query.limit !== 0) return query;
   const { prefix, after = '', consistency } = query;
+  const [, holdersMax] = /^holders (\d{1,15})$/.exec(after) ?? [];
+  if (holdersMax !== undefined) return { ...query, after: undefined, holdersMax: Number(holdersMax) };
   const terms = /^losses (name|prefix) (\d{1,15}) (\d{1,15}|all)$/.exec(after);
   if (terms === null) return query;
   const [, match, limit, within] = terms;

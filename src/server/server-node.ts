@@ -29,7 +29,7 @@ export interface AnnouncedNode extends Pick<Gateway, 'level' | 'isSealed' | 'las
 
 /** What the stream of one client needs for its sessions and requests. */
 export interface SessionNode
-  extends Pick<Gateway, 'open' | 'forget' | 'end' | 'watchHold' | 'unwatchHold' | 'query' | 'administer' | 'pages'> {
+  extends Pick<Gateway, 'open' | 'forget' | 'end' | 'watchHold' | 'unwatchHold' | 'query' | 'administer'> {
   /** Whether another request can be accepted. */
   readonly hasRoom: boolean;
   /** Why requests wait although a leader is known. */

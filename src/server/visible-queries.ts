@@ -43,8 +43,7 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     if ((query.kind !== 'list' && query.kind !== 'events') || this.#viewer.maySee(undefined)) {
       return this.#node.query(query, done);
     }
-    if (query.kind === 'list' && query.limit === 0) return this.#one(query, done);
-    if (query.kind === 'list') return this.#node.query({ ...query, within: this.#viewer.visibleNames }, done);
+    if (query.kind === 'list') return this.#list(query, done);
     this.#node.query(query, (outcome) =>
       done(outcome.ok ? { ...outcome, value: this.#events(outcome.value) } : outcome),
     );
@@ -58,9 +57,12 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     });
   }
 
-  #one(query: ListQuery, done: Done): void {
-    const isVisible = this.#viewer.maySee(query.prefix);
-    this.#node.query(query, (outcome) => done(outcome.ok && !isVisible ? { ...outcome, value: [] } : outcome));
+  /** Also checks the answer, because the permissions can change while the list waits. */
+  #list(query: ListQuery, done: Done): void {
+    this.#node.query({ ...query, within: this.#viewer.visibleNames }, (outcome) => {
+      if (!outcome.ok || !Array.isArray(outcome.value)) return done(outcome);
+      done({ ...outcome, value: outcome.value.filter(({ name }) => this.#viewer.maySee(name)) });
+    });
   }
 
   /** Reads all that match, so that the counts leave out the hidden ones too. */

@@ -7,7 +7,7 @@ import { VisibleQueries } from '../../src/server/visible-queries.ts';
 import { PagedMap } from '../../src/table/collections/paged-map.ts';
 import { runs } from '../linearizability/runs.ts';
 import { temporaryDirectory } from '../support/directory.ts';
-import { acquire, harnessWith } from '../table/table-harness.ts';
+import { acquire, acquireFor, harnessWith, permits } from '../table/table-harness.ts';
 
 /** Returns the list of a client with these patterns, in a table with these locks. */
 function listOf(names: readonly string[], inspect: readonly string[]) {
@@ -83,4 +83,30 @@ it('a node applies the permissions of a client to its lists', async () => {
   expect(await names({})).toEqual(['report', 'shop/1', 'shop/2']);
   expect(await names({ after: 'report', limit: 1 })).toEqual(['shop/1']);
   expect(await names({ prefix: 'reports' })).toEqual([]);
+});
+
+it('a list that is under way obeys a permission that is withdrawn', () => {
+  let [mayInspect, answer] = [true, (): void => undefined];
+  const visible = new VisibleQueries(
+    {
+      query: (_query, done) => {
+        answer = () => done({ ok: true, value: [{ name: 'shop' }], appliedIndex: 1 });
+      },
+    },
+    { maySee: (name) => mayInspect && name === 'shop', visibleNames: [], isAdmin: false },
+  );
+  const done = vi.fn();
+  visible.query({ kind: 'list', prefix: '', after: undefined, limit: 9, consistency: 'linearizable' }, done);
+  mayInspect = false;
+  answer();
+
+  expect(done).toHaveBeenCalledExactlyOnceWith({ ok: true, value: [], appliedIndex: 1 });
+});
+
+it('a client that does not ask for fewer holders gets all, because it counts them', () => {
+  const harness = harnessWith(1);
+  for (let at = 1; at <= 20; at += 1) harness.ask(acquireFor(undefined, [1, at], permits('pool', 1, 20)));
+  const holders = (query: ListQuery) => harness.table.views.list({ prefix: 'pool', limit: 0, ...query })[0]?.holders;
+
+  expect([holders({})?.length, holders({ holdersMax: 16 })?.length]).toEqual([20, 16]);
 });

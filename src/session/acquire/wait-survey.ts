@@ -1,4 +1,5 @@
 import { ChurnMap } from '../../commands/index.ts';
+import { holdersOfErrorMax } from '../../errors.ts';
 import { RecentAmounts } from '../../platform/index.ts';
 import type { AskPosition, WaitReport } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
@@ -85,7 +86,7 @@ export class WaitSurveys {
     const listeners = [listener];
     this.#open.set(name, listeners);
     this.#deps.gateway.query(
-      { kind: 'list', prefix: name, limit: 0, after: undefined, consistency: 'local' },
+      { kind: 'list', prefix: name, limit: 0, after: undefined, holdersMax: holdersOfErrorMax, consistency: 'local' },
       (outcome) => {
         this.#open.delete(name);
         for (const each of listeners) each(outcome.ok && Array.isArray(outcome.value) ? outcome.value : []);

@@ -98,9 +98,9 @@ it('says that a lease is in the way', async () => {
 
 it('a client that may not see locks gets its error without the holder', async () => {
   const { VisibleQueries } = await import('../../../src/server/visible-queries.ts');
-  const answer = { ok: true, value: [{ name: 'secret' }], appliedIndex: 1 } as const;
+  const answer = (name: string) => ({ ok: true, value: [{ name }], appliedIndex: 1 }) as const;
   const visible = new VisibleQueries(
-    { query: (_query, done) => done(answer) },
+    { query: (query, done) => done(answer(Object(query).prefix)) },
     { maySee: (name) => name === 'public', visibleNames: [], isAdmin: false },
   );
   const query = { kind: 'list', limit: 0, after: undefined, consistency: 'local' } as const;
@@ -108,5 +108,5 @@ it('a client that may not see locks gets its error without the holder', async ()
   visible.query({ ...query, prefix: 'secret' }, (outcome) => reported.push(outcome));
   visible.query({ ...query, prefix: 'public' }, (outcome) => reported.push(outcome));
 
-  expect(reported).toEqual([{ ...answer, value: [] }, answer]);
+  expect(reported).toEqual([{ ...answer('secret'), value: [] }, answer('public')]);
 });
