@@ -254,23 +254,22 @@ describe('with Fastify', () => {
     ['a length from end', '1.1', (response) => finished(response.end(Buffer.alloc(largeBytes))), true],
     ['neither', '1.0', piped((response) => response.writeHead(200, ['Vary', 'Content-Length'])), false],
     ['neither', '1.1', piped((response) => response.removeHeader('transfer-encoding')), false],
-  ])('a stalled answer with %s over HTTP/%s', (what, version, send, showsCut) => {
+    ['another encoding', '1.1', piped((response) => response.setHeader('transfer-encoding', 'identity')), false],
+  ])('a stalled answer with %s over HTTP/%s', (_what, version, send, showsCut) => {
     const text = plainRequest.replace('1.1', version);
     const handler = (reply: FastifyReply): unknown => send(reply.hijack().raw);
 
-    const isReset = !/length/.test(what) || what === 'a length from end';
-
-    it(isReset ? 'is reset' : 'is cut', async () => {
+    it(showsCut ? 'is cut' : 'is reset', async () => {
       const { url, begun } = await serving({}, handler);
       const client = request(Number(new URL(url).port), text);
       await take(client, 1);
       expect(await endsWithinAnHour(await begun)).toBe(true);
 
       // A write fails at once after a reset. Otherwise the client first gets what was sent.
-      const ended = isReset
-        ? promisify(client.write.bind(client))('.')
-        : finished(client.resume(), { writable: false });
-      expect(await ended.then(nothing, ({ code }) => code)).toBe(isReset ? 'ECONNRESET' : undefined);
+      const ended = showsCut
+        ? finished(client.resume(), { writable: false })
+        : promisify(client.write.bind(client))('.');
+      expect(await ended.then(nothing, ({ code }) => code)).toBe(showsCut ? undefined : 'ECONNRESET');
     });
 
     it(`and TLS ${showsCut ? 'is cut' : 'stays open'}, with one warning`, async () => {

@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { Readable } from 'node:stream';
+import { fieldOf } from '../../platform/index.ts';
 import type { HttpCaller } from './disconnect.ts';
 import { intercepted } from './intercepted.ts';
 
@@ -9,7 +10,6 @@ export class Output {
   steps = 0;
   /** Whether Node.js has sent a length that `hasHeader` may not know. */
   hasLength = false;
-  refusesChunks = false;
   readonly piped: Set<Readable> = new Set();
 
   constructor(response: HttpCaller['response'] & EventEmitter) {
@@ -22,8 +22,9 @@ export class Output {
       const names = Array.isArray(headers) ? headers.filter((_, at) => at % 2 === 0) : Object.keys(headers);
       this.hasLength ||= names.some((name) => /^content-length$/i.test(name));
     });
-    response.removeHeader = intercepted(response.removeHeader, ([name]) => {
-      this.refusesChunks ||= /^transfer-encoding$/i.test(String(name));
+    response.end = intercepted(response.end, () => {
+      const isWhole = !response.headersSent && !response.hasHeader('transfer-encoding');
+      this.hasLength ||= isWhole && fieldOf(response, 'useChunkedEncodingByDefault') === true;
     });
   }
 }

@@ -1,6 +1,7 @@
 // A client that does not read would keep the lock of its handler.
 
 import { Socket } from 'node:net';
+import { fieldOf } from '../../platform/index.ts';
 import { type HttpCaller, patienceMs, streamOf } from './disconnect.ts';
 import { outputOf } from './output.ts';
 
@@ -41,14 +42,13 @@ export function limitStall(caller: HttpCaller, warn: (text: string) => void): No
 
 /** The client must notice the cut. Without HTTP/2, chunks or a length, an answer looks complete when its connection ends. */
 function cut(caller: HttpCaller, error: Error): void {
-  const { request, response, socket } = caller;
+  const { response, socket } = caller;
   if (streamOf(caller) !== undefined) return void streamOf(caller)?.destroy(error);
-  const { hasLength, refusesChunks } = outputOf(caller);
-  if (hasLength || response.hasHeader('content-length')) return void socket?.destroy();
+  const hasLength = outputOf(caller).hasLength || response.hasHeader('content-length');
+  if (hasLength || fieldOf(response, 'chunkedEncoding') === true) return void socket?.destroy();
   try {
     socket?.resetAndDestroy();
   } catch {
-    // TLS and Unix sockets have no reset. Node.js does not tell whether it sends chunks, but that is its default for HTTP/1.1.
-    if (request.httpVersion === '1.1' && !refusesChunks) socket?.destroy();
+    // TLS and Unix sockets have no reset.
   }
 }
