@@ -52,32 +52,15 @@ export interface Parties {
 
 /**
  * A view of an error that lacks the fields of `Parties`. It inherits from the error, because serializers test its class, and
- * read fields that are not enumerable. Loggers print causes too, so those that lead to an error that `hasParties` are views.
+ * read fields that are not enumerable.
  */
-export function withoutParties(error: object, hasParties: (error: object) => boolean): Record<string, unknown> {
-  const views = new Map<object, Record<string, unknown>>();
-  const leadsToParties = (value: unknown, seen = new Set<unknown>()): value is object => {
-    if (seen.has(value) || !(Array.isArray(value) || isPlain(value) || isError(value))) return false;
-    seen.add(value);
-    return hasParties(value) || fieldsOf(value).some((name) => leadsToParties(Reflect.get(value, name), seen));
-  };
-  const viewOf = (source: object): Record<string, unknown> => {
-    const known = views.get(source);
-    if (known !== undefined) return known;
-    const view = Array.isArray(source) ? [] : isError(source) ? Object.create(source) : {};
-    views.set(source, view);
-    // With `toJSON`, some serializers would go on calling it for ever.
-    const hidden = hasParties(source) ? [...Object.keys(partyFields), 'toJSON'] : [];
-    for (const name of hidden) Object.defineProperty(view, name, { value: undefined });
-    for (const name of fieldsOf(source).filter((each) => !hidden.includes(each))) {
-      const field = Reflect.get(source, name);
-      const value = leadsToParties(field) ? viewOf(field) : field;
-      const enumerable = Object.prototype.propertyIsEnumerable.call(source, name);
-      Object.defineProperty(view, name, { value, enumerable, writable: true, configurable: true });
-    }
-    return view;
-  };
-  return viewOf(error);
+export function withoutParties(error: Error): Record<string, unknown> {
+  const view = Object.create(error);
+  // With `toJSON`, some serializers would go on calling it for ever.
+  for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
+  return withFieldsOf(error, view, (name, value) =>
+    name === 'cause' ? harmlessPartOf(value, new Set([error])) : value,
+  );
 }
 
 /** Names the parties for operators, as text that follows a message. Empty if there are none. Never put it into an error. */
@@ -91,19 +74,38 @@ export function partiesText(parties: Parties & object): string {
   return highestSeen === undefined ? '' : `; the highest token is ${highestSeen}`;
 }
 
-/** Also true for an error of another VM context, and for an object that inherits from an error. */
-const isError = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && 'stack' in value && 'message' in value;
+/**
+ * Loggers print causes too, and any object in a cause may hold an error with parties. So a copy keeps only simple values and
+ * further errors, each of them once.
+ */
+function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
+  if (value === null || (typeof value !== 'object' && typeof value !== 'function')) return value;
+  if (seen.has(value) || seen.size >= causesMax) return undefined;
+  seen.add(value);
+  if (Array.isArray(value)) return value.slice(0, causesMax).map((each) => harmlessPartOf(each, seen));
+  if (!Error.isError(value) && !(value instanceof Error)) return undefined;
+  return withFieldsOf(value, Object.create(Error.prototype), (_name, field) => harmlessPartOf(field, seen));
+}
 
-const isPlain = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && [null, Object.prototype].includes(Object.getPrototypeOf(value));
+/** Limits the work for a cause, in objects. */
+const causesMax = 100;
 
-/** The getters of a `DOMException` do not work for a view, so it needs their values. */
+/** Gives the target all fields of an error but those of `Parties`. Of getters, it calls only the standard ones. */
+function withFieldsOf(
+  error: Error,
+  target: Record<string, unknown>,
+  keptOf: (name: string, value: unknown) => unknown,
+): Record<string, unknown> {
+  const names = new Set([...Object.keys(error), ...standardFields.filter((name) => name in error)]);
+  for (const name of names.values().filter((each) => !Object.hasOwn(partyFields, each) && each !== 'toJSON')) {
+    const { enumerable = false, value: own } = Object.getOwnPropertyDescriptor(error, name) ?? {};
+    const value = keptOf(name, standardFields.includes(name) ? Reflect.get(error, name) : own);
+    Object.defineProperty(target, name, { value, enumerable, writable: true, configurable: true });
+  }
+  return target;
+}
+
 const standardFields = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed'];
-
-const fieldsOf = (error: object): readonly string[] => [
-  ...new Set([...Object.keys(error), ...standardFields.filter((name) => name in error)]),
-];
 
 const partyFields: Readonly<Record<keyof Parties, true>> = {
   holders: true,

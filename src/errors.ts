@@ -85,11 +85,11 @@ export abstract class LockError extends Error {
   }
 
   /**
-   * For serializers: this error without `holders`, `by`, `attachedBy`, `cycle` and `highestSeen`, which its causes lack too.
-   * As for any error, `message` and `stack` can be read, but are not enumerable.
+   * For serializers: this error without `holders`, `by`, `attachedBy`, `cycle` and `highestSeen`. Its causes keep only
+   * simple values and further errors. As for any error, `message` and `stack` can be read, but are not enumerable.
    */
   toJSON(): Record<string, unknown> {
-    return withoutParties(this, (error) => error instanceof LockError);
+    return withoutParties(this);
   }
 }
 

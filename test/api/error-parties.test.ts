@@ -107,13 +107,17 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       new SuppressedError(new Error('a bug'), error),
       new AggregateError([error]),
       { error },
+      new Map([[1, error]]),
+      new (class Result {
+        readonly error = error;
+      })(),
       Object.assign(new Error('refused'), { options: { cause: error } }),
     ];
     const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
     for (const each of wrappers) {
       const view = Object(each).toJSON();
       expect([loggedByNest(each), loggedByPino(view), inspect(view, { depth: 9 })].flatMap(namedIn)).toEqual([]);
-      expect(inspect(view, { depth: 9 })).toContain(message);
+      expect(inspect(view, { depth: 9 })).toContain(Object(each).message);
     }
     expect(loggedByNest(error)).toContain(JSON.stringify(message).slice(1, -1));
     expect(JSON.parse(loggedByPino(Object(error).toJSON())).err).toMatchObject({
@@ -136,7 +140,7 @@ it('the JSON of an error keeps its other fields, also those that a program has a
 });
 
 it('serializers get an error with its message, stack and cause, and without toJSON', () => {
-  const cause = new Error('refused');
+  const cause = Object.assign(new RangeError('refused'), { errno: -111 });
   const error = new TimeoutError('late', { cause });
   const view = error.toJSON();
 
@@ -147,7 +151,23 @@ it('serializers get an error with its message, stack and cause, and without toJS
     error.stack,
     undefined,
   ]);
-  expect(view['cause']).toBe(cause);
+  expect(view['cause']).toBeInstanceOf(Error);
+  expect(Object(view['cause'])).toMatchObject({
+    name: 'RangeError',
+    message: 'refused',
+    stack: cause.stack,
+    errno: -111,
+  });
+});
+
+it('an error can be serialized whatever its cause is', () => {
+  const getter = { get: () => expect.unreachable(), enumerable: true };
+  const chain = Array.from({ length: 20_000 }).reduce((cause) =>
+    Object.assign(Object.create(Error.prototype), { cause }),
+  );
+
+  for (const cause of [Object.defineProperty(new Error('failed'), 'body', getter), chain])
+    expect(JSON.parse(JSON.stringify(new CancelledError('cancelled', { cause }))).code).toBe('CANCELLED');
 });
 
 it('an error that is a cause of itself can be serialized', () => {

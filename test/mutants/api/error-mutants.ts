@@ -76,9 +76,9 @@ export const errorMutants: readonly Mutant[] = [
   {
     id: 'json-names-others',
     guard: 'the JSON of an error names no other holder and no administrator',
-    in: 'withoutParties',
-    find: '!Object.hasOwn(partyFields, name)',
-    plant: 'name !== undefined',
+    in: 'withFieldsOf',
+    find: '!Object.hasOwn(partyFields, each)',
+    plant: '!Object.hasOwn(target, each)',
     killer: parties,
   },
   {
