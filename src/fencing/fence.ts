@@ -153,7 +153,9 @@ function denySurplus(given: ArrayLike<unknown>): void {
 
 /** A fence that has ignored its former tokens would admit stale ones. */
 function checkOptionNames(options: unknown): void {
-  const foreign = hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
+  // As a callback, `createFence` gets a name. A number or JSON could be its tokens.
+  const isName = typeof options === 'string' && /^\s*[^\s\d[{]/.test(options);
+  const foreign = isName || hasKnownOption(options, known) ? undefined : foreignInputIn(options, known);
   if (foreign !== undefined) {
     throw wrongType(
       `a fence takes { seen, resourcesMax }, not ${foreign}: to restore a fence, pass { seen: fence.seen() }`,

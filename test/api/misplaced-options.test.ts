@@ -34,6 +34,7 @@ it.each<[string, () => unknown]>([
   ['open takes no options as argument 2: pass all options in one', () => untyped(Holdfast).open({}, { sealed: true })],
   ['open takes no options as argument 2', () => untyped(Holdfast).open({}, new NodeOptions())],
   ['a fence takes { seen, resourcesMax }, not a number', () => untyped(createFence)(5)],
+  ['not a string', () => untyped(createFence)(JSON.stringify([...seen]))],
   ['connect takes no options as argument 2', () => untyped(Holdfast).connect({}, { clusterId: 'c' })],
   ['createLock takes no options as argument 2: pass options to acquire or use', () => node.createLock('x', delay)],
   ['createLock takes no options', () => node.createLock('x', signal)],
@@ -109,6 +110,10 @@ describe('a harmless call works:', () => {
     for (const result of [{ rows: 1 }, await node.acquireLock('y')])
       expect(await Promise.resolve(result).then(lock.use.bind(lock, {}, work))).toBe(1);
     expect(await Promise.resolve({ rows: 1 }).then(lock.acquire.bind(lock, {}))).toMatchObject({ isHeld: true });
+  });
+
+  it('createFence as a callback that gets a name', () => {
+    expect(new Map().getOrInsertComputed('x', untyped(createFence))).toBeInstanceOf(Fence);
   });
 
   it('options that set nothing', async () => {
