@@ -33,6 +33,7 @@ import type {
   RowReader,
   SnapshotReader,
   SnapshotReceiver,
+  SoundDataVerdict,
   Store,
   TimeMark,
 } from './store.ts';
@@ -263,10 +264,10 @@ export class LevelDbStore implements Store {
     this.#finish('confirmation', this.#living().watermark.rewrite().then(isOwn), done);
   }
 
-  quarantine(reason: string, done: Callback): void {
+  quarantine(verdict: SoundDataVerdict, done: Callback): void {
     if (!this.#answers(done)) return;
-    this.#failure = new StorageError('CORRUPT_STORAGE', reason);
-    const written = writeVerdict(this.#layout, { kind: 'outlived', reason });
+    this.#failure = new StorageError('CORRUPT_STORAGE', verdict.reason);
+    const written = writeVerdict(this.#layout, verdict);
     toCallback(this.#tracked('quarantine', written), this.#layout.root, done);
   }
 

@@ -121,6 +121,12 @@ export interface SnapshotTotal {
   readonly checksum: number;
 }
 
+/** `outlived`: another process has gone on as the member. `copy`: that process answered when this one started. */
+export interface SoundDataVerdict {
+  readonly kind: 'outlived' | 'copy';
+  readonly reason: string;
+}
+
 /**
  * Stores the log and the lock table of one node. Only one `write` and one `checkpoint` may be in progress, but the two
  * may overlap. After an error of either, the store refuses all calls except `close`.
@@ -174,9 +180,9 @@ export interface Store {
    */
   confirmDirectory(done: Callback<boolean>): void;
   /**
-   * Marks sound data as outlived by another process of the member: every later `open` reports a quarantine with
-   * `reason`. Durable when `done` reports success. From the call on, the store refuses everything except `close`.
+   * Marks sound data as unusable because of another process of the member: every later `open` reports a quarantine with
+   * the reason. Durable when `done` reports success. From the call on, the store refuses everything except `close`.
    */
-  quarantine(reason: string, done: Callback): void;
+  quarantine(verdict: SoundDataVerdict, done: Callback): void;
   close(done: Callback): void;
 }

@@ -1,5 +1,5 @@
 import type { Restored } from '../../raft/index.ts';
-import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
+import type { Genesis, Opened, RowConsumer, SoundDataVerdict } from '../../storage/index.ts';
 import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
@@ -73,6 +73,7 @@ export class NodeLifecycle {
   #inquiry: OriginalInquiry | undefined;
   /** What this node tells every peer, once it dials and admits nobody any more. */
   #withdrawal: Refused | undefined;
+  #hasRun = false;
   #isStoreClosed = false;
   readonly #closeWaiters: (() => void)[] = [];
 
@@ -366,6 +367,7 @@ export class NodeLifecycle {
   }
 
   #run(membership: MemberParts, members: PeerRegistry): void {
+    this.#hasRun = true;
     const { replica } = membership;
     const { nodeId: node, incarnation, run } = members.identity;
     const started = { kind: 'started', node, incarnation, run, boot: this.#boot } as const;
@@ -419,7 +421,7 @@ export class NodeLifecycle {
   #failAsCopy(originalAt: string): void {
     this.#withdraw('QUARANTINED', 'is quarantined: it runs on a copy');
     const finding = `another process answers as node ${this.#options.nodeId} at ${originalAt}, so this one runs on a copy of its data`;
-    this.#quarantineAndFail(`${finding} (see "Copies and snapshots" in docs/backup.md)`);
+    this.#quarantineAndFail(`${finding} (see "Copies and snapshots" in docs/backup.md)`, 'copy');
   }
 
   #metRival(rival: string): void {
@@ -443,11 +445,12 @@ export class NodeLifecycle {
    * A peer knows a later run of this data directory, so this is an old copy. The quarantine is permanent: each start
    * raises the run of the copy, which would otherwise pass for the newest one day.
    */
-  #quarantineAndFail(reason: string): void {
+  #quarantineAndFail(reason: string, kind: SoundDataVerdict['kind'] = 'outlived'): void {
     if (this.failure !== undefined) return;
     const { nodeId, store } = this.#options;
-    store.quarantine(reason, () => {});
-    const text = `${reason}; node ${nodeId} is quarantined from now on. ${recoveryOf(this.#options)}`;
+    store.quarantine({ kind, reason }, () => {});
+    const remedy = kind === 'copy' ? 'Stop this process, and leave the other one running' : recoveryOf(this.#options);
+    const text = `${reason}; node ${nodeId} is quarantined from now on. ${remedy}`;
     this.#fail({ code: 'CORRUPT_STORAGE', text });
   }
 
@@ -473,6 +476,11 @@ export class NodeLifecycle {
       lost: (failure) => this.#fail(failure),
       leaderless: (text) => this.#options.logger.error({}, text),
     });
+  }
+
+  /** True from the question for its original on, until that has ended without an answer. */
+  get mayBeCopy(): boolean {
+    return this.#inquiry !== undefined && !this.#hasRun;
   }
 
   /** The addresses of nodes of other clusters that this node has met lately. */

@@ -331,6 +331,10 @@ export class Runtime implements Gateway {
     return this.#lifecycle.otherClustersAt;
   }
 
+  get mayBeCopy(): boolean {
+    return this.#lifecycle.mayBeCopy;
+  }
+
   /** What the metrics of this node show at this moment. */
   figures(): NodeFigures {
     return figuresOf({ options: this.#options, status: this.status(), replica: this.#replica });

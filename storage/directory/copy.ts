@@ -46,7 +46,8 @@ async function copy(directory: StoppedDirectory, to: string): Promise<CopiedNode
     await lock?.close();
   }
   const copied = layoutOf(to);
-  const isOutlived = (await readVerdict(copied))?.kind === 'outlived';
+  const verdict = await readVerdict(copied);
+  const isOutlived = verdict !== undefined && verdict.kind !== 'damaged';
   if (isOutlived) await removePath(copied.verdict);
   return { nodeId, isOutlived };
 }

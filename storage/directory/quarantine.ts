@@ -2,7 +2,7 @@ import { copyFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { removePath, renamePath } from '../busy-files.ts';
 import { syncDirectory } from '../descriptor-sync.ts';
-import type { Callback } from '../store.ts';
+import type { Callback, SoundDataVerdict } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
 import {
   checkDirectory,
@@ -21,17 +21,18 @@ import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.t
 /** Total size of the copied files. Files beyond this limit are not copied and stay only in their original place. */
 const evidenceBytesMax = 64 * 1024 * 1024;
 
-/** Why a node is quarantined. `outlived`: the data were sound, but another process has gone on as their member. */
-export interface Verdict {
-  readonly kind: 'damaged' | 'outlived';
-  readonly reason: string;
-}
+/** Why a node is quarantined. */
+export type Verdict = SoundDataVerdict | { readonly kind: 'damaged'; readonly reason: string };
 
 /** Undefined unless this node was quarantined earlier. The quarantine lasts until the directory is reset. */
 export async function readVerdict(layout: Layout): Promise<Verdict | undefined> {
   const text = await readText(layout.verdict);
   return text === undefined ? undefined : (verdictIn(text) ?? unreadable);
 }
+
+/** Whether the directory was quarantined as the copy of a running node. */
+export const isRefusedCopy = async (dataDir: string): Promise<boolean> =>
+  (await readVerdict(layoutOf(dataDir)))?.kind === 'copy';
 
 /** An unreadable verdict still means that the node is quarantined. */
 const unreadable: Verdict = {
@@ -45,7 +46,7 @@ function verdictIn(text: string): Verdict | undefined {
     const found: unknown = JSON.parse(text);
     if (typeof found !== 'object' || found === null || !('reason' in found)) return undefined;
     return {
-      kind: 'kind' in found && found.kind === 'outlived' ? 'outlived' : 'damaged',
+      kind: 'kind' in found && (found.kind === 'outlived' || found.kind === 'copy') ? found.kind : 'damaged',
       reason: String(found.reason),
     };
   } catch {

@@ -11,6 +11,7 @@ import type {
   RowReader,
   SnapshotReader,
   SnapshotReceiver,
+  SoundDataVerdict,
   Store,
   TimeMark,
 } from '../store.ts';
@@ -177,7 +178,7 @@ export class MemoryStore implements Store {
     this.#submit({ kind: 'confirmation', bytes: 64, change: (image) => image }, () => !this.#failure, done);
   }
 
-  quarantine(reason: string, done: Callback): void {
+  quarantine({ reason }: SoundDataVerdict, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = corrupt(reason);
     const change = (image: MemoryImage): MemoryImage => ({ ...image, damage: reason });

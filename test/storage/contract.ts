@@ -36,7 +36,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
 
     test('a quarantined store refuses everything, and reports the same reason at every later open', async () => {
       const { machine, store } = await harness.member();
-      await asked<void>((done) => store.quarantine('an old copy', done));
+      await asked<void>((done) => store.quarantine({ kind: 'outlived', reason: 'an old copy' }, done));
 
       const writing = write(store, { entries: entriesAfter(start, 1) });
 

@@ -14,7 +14,15 @@ import { ClusterFollower } from './cluster-follower.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { LocalNode, StartNode } from './local-node.ts';
 import { MissingFiles } from './missing-files.ts';
-import { type FoundData, incompleteData, type OwnData, otherData, replacedBy, successorOfData } from './own-data.ts';
+import {
+  copiedData,
+  type FoundData,
+  incompleteData,
+  type OwnData,
+  otherData,
+  replacedBy,
+  successorOfData,
+} from './own-data.ts';
 import { PlaceRequest } from './place-request.ts';
 import { RivalWatch } from './rival-watch.ts';
 
@@ -97,6 +105,7 @@ interface Hosting {
  *   that founds a cluster with the other founders, but only while no cluster is found, and never with `founded`.
  * - A member whose files are missing waits for them, and never starts on others. Nor does it found a cluster, unless it has moved
  *   them aside itself.
+ * - A refused copy of a running member stays a client, and never leaves the cluster in the name of that member.
  * - Any other process uses the cluster as a client, and hosts a node if the leader has a place for it.
  */
 export class JoiningProcess {
@@ -229,7 +238,8 @@ export class JoiningProcess {
     const { clock, connection, logger, isFounder, nodeId } = this.#deps;
     // Data that this process could not open may belong to another process with its name, whose node must stay.
     const mayBeMember = this.#hasHosted || (this.#isListed && this.#data === 'none');
-    if (isFounder || !mayBeMember || leftMs === 0) return this.#closeNode(leftMs, done);
+    const mayBeCopy = this.node?.runtime.mayBeCopy === true;
+    if (isFounder || !mayBeMember || mayBeCopy || leftMs === 0) return this.#closeNode(leftMs, done);
     const until = clock.now() + leftMs;
     const leaving = { nodeId, gateway: connection.gateway, outage: () => connection.gateway.outage, clock, logger };
     const restMs = (): number => Math.max(0, until - clock.now());
@@ -303,6 +313,7 @@ export class JoiningProcess {
   #found(data: FoundData, lacksOwnFiles = false): void {
     this.#data = data;
     if (data === 'incomplete') this.#report(incompleteData);
+    else if (data === 'copy') this.#report(copiedData);
     else if (this.#failure === incompleteData) this.#failure = undefined;
     // What was found damaged lay in place of the files that have returned.
     if (this.#files.areMissing && !lacksOwnFiles) this.#isDamaged = false;
@@ -371,7 +382,8 @@ export class JoiningProcess {
     const { clock, random } = this.#deps;
     const { cluster, lastSearch, members } = this.#follower;
     this.#lookForFiles();
-    if (this.#data === undefined || this.#data === 'incomplete' || clock.now() < this.#hostAt) return;
+    if (this.#data === undefined || this.#data === 'incomplete' || this.#data === 'copy') return;
+    if (clock.now() < this.#hostAt) return;
     if (this.#data !== 'none') return this.#considerReturning(this.#data);
     if (this.#files.areAwaited) return;
     // A blank directory is quarantined, too, if it is an old copy.
@@ -529,6 +541,7 @@ export class JoiningProcess {
     this.#hostAt = clock.now() + this.#failurePause.next();
     this.#servedAt = Number.NEGATIVE_INFINITY;
     this.#isDamaged = failure.code === 'QUARANTINED';
+    if (hosting.node?.runtime.mayBeCopy === true) this.#hasHosted = false;
     this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? this.#setAside(done) : done()));
   }
 

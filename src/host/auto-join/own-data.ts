@@ -4,8 +4,17 @@ import { type FleetCluster, precedes } from './fleet-cluster.ts';
 /** The cluster whose data this process has. `unreadable`: it has data, but their cluster is unknown. */
 export type OwnData = { readonly clusterId: string } | 'unreadable' | 'none';
 
-/** What a look at the directory finds. `incomplete`: files have appeared since it had no data, and may still be arriving. */
-export type FoundData = OwnData | 'incomplete';
+/**
+ * What a look at the directory finds. `incomplete`: files have appeared since it had no data, and may still be arriving.
+ * `copy`: they were refused, because their original ran.
+ */
+export type FoundData = OwnData | 'incomplete' | 'copy';
+
+/** Why a process never hosts a node on a copy. Even a blank node would take the place of the original at its next restart. */
+export const copiedData: Failure = {
+  code: 'QUARANTINED',
+  text: 'this process runs on a copy of the data of another one with its node id (see "Copies and snapshots" in docs/backup.md). To let it host a node, start it with an empty data directory, and with another node id unless the original is gone for good',
+};
 
 /** Why a process hosts no node while its data may still be arriving. */
 export const incompleteData: Failure = {

@@ -6,6 +6,7 @@ import {
   type DirectoryLock,
   discardMemberData,
   hasDataFiles,
+  isRefusedCopy,
   lockFor,
   memberDataIn,
   NodeHost,
@@ -121,6 +122,7 @@ export class OwnDirectory {
   /** Reads again if the files have left or returned meanwhile. */
   async #read(): Promise<{ readonly data: FoundData; readonly lacksOwnFiles: boolean }> {
     const lacksOwnFiles = await this.#lacksOwnFiles();
+    if (await this.#path.then(isRefusedCopy).catch(() => false)) return { data: 'copy', lacksOwnFiles };
     const data = this.#files === undefined ? await this.#dataOfNewProcess() : await this.#data();
     return lacksOwnFiles === (await this.#lacksOwnFiles()) ? { data, lacksOwnFiles } : await this.#read();
   }

@@ -31,6 +31,8 @@ export interface AutoJoinNode extends CheckedNode, Pick<ControlledNode, 'retire'
   readonly isUnused: boolean;
   /** The addresses of nodes of other clusters that it has met lately. */
   readonly otherClustersAt: readonly string[];
+  /** True from the question for its original on, until that has ended without an answer. */
+  readonly mayBeCopy: boolean;
   /** Why its cluster cannot have the founders of its options. */
   readonly refusalOfFounders: Failure | undefined;
 }

@@ -6,6 +6,7 @@ export {
   discardMemberData,
   hasDataFiles,
   type MemberData,
+  isRefusedCopy,
   memberDataIn,
   type OwnFiles,
   type Reopening,

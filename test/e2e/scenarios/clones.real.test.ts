@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
@@ -48,7 +48,7 @@ describe.runIf(isPosix)('a clone of a running leader, with TLS', () => {
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('Newer data may exist') });
     expect(readFileSync(pathOf('clone.jsonl'), 'utf8')).toContain('paid');
-    expect(readFileSync(pathOf('clone/quarantine/verdict.json'), 'utf8')).toContain('outlived');
+    expect(readFileSync(pathOf('clone/quarantine/verdict.json'), 'utf8')).toContain('"kind": "copy"');
   });
 
   it.each([
@@ -65,5 +65,36 @@ describe.runIf(isPosix)('a clone of a running leader, with TLS', () => {
 
     expect(code).not.toBe(0);
     expect(stderr).toContain('cannot be used as a backup');
+  });
+});
+
+describe.runIf(isPosix)('a clone of a member of a fleet', () => {
+  it('stays a client, also after a restart, and its stop leaves the original a member', async () => {
+    const founders = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
+    const log: string[] = [];
+    const note = (context: object, text: string): void => void log.push(`${JSON.stringify(context)} ${text}`);
+    const logger = { debug: note, info: note, warn: note, error: note };
+    const open = (nodeId: string, listen: string, dir = nodeId) =>
+      Holdfast.open({ join: 'auto', founders, nodeId, listen, dataDir: pathOf(`fleet/${dir}`), logger });
+    await using stack = new AsyncDisposableStack();
+    const opening = Object.entries({ ...founders, d: await freeAddress() }).map(([id, listen]) => open(id, listen));
+    const [a] = (await Promise.all(opening)).map((each) => stack.use(each));
+    const standby = async () => (await a?.members())?.find(({ id, role }) => id === 'd' && role === 'standby')?.address;
+    const identity = pathOf('fleet/d/identity.json');
+    await expect.poll(() => JSON.parse(readFileSync(identity, 'utf8')).clusterId).toBeTypeOf('string');
+    await expect.poll(standby).toBeDefined();
+    const before = await standby();
+    copy(pathOf('fleet/d'), pathOf('fleet/clone'));
+
+    for (let start = 0; start < 2; start += 1) {
+      log.length = 0;
+      await using clone = await open('d', await freeAddress(), 'clone');
+      await expect.poll(() => log.join()).toContain('this process runs on a copy');
+      expect(await clone.createLock('job').use(() => clone.role)).toBe('client');
+    }
+
+    expect(log.join()).not.toContain('node d starts');
+    expect(readdirSync(pathOf('fleet/clone/quarantine'))).toEqual(['verdict.json']);
+    expect(await standby()).toBe(before);
   });
 });

@@ -8,6 +8,7 @@ import type {
   RowReader,
   SnapshotReader,
   SnapshotReceiver,
+  SoundDataVerdict,
   Store,
 } from '../../../storage/index.ts';
 
@@ -89,8 +90,8 @@ export class WatchedStore implements Store {
     this.#store.confirmDirectory(done);
   }
 
-  quarantine(reason: string, done: Callback): void {
-    this.#store.quarantine(reason, done);
+  quarantine(verdict: SoundDataVerdict, done: Callback): void {
+    this.#store.quarantine(verdict, done);
   }
 
   close(done: Callback): void {
