@@ -83,7 +83,7 @@ function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
   if (seen.has(value) || seen.size >= causesMax) return undefined;
   seen.add(value);
   if (Array.isArray(value)) return value.slice(0, causesMax).map((each) => harmlessPartOf(each, seen));
-  if (!Error.isError(value) && !(value instanceof Error)) return undefined;
+  if (!Error.isError(value)) return undefined;
   return withFieldsOf(value, Object.create(Error.prototype), (_name, field) => harmlessPartOf(field, seen));
 }
 

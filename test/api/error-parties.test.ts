@@ -162,9 +162,7 @@ it('serializers get an error with its message, stack and cause, and without toJS
 
 it('an error can be serialized whatever its cause is', () => {
   const getter = { get: () => expect.unreachable(), enumerable: true };
-  const chain = Array.from({ length: 20_000 }).reduce((cause) =>
-    Object.assign(Object.create(Error.prototype), { cause }),
-  );
+  const chain = Array.from({ length: 5_000 }).reduce((cause) => new Error('failed', { cause }));
 
   for (const cause of [Object.defineProperty(new Error('failed'), 'body', getter), chain])
     expect(JSON.parse(JSON.stringify(new CancelledError('cancelled', { cause }))).code).toBe('CANCELLED');

@@ -109,7 +109,7 @@ export const callMutants: readonly Mutant[] = [
     id: 'misplaced-options-are-dropped',
     guard: 'a lock is not taken without the lock delay that was passed to createLock',
     in: 'denySurplusOptions',
-    find: 'hasSurplusOptions(given, declared)',
+    find: 'hasSurplusObject(given, declared)',
     plant: 'false',
     killer: misplaced,
   },

@@ -67,9 +67,9 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'unknown-without-barrier',
     guard: 'a session is reported as ended only from a table that a quorum has confirmed as current',
-    in: 'ClientStream',
-    find: '    this.#attaching.add(session);\n    this.#tryAttach(session, nonce, false);\n',
-    plant: '    this.#attaching.add(session);\n    this.#tryAttach(session, nonce, true);\n',
+    in: 'SessionAttacher',
+    find: 'if (!lacksAnswers && this.#deps.attach(request) === undefined) return;',
+    plant: 'if (!lacksAnswers) return this.#decide(request);',
     killer: { tests: ['test/node/forwarding/lagging-streams.test.ts'] },
   },
   {

@@ -66,9 +66,9 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'seal-after-sessions',
     guard: 'no session is opened before a new cluster is sealed',
-    in: 'FirstChange',
-    find: 'return this.#deps.isNeeded();',
-    plant: "return this.#state === 'idle' && this.#deps.isNeeded();",
+    in: 'Bootstrap',
+    find: 'return this.#seal?.isPending === true || ',
+    plant: 'return ',
     killer: nodes,
   },
   {

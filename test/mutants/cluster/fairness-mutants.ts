@@ -65,8 +65,8 @@ export const fairnessMutants: readonly Mutant[] = [
     id: 'lane-for-all-connections',
     guard: 'each connection has a lane of its own',
     in: 'ClientStream',
-    find: 'node.submit(request, this);',
-    plant: 'node.submit(request);',
+    find: 'node.submit(this.#withAllowedMark(request), this);',
+    plant: 'node.submit(this.#withAllowedMark(request));',
     killer: bursts,
   },
   {

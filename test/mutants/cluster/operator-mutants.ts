@@ -122,7 +122,7 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-attached-is-not-told',
     guard: 'a client that changes nodes learns which holds were revoked meanwhile',
     in: 'ClientStream',
-    find: '      for (const revoked of node.takenFrom(session)) member.listener.holdRevoked(revoked);\n',
+    find: '    for (const revoked of node.takenFrom(session)) member.listener.holdRevoked(revoked);\n',
     plant: '',
     killer: nodes,
   },

@@ -72,8 +72,8 @@ export const storageMutants: readonly Mutant[] = [
     id: 'verdict-forgotten',
     guard: 'a quarantine outlives the restart',
     in: 'recoverOrQuarantine',
-    find: "if (verdict !== undefined) return { kind: 'quarantined', identity, lock, reason: verdict };",
-    plant: "if (verdict === '') return { kind: 'quarantined', identity, lock, reason: verdict };",
+    find: 'if (verdict !== undefined) return',
+    plant: "if (verdict?.reason === '') return",
     killer: storage,
   },
   {
