@@ -58,8 +58,9 @@ export function withoutParties(error: Error): Record<string, unknown> {
   const view = Object.create(error);
   // With `toJSON`, some serializers would go on calling it for ever.
   for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
+  const seen = new Set<object>([error]);
   return withFieldsOf(error, view, (name, value) =>
-    name === 'cause' ? harmlessPartOf(value, new Set([error])) : value,
+    name === 'cause' || [value].flat().some(Error.isError) ? harmlessPartOf(value, seen) : value,
   );
 }
 
@@ -75,7 +76,7 @@ export function partiesText(parties: Parties & object): string {
 }
 
 /**
- * Loggers print causes too, and any object in a cause may hold an error with parties. So a copy keeps only simple values and
+ * Loggers print causes and attached errors too, and any object in them may hold an error with parties. So a copy keeps only simple values and
  * further errors, each of them once.
  */
 function harmlessPartOf(value: unknown, seen: Set<object>): unknown {

@@ -114,6 +114,7 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       Object.assign(new Error('refused'), { options: { cause: error } }),
     ];
     const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
+    wrappers.push(Object.assign(new CancelledError('cancelled'), { previous: error, attempts: [error] }));
     for (const each of wrappers) {
       const view = Object(each).toJSON();
       expect([loggedByNest(each), loggedByPino(view), inspect(view, { depth: 9 })].flatMap(namedIn)).toEqual([]);
