@@ -119,6 +119,8 @@ export class JoiningProcess {
   #starts = 0;
   /** Whether one of those starts has succeeded, and no other process has taken the data directory since. */
   #hasHosted = false;
+  /** A node has ended before it knew that it is no copy, and none has served since. Its verdict may not be on the disk yet. */
+  #mayHaveCopy = false;
   #timer: Timer | undefined;
   #askAt = 0;
   #servedAt = Number.NEGATIVE_INFINITY;
@@ -238,7 +240,7 @@ export class JoiningProcess {
     const { clock, connection, logger, isFounder, nodeId } = this.#deps;
     // Data that this process could not open may belong to another process with its name, whose node must stay.
     const mayBeMember = this.#hasHosted || (this.#isListed && this.#data === 'none');
-    const mayBeCopy = this.node?.runtime.mayBeCopy === true;
+    const mayBeCopy = this.#mayHaveCopy || this.#data === 'copy' || this.node?.runtime.mayBeCopy === true;
     if (isFounder || !mayBeMember || mayBeCopy || leftMs === 0) return this.#closeNode(leftMs, done);
     const until = clock.now() + leftMs;
     const leaving = { nodeId, gateway: connection.gateway, outage: () => connection.gateway.outage, clock, logger };
@@ -359,6 +361,7 @@ export class JoiningProcess {
     this.#deps.search.remember(members.map(({ address }) => address));
     if (clusterId !== undefined) this.#data = { clusterId };
     this.#isMissed = false;
+    this.#mayHaveCopy = false;
     this.#failure = undefined;
     this.#failurePause.reset();
     this.#servedAt = this.#deps.clock.now();
@@ -541,7 +544,6 @@ export class JoiningProcess {
     this.#hostAt = clock.now() + this.#failurePause.next();
     this.#servedAt = Number.NEGATIVE_INFINITY;
     this.#isDamaged = failure.code === 'QUARANTINED';
-    if (hosting.node?.runtime.mayBeCopy === true) this.#hasHosted = false;
     this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? this.#setAside(done) : done()));
   }
 
@@ -558,6 +560,7 @@ export class JoiningProcess {
   #stop(hosting: Hosting, next: (done: () => void) => void = (done) => done()): void {
     if (hosting.isStopping) return;
     hosting.isStopping = true;
+    if (hosting.node?.runtime.mayBeCopy === true) this.#mayHaveCopy = true;
     // The files of a member are those to wait for from now on, even if it has never served.
     if (hosting.node?.status().clusterId !== undefined) this.#files.looked(false);
     const isInUse = this.#deps.connection.node !== undefined;

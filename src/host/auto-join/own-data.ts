@@ -13,7 +13,7 @@ export type FoundData = OwnData | 'incomplete' | 'copy';
 /** Why a process never hosts a node on a copy. Even a blank node would take the place of the original at its next restart. */
 export const copiedData: Failure = {
   code: 'QUARANTINED',
-  text: 'this process runs on a copy of the data of another one with its node id (see "Copies and snapshots" in docs/backup.md). To let it host a node, start it with an empty data directory, and with another node id unless the original is gone for good',
+  text: 'this process runs on a copy of the data of another one with its node id (see "Copies and snapshots" in docs/backup.md). To let it host a node, start it with an empty data directory, and give each process of one fleet its own node id',
 };
 
 /** Why a process hosts no node while its data may still be arriving. */
