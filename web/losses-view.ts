@@ -6,7 +6,7 @@ import { clockTime } from './times.ts';
 
 /** Who lost which lock, when and why, and how far back the node remembers. `hasNames`: with a column for the lock. */
 export function lossesView({ latest, count, since }: Losses, now: number, hasNames: boolean): readonly Child[] {
-  if (since === null) return [quiet('This node does not remember losses: it runs a release before 0.4.0.')];
+  if (since === null) return [quiet('The provider of this dashboard does not report losses.')];
   const from = clockTime(since, now);
   if (count === 0) return [quiet(`No loss since ${from}. This node does not remember earlier ones.`)];
   const first = hasNames ? 0 : 1;

@@ -1,4 +1,4 @@
-import { firstLevel, type LevelRange } from '../commands/index.ts';
+import { firstLevel } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { report, type Timer } from '../platform/index.ts';
 import type { ClientMessage, ServerMessage } from '../protocol/index.ts';
@@ -176,11 +176,6 @@ export class Connection {
   /** The highest feature level of this cluster that a serving node has reported. It is kept while no node serves. */
   get level(): number {
     return this.#level;
-  }
-
-  /** The feature levels of the node that serves this client. Undefined if it announces none. */
-  get levels(): LevelRange | undefined {
-    return this.#link?.levels;
   }
 
   /** Whether only nodes that know a leader are accepted. */

@@ -75,7 +75,6 @@ export class FleetConnection {
       endpoints: [],
       clusterId: undefined,
       requireLeader: true,
-      mayHost: true,
       dial: (call) => this.#dial(call),
     });
   }

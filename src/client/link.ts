@@ -1,4 +1,4 @@
-import { firstLevel, type LevelRange, servedLevel } from '../commands/index.ts';
+import { firstLevel, servedLevel } from '../commands/index.ts';
 import type { EndpointFailure } from '../gateway/index.ts';
 import { tooOld } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
@@ -105,8 +105,6 @@ export class Link {
   #view: NodeView | undefined;
   #viewedAt = 0;
   #facts: ClusterFacts | undefined;
-  #levels: LevelRange | undefined;
-  #carriesReleases = false;
   #checksAnswers = false;
   /** Takes the place of the ticker after a ping, whose answer gets a whole interval. */
   #timer: Timer | undefined;
@@ -144,11 +142,9 @@ export class Link {
       answerTimeoutMs: options.answerTimeoutMs,
       progressed: () => options.progressed?.(this),
       attempt: options.attempt,
-      opened: ({ clusterId, nodeId, levels, carriesReleases = false, checksAnswers = false }) => {
+      opened: ({ clusterId, nodeId, levels, checksAnswers = false }) => {
         if ((levels?.max ?? firstLevel) < servedLevel) return this.#closeIncompatible(tooOld(`node ${nodeId}`));
         this.#clusterId = clusterId;
-        this.#levels = levels;
-        this.#carriesReleases = carriesReleases;
         this.#checksAnswers = checksAnswers;
         this.#ping = { id: statusId, sentAt: this.#clock.now() };
         this.#schedulePing();
@@ -182,11 +178,6 @@ export class Link {
   /** What the node has said about its cluster when the link was opened. */
   get facts(): ClusterFacts | undefined {
     return this.#facts;
-  }
-
-  /** The feature levels that the node has announced. */
-  get levels(): LevelRange | undefined {
-    return this.#levels;
   }
 
   /** Whether a ping has been unanswered for a whole interval. */
@@ -238,7 +229,6 @@ export class Link {
 
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
-    if (message.kind === 'submit' && message.carriedBy !== undefined && !this.#carriesReleases) return;
     if (message.kind === 'attach' && message.last !== undefined && !this.#checksAnswers)
       return this.send({ ...message, last: undefined });
     this.#askedAt ??= this.#clock.now();

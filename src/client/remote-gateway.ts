@@ -1,7 +1,8 @@
-import type { HoldName, Release, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
+import { firstLevel, type HoldName, type Release, type Sequence, type SessionId, type SessionRequest, servedLevel } from '../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
+  awaitsLevel,
   diskLow,
   type Failure,
   type Gateway,
@@ -21,14 +22,13 @@ import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
 import { LeaderInquiry } from './leader-inquiry.ts';
-import { LevelWait, type LevelWaitOptions } from './level-wait.ts';
 import { answerToMalformed } from './malformed.ts';
 import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { type Opening, RemoteSession } from './remote-session.ts';
 import { RepeatWatch } from './repeat-watch.ts';
 
-export interface RemoteGatewayOptions extends ConnectionOptions, LevelWaitOptions, Pick<Gateway, 'pages'> {
+export interface RemoteGatewayOptions extends ConnectionOptions, Pick<Gateway, 'pages'> {
   /** Called when a node begins to serve this client, and when none does any more. `failure` has the reason for the latter. */
   readonly served?: ((server: ServingNode | undefined, failure: Failure) => void) | undefined;
 }
@@ -60,7 +60,6 @@ const shuttingDown: Failure = { code: 'SHUTTING_DOWN', text: 'this client is clo
  */
 export class RemoteGateway implements Gateway {
   readonly pages: PageLimits | undefined;
-  readonly levelWait: LevelWait;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #connection: Connection;
@@ -122,11 +121,6 @@ export class RemoteGateway implements Gateway {
       connection: this.#connection,
       send: (message) => this.#queries.sendChange(message),
       takeId,
-    });
-    this.levelWait = new LevelWait(options, {
-      connection: this.#connection,
-      administer: (request, done) => this.administer(request, done),
-      isOpening: () => this.#openings.size > 0,
     });
   }
 
@@ -222,20 +216,15 @@ export class RemoteGateway implements Gateway {
 
   /** Like `outage`, but also if the node has just stopped answering, the leader's disk is full, or the level is too low. For the errors of calls. */
   get delay(): Failure | undefined {
-    return (
-      this.#repeats.failure ??
-      this.outage ??
-      this.#connection.silence ??
-      this.#reportedBlockage ??
-      this.levelWait.failure
-    );
+    const isLow = this.view?.isReady === true && this.#nodeLevel < servedLevel;
+    const levelWait = isLow ? awaitsLevel(this.#nodeLevel) : undefined;
+    return this.#repeats.failure ?? this.outage ?? this.#connection.silence ?? this.#reportedBlockage ?? levelWait;
   }
 
   /** Closes the connection and fails everything that is open. End the sessions before. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.levelWait.close();
     this.#connection.close();
     for (const timer of this.#delayed) timer.cancel();
     const outcome = { ok: false, failure: shuttingDown } as const;
@@ -254,7 +243,6 @@ export class RemoteGateway implements Gateway {
     const opening = { request, listener, done, isHeld: false };
     this.#openings.set(id, opening);
     this.#sendOpening(id, opening);
-    this.levelWait.review();
   }
 
   /** New acquires are refused before they are sent if the node has reported a full disk, or if they could not arrive. */
@@ -339,6 +327,11 @@ export class RemoteGateway implements Gateway {
       .map(({ request }) => request);
   }
 
+  /** Unlike `level`, it is that of the node that serves this client now, which may belong to another cluster. */
+  get #nodeLevel(): number {
+    return this.view?.level ?? firstLevel;
+  }
+
   get #timeLeftMs(): number {
     const now = this.#clock.now();
     const deadlines = [...this.#sessions.values()]
@@ -354,7 +347,6 @@ export class RemoteGateway implements Gateway {
 
   #viewed(): void {
     for (const [id, opening] of this.#openings) if (opening.isHeld) this.#sendOpening(id, opening);
-    this.levelWait.review();
     this.#reviewRoute();
   }
 
@@ -398,7 +390,6 @@ export class RemoteGateway implements Gateway {
     this.#whenConnected = undefined;
     whenConnected?.();
     this.#served?.(this.server, this.failure);
-    this.levelWait.review();
     this.#reviewRoute();
   }
 
@@ -557,7 +548,7 @@ export class RemoteGateway implements Gateway {
     const { nonce, ttlMs, label } = opening.request;
     // A node that has ended opens no session, and its answer says why.
     const hasEnded = this.view?.role === 'quarantined' || this.view?.role === 'failed';
-    opening.isHeld = !this.levelWait.isReached && !hasEnded;
+    opening.isHeld = this.#nodeLevel < servedLevel && !hasEnded;
     if (!opening.isHeld) this.#queries.sendChange({ kind: 'open', id, nonce, ttlMs, label });
   }
 

@@ -217,7 +217,7 @@ export interface Losses {
   /** At most 20, the newest first. */
   readonly latest: readonly LossRow[];
   readonly count: number;
-  /** The node remembers every loss after this time. Null if its version remembers none. */
+  /** The node remembers every loss after this time. Null if the provider reports none. */
   readonly since: number | null;
 }
 

@@ -116,7 +116,6 @@ export {
   neverLeft,
   type OutageSource,
   sealedCluster,
-  timeLimitError,
   timeoutError,
   unsentText,
   waitingFleet,

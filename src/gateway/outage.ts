@@ -3,7 +3,6 @@ import {
   type LockOutcome,
   TimeoutError,
   type TimeoutErrorInit,
-  UpgradePendingError,
 } from '../errors.ts';
 import { errorFor } from './errors.ts';
 import type { Failure } from './failure.ts';
@@ -40,14 +39,6 @@ export const timeoutError = (
   outage: Failure | undefined,
   wait: Pick<TimeoutErrorInit, 'holders' | 'position'> = {},
 ): TimeoutError => new TimeoutError(withOutage(text, outage), { outcome, ...causeBy(outage), ...wait });
-
-/** Like `timeoutError`, for a call that may have waited for a session. If the level is too low for one, the error says so. */
-export const timeLimitError = (
-  ...[text, outcome, outage, wait]: Parameters<typeof timeoutError>
-): TimeoutError | UpgradePendingError =>
-  outcome === 'not-applied' && outage?.code === 'UPGRADE_PENDING'
-    ? new UpgradePendingError(withOutage(text, outage), { outcome })
-    : timeoutError(text, outcome, outage, wait);
 
 /** Adds the reason to a failure, unless its text has it already. */
 export const failureWithOutage = (failure: Failure, outage: Failure | undefined): ReturnType<typeof errorFor> =>

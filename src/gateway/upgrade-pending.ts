@@ -17,14 +17,14 @@ export function upgradePending(level: number, below: readonly MemberBelow[]): Fa
   return { code: 'UPGRADE_PENDING', text: `${text}: upgrade and start all nodes, then try again` };
 }
 
-/** Why a process opens no session. `refusal`: what the leader has answered when it was last asked to raise the level. */
-export function awaitsLevel(level: number, refusal: string | undefined): Failure {
-  const text = `the cluster is at feature level ${level}, and sessions need level ${servedLevel}`;
-  const step =
-    refusal === undefined ? 'run "holdfast level --raise"' : `the leader does not raise it, because ${refusal}`;
-  return { code: 'UPGRADE_PENDING', text: `${text}: ${step}` };
-}
+/** Why a process opens no session. Every supported leader raises the level before a node is ready. */
+export const awaitsLevel = (level: number): Failure => ({
+  code: 'UPGRADE_PENDING',
+  text: `the cluster is at feature level ${level}, and sessions need level ${servedLevel}: ${upgradeAtOnce}`,
+});
 
 /** Why a node or client that lacks `servedLevel` is refused. */
 export const tooOld = (who: string): string =>
-  `${who} runs a release of holdfast without feature level ${servedLevel}: upgrade all nodes and clients to 0.9.0 first`;
+  `${who} runs a release of holdfast without feature level ${servedLevel}: ${upgradeAtOnce}`;
+
+const upgradeAtOnce = 'stop all nodes and clients, and upgrade them together';

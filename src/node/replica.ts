@@ -212,11 +212,6 @@ export class Replica {
     return this.#leaderServices.fitness;
   }
 
-  /** See `LevelRise.wait`. */
-  get levelWait(): Failure | undefined {
-    return this.#leaderServices.levelRise.wait;
-  }
-
   get voters(): WorkingVoters {
     return this.#leaderServices.voters;
   }

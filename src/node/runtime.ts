@@ -17,6 +17,7 @@ import type { LastAnswers, ReportedEnd } from '../gateway/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
+  awaitsLevel,
   diskLow,
   type EventsQuery,
   type Failure,
@@ -117,24 +118,6 @@ export class Runtime implements Gateway {
     this.#lifecycle.whenReady(done);
   }
 
-  /** Like `whenReady`, but also waits for the feature level of sessions. */
-  whenServing(done: (outcome: StartOutcome) => void): void {
-    this.whenReady((outcome) => {
-      const isOver = (): boolean => this.#lifecycle.runningReplica?.levelWait === undefined;
-      if (isOver()) return done(outcome);
-      const endWatch = this.watchStatus(() => {
-        if (!isOver()) return;
-        endWatch();
-        this.whenReady(done);
-      });
-    });
-  }
-
-  /** Why the process of this node gets no session, although the node has caught up. Queries and administration work. */
-  get levelWait(): Failure | undefined {
-    return this.isConnected ? this.#replica?.levelWait : undefined;
-  }
-
   /** Whether this node can serve: it is a member, has caught up with the cluster once, and reaches a leader. */
   get isReady(): boolean {
     return this.#lifecycle.isReady;
@@ -208,7 +191,12 @@ export class Runtime implements Gateway {
     const { canServe, sickness } = replica.fitness;
     if (!canServe)
       return { code: 'CONNECTION', text: `node ${this.#options.nodeId} ${sickness && describeUnfitness(sickness)}` };
-    return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : this.levelWait;
+    if (this.#pendingRequests.waitsForSpace) return fullLeader(nodeIdOf(leader));
+    return this.isConnected && this.level < this.#servedLevel ? awaitsLevel(this.level) : undefined;
+  }
+
+  get #servedLevel(): number {
+    return this.#options.servedLevel ?? servedLevel;
   }
 
   /**
@@ -368,7 +356,7 @@ export class Runtime implements Gateway {
     const hasRow = this.#replica?.views.canRecordStartOf(this.#options.nodeId) !== false;
     const home = isHome && hasRow && identity !== undefined ? homeOf(identity) : undefined;
     // A client that needs the level waits for it by itself.
-    const level = isHome ? (this.#options.servedLevel ?? servedLevel) : undefined;
+    const level = isHome ? this.#servedLevel : undefined;
     this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done, level);
     this.#replica?.driver.wake();
   }

@@ -28,7 +28,7 @@ export type ClientMessage =
       readonly nonce: string;
       readonly last?: LastAnswers | undefined;
     }
-  /** `carriedBy`: see `Gateway.submitWith`. That field is only for nodes that announce `carriesReleases`. */
+  /** `carriedBy`: see `Gateway.submitWith`. */
   | { readonly kind: 'submit'; readonly request: SessionRequest; readonly carriedBy?: Sequence }
   | { readonly kind: 'forget'; readonly session: SessionId; readonly sequence: Sequence }
   | { readonly kind: 'beat'; readonly session: SessionId; readonly counter: number }

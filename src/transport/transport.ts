@@ -229,8 +229,6 @@ export interface ServerHello {
   readonly nodeId: string;
   /** As in `Hello`. */
   readonly levels?: LevelRange | undefined;
-  /** Whether the node lets a write carry a release. One that does not would end the stream at such a request. */
-  readonly carriesReleases?: boolean | undefined;
   /** Whether `attach` may name the last answers. A node that does not check them would end the stream. */
   readonly checksAnswers?: boolean | undefined;
 }

@@ -1,4 +1,4 @@
-/** The reflected Castagnoli polynomial. LevelDB uses CRC-32C, which zlib does not provide. */
+/** The reflected Castagnoli polynomial. LevelDB uses CRC-32C, and Bun and Deno lack `zlib.crc32c`. */
 export const polynomial = 0x82f63b78;
 /**
  * LevelDB stores checksums rotated and offset by this constant, because a CRC of data that contains its own CRC is

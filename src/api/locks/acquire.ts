@@ -8,7 +8,7 @@ import {
   TimeoutError,
   wrongType,
 } from '../../errors.ts';
-import { type Failure, neverLeft, type OutageSource, timeLimitError, withOutage } from '../../gateway/index.ts';
+import { type Failure, neverLeft, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
 import { acquireChannel } from '../../metrics/index.ts';
 import {
   hasSurplusOptions,
@@ -349,7 +349,7 @@ function givenUpError(
   { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
   { why, outcome, wait, unsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
   waitedMs: number,
-): ReturnType<typeof timeLimitError> | CancelledError | ShuttingDownError {
+): ReturnType<typeof timeoutError> | CancelledError | ShuttingDownError {
   if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
   const isUnsent = unsent !== undefined;
   const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? neverLeft : ends[outcome]})`;
@@ -359,7 +359,7 @@ function givenUpError(
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     // Without a cause, the error would say that the lock was busy.
     const cause = outage ?? unsent ?? (isUnanswered ? unanswered : undefined);
-    return timeLimitError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
+    return timeoutError(`${shown()} was not acquired in time; gave up ${waited}${text}`, outcome, cause, account);
   }
   const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage ?? unsent);
   return new CancelledError(text, { outcome, cause: why.reason });

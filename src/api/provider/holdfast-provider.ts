@@ -213,7 +213,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * await holdfast.raiseTokens({ above: 230_000_000_000_000 });
    * ```
    * @throws Rejects with a TypeError or RangeError for invalid arguments.
-   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   raiseTokens(options: RaiseTokensOptions): Promise<void>;
@@ -240,7 +239,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * ```
    * @throws Rejects with a TypeError for invalid arguments, and with a RangeError if a node has not asked to join, or
    * if there would be more than nine members.
-   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   addMember(nodeId: string | readonly string[], options?: AddMemberOptions): Promise<void>;
@@ -255,7 +253,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * @throws Rejects with a TypeError for invalid arguments, and with a RangeError if a node is unknown, or is running
    * and `force` is not set.
    * @throws Rejects with {@link NotReadyError} if the remaining voters would have no majority.
-   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   removeMember(nodeId: string | readonly string[], options?: RemoveMemberOptions): Promise<void>;
@@ -269,7 +266,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * await holdfast.setMemberPolicy({ voters: 'auto', replaceDead: true });
    * ```
    * @throws Rejects with a TypeError or RangeError for invalid arguments.
-   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void>;
@@ -283,7 +279,6 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * await holdfast.resizeMembers(5);
    * ```
    * @throws Rejects with a TypeError or RangeError unless `voters` is 1 to 9.
-   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
    * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   resizeMembers(voters: number, options?: SignalOptions): Promise<void>;

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/complexity/noArguments: surplus arguments are checked, and must not be declared.
 
 import { type InspectOptions, inspect } from 'node:util';
-import { type HoldName, isLevelHeld, levelHold, servedLevel } from '../../commands/index.ts';
+import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
 import { type Checkup, checkupIn, decodeStatus, errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
@@ -451,8 +451,6 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async holdLevel(options?: SignalOptions): Promise<void> {
     const signal = signalIn(options, 'holdLevel');
-    // The change needs a session, and a cluster that is frozen at such a level opens none.
-    if (this.#host.gateway.level < servedLevel && isLevelHeld(await this.inspect(levelHold.name, { signal }))) return;
     await changeSemaphoreLimit(this.#pool, { name: levelHold.name, limit: levelHold.held }, { signal });
   }
 

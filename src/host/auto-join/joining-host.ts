@@ -179,7 +179,7 @@ export class JoiningHost extends SwitchingHost {
         timer.cancel();
         resolve(failure && errorFor(failure));
       };
-      this.gateway.start(() => this.gateway.levelWait.whenReached(() => finish()));
+      this.gateway.start(() => finish());
       // Later, the process goes on as a client.
       this.#joining.start(finish);
     });

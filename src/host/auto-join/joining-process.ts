@@ -187,7 +187,6 @@ export class JoiningProcess {
     return {
       status: () => ({ nodeId, role: 'client', leader, term: 0, appliedIndex: 0, reason }),
       isConnected: outage === undefined,
-      levelWait: connection.gateway.levelWait.failure,
       hasPlace: !isFounder && !this.#isListed,
       isBehind: false,
       canStop: (done) => {

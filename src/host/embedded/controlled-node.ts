@@ -9,8 +9,6 @@ export interface ControlledNode {
   start(done: (outcome: StartOutcome) => void): void;
   /** Calls back when the node has caught up or ended; at once if it has already. */
   whenReady(done: (outcome: StartOutcome) => void): void;
-  /** Like `whenReady`, but also waits for the feature level of sessions. */
-  whenServing(done: (outcome: StartOutcome) => void): void;
   status(): NodeStatus;
   summary(): NodeSummary;
   figures(): NodeFigures;

@@ -380,7 +380,7 @@ export class NodeHost implements Host {
     const reason = (ms: number): Error => this.notReady(ms);
     return new Promise((resolve, reject) => {
       const timer = limitOpening({ clock: this.clock, logger, readyTimeout, signal, label, reason }, reject);
-      this.runtime.whenServing((outcome) => {
+      this.runtime.whenReady((outcome) => {
         timer.cancel();
         if (outcome.ok) resolve();
         else reject(errorFor(outcome.failure));
@@ -399,11 +399,6 @@ export class NodeHost implements Host {
   /** The error for a caller who has waited for so long. */
   notReady(readyTimeout: number): LockError {
     const { nodeId, role, leader } = this.runtime.status();
-    const { levelWait } = this.runtime;
-    if (levelWait !== undefined) {
-      const text = withOutage(`node ${nodeId} is not ready after ${readyTimeout} ms`, levelWait);
-      return new NotReadyError(text, { cause: errorFor(levelWait) });
-    }
     const behind = role === 'leader' ? 'has not caught up with its log' : `follows ${leader} and has not caught up`;
     const seen = leader === undefined ? 'knows no leader' : behind;
     const own = this.#settings.members?.[nodeId];

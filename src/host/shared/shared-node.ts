@@ -118,7 +118,7 @@ export class SharedNode extends SwitchingHost {
           resolve();
         };
         if (!this.#settings.waitForLeader) this.#hostIsKnown = opened;
-        this.gateway.start(() => void this.#holdServedFiles().then(() => this.gateway.levelWait.whenReached(opened)));
+        this.gateway.start(() => void this.#holdServedFiles().then(opened));
         this.#findHost();
       });
     } catch (error) {

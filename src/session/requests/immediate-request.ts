@@ -1,6 +1,6 @@
 import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
-import { type Failure, neverLeft, timeLimitError, timeoutError } from '../../gateway/index.ts';
+import { type Failure, neverLeft, timeoutError } from '../../gateway/index.ts';
 import { type Timer, withoutStack } from '../../platform/index.ts';
 import type { KeptPlace, Sendable } from '../sending/send-queue.ts';
 import type { OpenWrite } from './open-writes.ts';
@@ -113,7 +113,7 @@ export class ImmediateRequest implements ReplyHandler {
     const error = withoutStack(() =>
       unsent === undefined
         ? timeoutError(text, 'unknown', this.#deps.outage?.())
-        : timeLimitError(`${text} (${neverLeft})`, 'not-applied', unsent),
+        : timeoutError(`${text} (${neverLeft})`, 'not-applied', unsent),
     );
     this.#settle({ ok: false, error });
   }

@@ -171,7 +171,6 @@ const serverHello = record<ServerHello>({
   clusterId: nullable(id),
   nodeId: id,
   levels: omitted(),
-  carriesReleases: omitted(),
   checksAnswers: omitted(),
 });
 

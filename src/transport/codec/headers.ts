@@ -61,16 +61,16 @@ export function leaderTermIn(headers: Metadata): number | undefined {
 export const announceBulk = (headers: Metadata): void => headers.set(names.bulk, bulkVersion);
 
 /** The headers of a node that accepts a client. */
-export function headersOfServer({ levels, carriesReleases, checksAnswers }: ServerHello): Metadata {
+export function headersOfServer({ levels, checksAnswers }: ServerHello): Metadata {
   const headers = headersWith(levels);
-  if (carriesReleases === true) headers.set(names.carriesReleases, '1');
+  // Without it, a client of 0.11.0 lets no write carry a release.
+  headers.set(names.carriesReleases, '1');
   if (checksAnswers === true) headers.set(names.checksAnswers, '1');
   return headers;
 }
 
 export const serverFactsIn = (headers: Metadata): Omit<ServerHello, 'clusterId' | 'nodeId'> => ({
   levels: levelsIn(headers),
-  carriesReleases: headers.get(names.carriesReleases)[0] === '1',
   checksAnswers: headers.get(names.checksAnswers)[0] === '1',
 });
 

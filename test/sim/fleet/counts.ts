@@ -57,7 +57,6 @@ export const expectedFleetEvents = [
   'false discoveries',
   'wrong founders',
   'policies',
-  'clusters that a leader of 0.9.0 begins',
   'fleets with founded',
   'lost disks',
   'disks lost during a replacement',

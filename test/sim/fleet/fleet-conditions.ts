@@ -57,7 +57,6 @@ export const independentFaults: readonly string[] = [
   'features',
   'crowd',
   'disconnects',
-  'earlier-founder',
   'machines',
   'only-founders',
   ...disruptions,
@@ -111,7 +110,6 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
     ...(hasFaults ? independentShares : {}),
     threads: 0.4,
     disconnects: 0.5,
-    'earlier-founder': 0.5,
     ...workloads,
   };
   for (const [fault, share] of Object.entries(shares))

@@ -1,8 +1,6 @@
-import { firstLevel, servedLevel } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { crowdedSpreadMsPerClient } from '../crowd.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
-import { countLevelRise } from '../earlier-release.ts';
 import type { Layer, SeedOptions, SeedResult } from '../layer.ts';
 import { assertRule, Violation } from '../violation.ts';
 import { Workloads } from '../workloads/workloads.ts';
@@ -61,7 +59,6 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   new ClusterWatch(fleet);
   fleet.watch(() => excuseMixedFounders(fleet));
   for (let count = 0; count < conditions.clients; count += 1) clients.add();
-  if (fleet.has('earlier-founder')) keepFounderEarlier(fleet);
   await startAll(fleet);
   if (!conditions.isFoundedUnderFaults) {
     const isFounded = await fleet.pass(foundingMs, () => fleet.oracle.grants > 0);
@@ -84,25 +81,6 @@ async function runPhases(fleet: FleetSimulation, conditions: FleetConditions): P
   await expectDiallingToEnd(fleet);
   workloads.check();
   if (fleet.has('disconnects')) disconnectFirstWaiter(fleet);
-}
-
-/** One founder of at least three behaves like release 0.9.0. So each majority has an upgraded voter, which can take its place. */
-function keepFounderEarlier(fleet: FleetSimulation): void {
-  const { cluster, journal, founders, options } = fleet;
-  if (options.founders < 3) return;
-  const earlier = new RandomStream(options.seed, 'earlier founder').pick(Object.keys(founders));
-  cluster.servedLevelOf = (name) => (name === earlier ? firstLevel : undefined);
-  const begun = new Set<string | undefined>();
-  const { logged } = cluster;
-  cluster.logged = (name, text, context) => {
-    logged(name, text, context);
-    countLevelRise(cluster, name, text, (event) => journal.count(event));
-    if (name !== earlier || !cluster.isAlive(name) || cluster.runtime(name).level >= servedLevel) return;
-    const { role, clusterId } = cluster.runtime(name).summary();
-    if (role !== 'leader' || begun.has(clusterId)) return;
-    begun.add(clusterId);
-    journal.count('clusters that a leader of 0.9.0 begins');
-  };
 }
 
 async function startAll(fleet: FleetSimulation): Promise<void> {

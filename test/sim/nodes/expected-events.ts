@@ -1,6 +1,5 @@
 import { absenceEvents } from '../disconnects/absence-checker.ts';
 import { refusedMarkEvents } from '../disconnects/refused-marks.ts';
-import { levelRiseEvents } from '../earlier-release.ts';
 import { sicknessKinds } from '../sickness.ts';
 import { featureEvents } from '../workloads/workloads.ts';
 import { queueEvents } from '../world/dialling.ts';
@@ -34,7 +33,6 @@ export const expectedEvents: readonly string[] = [
     'blocked connections',
   ] as const),
   ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves', 'removed members'] as const),
-  ...levelRiseEvents,
   'raises to a lower level',
   'raises by a leader of 0.9.0 for sessions',
   'raises by an upgraded leader while a member is away',

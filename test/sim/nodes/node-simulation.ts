@@ -8,7 +8,6 @@ import type { Checkpoint } from '../../../storage/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
 import { AbsenceChecker } from '../disconnects/absence-checker.ts';
 import { countRefusedMarks } from '../disconnects/refused-marks.ts';
-import { countLevelRise } from '../earlier-release.ts';
 import { InvariantChecker } from '../invariant-checker.ts';
 import { HeartbeatObserver } from '../world/heartbeat-observer.ts';
 import { World } from '../world/world.ts';
@@ -423,7 +422,6 @@ export class NodeSimulation extends World {
     cluster.loadLimits = this.#routes.drawLoadLimits();
     cluster.logged = (who, text, context) => {
       this.journal.logged(who, text, context);
-      countLevelRise(cluster, who, text, (event) => this.count(event));
       this.leadership.logged(text);
       this.#routes.logged(text);
     };

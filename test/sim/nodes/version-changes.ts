@@ -121,7 +121,7 @@ export class VersionChanges {
       const able = Object.keys(this.#cluster.members).filter((id) => this.#cluster.isAlive(id));
       const request: AdminRequest = this.#stream.chance(0.5)
         ? { kind: 'tokens', above: this.#stream.int(1, 1_000) }
-        : { kind: 'need-level', level: this.#stream.int(firstLevel, servedLevel - 1) };
+        : { kind: 'need-level', level: this.#stream.int(firstLevel, servedLevel) };
       if (able.length > 0) this.#cluster.runtime(this.#stream.pick(able)).administer(request, () => {});
       this.#requestLater();
     });

@@ -94,7 +94,7 @@ describe('a client stream', () => {
     await end.until(() => end.received.length === 2);
 
     expect(acceptor.hellos).toEqual([expect.objectContaining({ label: 'worker 1', requireLeader: true })]);
-    expect(hellos).toEqual([{ ...acceptor.answer, carriesReleases: false, checksAnswers: false }]);
+    expect(hellos).toEqual([{ ...acceptor.answer, checksAnswers: false }]);
     expect(inbound.end.received).toEqual(Array.from({ length: 100 }, (_, i) => [i, new Uint8Array(3)]));
     expect(end.received).toEqual(['well', 'done']);
   });

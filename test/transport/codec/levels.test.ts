@@ -1,7 +1,7 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/platform/index.ts';
-import { headersWith, levelsIn } from '../../../src/transport/codec/headers.ts';
+import { headersOfServer, headersWith, levelsIn } from '../../../src/transport/codec/headers.ts';
 import { type ClientHello, connectClient, type Hello, type ServerHello } from '../../../src/transport/index.ts';
 import { TestNode, type TestNodeOptions } from '../node.ts';
 
@@ -78,4 +78,8 @@ describe('the feature levels of both sides', () => {
     expect(levelsIn(headers)).toBeUndefined();
     expect(levelsIn(headersWith({ min: 1, max: 12 }))).toEqual({ min: 1, max: 12 });
   });
+});
+
+it('a node tells each client that a write may carry a release, because those of 0.11.0 look for that', () => {
+  expect(headersOfServer({ clusterId: undefined, nodeId: 'a' }).get('holdfast-carries-releases')).toEqual(['1']);
 });
