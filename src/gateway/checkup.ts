@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { QuotaUsage } from '../commands/index.ts';
+import { schemaOf } from './answer-schema.ts';
 import { isQuotaName } from './quotas.ts';
 
 /**
@@ -109,7 +110,7 @@ const quotasSchema = z
   .array(z.object({ quota: z.string(), used: z.number(), limit: z.number() }))
   .transform((all) => all.flatMap(({ quota, used, limit }) => (isQuotaName(quota) ? [{ quota, used, limit }] : [])));
 
-const answerSchema = z.object({
+const answerFields = z.object({
   checkup: z.object({
     electionTimeoutMs: z.number(),
     disk: z.object({ freeBytes: z.number(), reserveBytes: z.number() }).optional(),
@@ -154,3 +155,5 @@ const answerSchema = z.object({
       .optional(),
   }),
 });
+
+const answerSchema = schemaOf<{ readonly checkup: Checkup }>()(answerFields);

@@ -28,6 +28,7 @@ export {
   servesAllQuestion,
   type TransferRequest,
 } from './admin-request.ts';
+export { decode, schemaOf } from './answer-schema.ts';
 export { type BackupPage, backupPageOf } from './backup-page.ts';
 export {
   type Checkup,
@@ -110,7 +111,7 @@ export {
   type RecentLosses,
   recentLossesOf,
 } from './losses.ts';
-export { decode, decodeStatus, type NodeStatus, type NodeSummary } from './node-status.ts';
+export { decodeStatus, type NodeStatus, type NodeSummary } from './node-status.ts';
 export {
   failureWithOutage,
   neverLeft,

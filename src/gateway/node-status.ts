@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { LevelRange } from '../commands/index.ts';
-import { BackendError } from '../errors.ts';
+import { decode, schemaOf } from './answer-schema.ts';
 
 /** The part of the status that is cheap enough to read at each heartbeat. */
 export interface NodeSummary extends Pick<NodeStatus, 'nodeId' | 'clusterId' | 'role' | 'leader'> {
@@ -83,20 +83,8 @@ export const decodeStatus = (value: unknown): NodeStatus => {
   };
 };
 
-/** A schema of zod. Its own types are not named, because zod is bundled, and users do not have them. */
-interface Schema<T> {
-  safeParse(value: unknown): { success: true; data: T } | { success: false; error: unknown };
-}
-
-/** Validates the answer of a node. Throws a `BackendError` if it has a form that only another version knows. */
-export const decode = <T>(schema: Schema<T>, value: unknown): T => {
-  const result = schema.safeParse(value);
-  if (result.success) return result.data;
-  throw new BackendError('the node answered in a form that this version does not know', { cause: result.error });
-};
-
 const levelRange = z.object({ min: z.number(), max: z.number() });
-const nodeStatus = z.object({
+const statusFields = z.object({
   nodeId: z.string(),
   clusterId: z.string().optional(),
   role: z.enum(['leader', 'follower', 'candidate', 'learner', 'blank', 'quarantined', 'failed', 'stopped']),
@@ -132,3 +120,4 @@ const nodeStatus = z.object({
   founders: z.array(z.string()).optional(),
   firstToken: z.number().optional(),
 });
+const nodeStatus = schemaOf<NodeStatus>()(statusFields);

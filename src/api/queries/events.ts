@@ -10,6 +10,7 @@ import {
   type EventsQuery,
   type Query,
   type ReadPosition,
+  schemaOf,
   wholeEntry,
 } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
@@ -235,10 +236,12 @@ const clusterEvent = z.discriminatedUnion('kind', [
   }),
 ]);
 
-const eventsAnswer = z.union([
-  z.object({ events: z.array(clusterEvent), next: z.object(position) }),
-  z.object({ firstIndex: z.number(), isStartLate: z.boolean().optional() }),
-]);
+const eventsAnswer = schemaOf<EventsAnswer, `events.${string}:clusterId` | 'next.clusterId'>()(
+  z.union([
+    z.object({ events: z.array(clusterEvent), next: z.object(position) }),
+    z.object({ firstIndex: z.number(), isStartLate: z.boolean().optional() }),
+  ]),
+);
 
 /** The events and the next position name the cluster that has answered. */
 export function decodeEvents(value: unknown, clusterId?: string): EventsAnswer {

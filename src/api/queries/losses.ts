@@ -7,6 +7,7 @@ import {
   type Query,
   type ReadPosition,
   type RecentLosses,
+  schemaOf,
 } from '../../gateway/index.ts';
 import { readAt } from './view-positions.ts';
 import type { QueryOptions } from './views.ts';
@@ -72,9 +73,11 @@ const loss = z.object({
   by: z.object({ session: z.number(), actor: z.string(), reason: z.string() }).nullable(),
 });
 
-const recentLosses = z.object({
-  losses: z.array(loss),
-  count: z.number(),
-  countsByCause: z.record(z.string(), z.number()),
-  since: z.number(),
-});
+const recentLosses = schemaOf<RecentLosses>()(
+  z.object({
+    losses: z.array(loss),
+    count: z.number(),
+    countsByCause: z.record(z.string(), z.number()),
+    since: z.number(),
+  }),
+);

@@ -8,8 +8,9 @@ import {
   type ResultView,
   type SessionView,
 } from '../../commands/index.ts';
+import { defaultListLimit } from '../../defaults.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { type Consistency, decode } from '../../gateway/index.ts';
+import { type Consistency, decode, schemaOf } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 import { checkComparedText } from './compared-text.ts';
 
@@ -77,7 +78,7 @@ export const checkListOptions = (
   options: ListOptions,
 ): CheckedQueryOptions & { readonly prefix: string; readonly limit: number; readonly after: string | undefined } => {
   const { consistency, signal } = checkQueryOptions(options, ['prefix', 'limit', 'after']);
-  const { prefix = '', limit = 1_000, after } = options;
+  const { prefix = '', limit = defaultListLimit, after } = options;
   checkComparedText(prefix, 'prefix');
   if (after !== undefined) checkComparedText(after, 'after');
   if (typeof limit !== 'number') throw wrongType(`limit must be a number, not ${JSON.stringify(limit)}`);
@@ -137,15 +138,17 @@ const sessionView = z.object({
   holds: z.number(),
   waiters: z.number(),
 });
+const registerView = z.object({ value: z.string(), version: z.number(), token: z.number() });
+const resultView = z.object({ value: z.string(), token: z.number(), isKept: z.boolean() });
 
 /** Building a schema costs much more than using it. */
 const answers = {
-  lock: lockView.nullable(),
-  locks: z.array(z.object(summary)),
-  sessions: z.array(sessionView),
+  lock: schemaOf<LockView>()(lockView.nullable()),
+  locks: schemaOf<LockSummary[]>()(z.array(z.object(summary))),
+  sessions: schemaOf<SessionView[]>()(z.array(sessionView)),
   flag: z.boolean(),
-  register: z.object({ value: z.string(), version: z.number(), token: z.number() }).nullable(),
-  result: z.object({ value: z.string(), token: z.number(), isKept: z.boolean() }).nullable(),
+  register: schemaOf<RegisterView>()(registerView.nullable()),
+  result: schemaOf<ResultView>()(resultView.nullable()),
 };
 
 /** Returns undefined if the name is neither held nor waited for. */

@@ -3,6 +3,7 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { removePath, renamePath } from '../../../storage/index.ts';
+import { decode, schemaOf } from '../../gateway/index.ts';
 
 /**
  * What the process that hosts the node of a data directory tells the others, in a file of the directory. It only shows
@@ -27,16 +28,18 @@ interface Founding {
   readonly sealed: boolean;
 }
 
-const schema: z.ZodType<HostRecord> = z.object({
-  pid: z.int(),
-  nodeId: z.string(),
-  directory: z.string(),
-  socket: z.string().optional(),
-  options: z.record(z.string(), z.string()).optional(),
-  founding: z
-    .object({ members: z.record(z.string(), z.string()).optional(), join: z.boolean(), sealed: z.boolean() })
-    .optional(),
-});
+const schema = schemaOf<HostRecord>()(
+  z.object({
+    pid: z.int(),
+    nodeId: z.string(),
+    directory: z.string(),
+    socket: z.string().optional(),
+    options: z.record(z.string(), z.string()).optional(),
+    founding: z
+      .object({ members: z.record(z.string(), z.string()).optional(), join: z.boolean(), sealed: z.boolean() })
+      .optional(),
+  }),
+);
 
 // The name begins with a dot, so that earlier versions ignore the file.
 const pathIn = (dataDir: string): string => join(resolve(dataDir), '.host');
@@ -51,7 +54,7 @@ export async function readHostRecord(dataDir: string): Promise<HostRecord | unde
 /** Like `readHostRecord`, without waiting for the thread pool. Only for a thread that runs neither node nor application. */
 export function readHostRecordSync(dataDir: string): HostRecord | undefined {
   try {
-    const record = schema.parse(JSON.parse(readFileSync(pathIn(dataDir), 'utf8')));
+    const record = decode(schema, JSON.parse(readFileSync(pathIn(dataDir), 'utf8')));
     return record.directory === idOf(statSync(dataDir, { bigint: true })) ? record : undefined;
   } catch {
     return undefined;
