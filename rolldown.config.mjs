@@ -33,7 +33,11 @@ const groups = [
   },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },
   // The command line needs these before it knows its command, and `--help` must not load the library.
-  { name: 'basics', test: /src\/platform\/(address|own-package|thrown)\.ts/, priority: 1 },
+  {
+    name: 'basics',
+    test: /src\/(defaults|commands\/dead-after|platform\/(address|own-package|thrown))\.ts/,
+    priority: 1,
+  },
   { name: 'files', test: /src\/platform\/files\//, priority: 1 },
   {
     name: 'core',

@@ -4,6 +4,14 @@ import { z } from 'zod';
 import type { ThreadFiles } from '../storage/index.ts';
 import { AccessControl, type AccessRules } from './access/index.ts';
 import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './commands/index.ts';
+import {
+  defaultCloseTimeoutMs,
+  defaultElectionTimeoutMs,
+  defaultHeartbeatIntervalMs,
+  defaultNodeId,
+  defaultReadyTimeoutMs,
+  defaultSessionTtlMs,
+} from './defaults.ts';
 import { outOfRange, wrongType } from './errors.ts';
 import type { Histogram } from './metrics/index.ts';
 import type { Timings } from './node/index.ts';
@@ -120,9 +128,8 @@ export interface ClientSettings {
 }
 
 const whole = (min: number, max: number) => z.int().min(min).max(max);
-const ttl = whole(ttlMsMin, ttlMsMax).default(10_000);
+const ttl = whole(ttlMsMin, ttlMsMax).default(defaultSessionTtlMs);
 const nodeId = z.string().refine(isNodeId, 'must be 1 to 64 characters of A-Z a-z 0-9 . _ -');
-const defaultNodeId = 'node';
 const clusterMembersMax = 9;
 const endpointsMax = 64;
 const labelBytesMax = 128;
@@ -179,11 +186,11 @@ const nodeOptions = z.strictObject({
   waitForLeader: z.boolean().default(true),
   sessionTtl: ttl,
   ...threadOptions,
-  heartbeatInterval: whole(10, 60_000).default(100),
-  electionTimeout: whole(50, 600_000).default(1_000),
-  readyTimeout: whole(1, 3_600_000).default(30_000),
+  heartbeatInterval: whole(10, 60_000).default(defaultHeartbeatIntervalMs),
+  electionTimeout: whole(50, 600_000).default(defaultElectionTimeoutMs),
+  readyTimeout: whole(1, 3_600_000).default(defaultReadyTimeoutMs),
   signal,
-  closeTimeout: whole(0, 600_000).default(5_000),
+  closeTimeout: whole(0, 600_000).default(defaultCloseTimeoutMs),
   diskStallTimeout: whole(10, 600_000).optional(),
   logger,
   insecure: z.boolean().default(false),
@@ -207,9 +214,9 @@ const clientOptions = z.strictObject({
   sessionTtl: ttl,
   ...threadOptions,
   label: z.string().default(() => processLabel()),
-  readyTimeout: whole(1, 3_600_000).default(30_000),
+  readyTimeout: whole(1, 3_600_000).default(defaultReadyTimeoutMs),
   signal,
-  closeTimeout: whole(0, 600_000).default(5_000),
+  closeTimeout: whole(0, 600_000).default(defaultCloseTimeoutMs),
   clusterId: z.string().min(1, 'must not be empty').max(64, 'must have at most 64 characters').optional(),
   requireLeader: z.boolean().default(true),
   waitForLeader: z.boolean().default(true),

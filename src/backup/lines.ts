@@ -1,4 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
+import { defaultSessionTtlMs } from '../defaults.ts';
 
 /** The first line of a backup. */
 export interface BackupHead {
@@ -14,9 +15,6 @@ export interface BackupHead {
   readonly sessionTtlMax: number;
 }
 
-/** Sessions that were opened after the backup have at least this TTL, unless it was changed. In milliseconds. */
-const usualTtlMs = 10_000;
-
 /** `writtenMs`: the present, in milliseconds since 1970. */
 export const headOf = (
   { level, term, index, sessionTtlMax }: Pick<BackupHead, 'level' | 'term' | 'index' | 'sessionTtlMax'>,
@@ -27,7 +25,8 @@ export const headOf = (
   term,
   index,
   time: new Date(Math.round(writtenMs)).toISOString(),
-  sessionTtlMax: Math.max(usualTtlMs, sessionTtlMax),
+  // Sessions that were opened after the backup have the default TTL, unless it was changed.
+  sessionTtlMax: Math.max(defaultSessionTtlMs, sessionTtlMax),
 });
 
 /** The version of all lines. A reader refuses higher ones. */

@@ -1,4 +1,12 @@
-import { firstLevel, type HoldName, type Release, type Sequence, type SessionId, type SessionRequest, servedLevel } from '../commands/index.ts';
+import {
+  firstLevel,
+  type HoldName,
+  type Release,
+  type Sequence,
+  type SessionId,
+  type SessionRequest,
+  servedLevel,
+} from '../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,

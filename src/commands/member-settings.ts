@@ -1,4 +1,5 @@
 import { type Codec, record, repeated } from './codec.ts';
+import { defaultDeadAfterMs } from './dead-after.ts';
 import * as field from './fields.ts';
 
 /** How the leader changes the voters by itself. */
@@ -15,7 +16,7 @@ export interface MemberSettings {
 export const defaultMemberSettings: MemberSettings = {
   hasAutoVoters: false,
   replacesDead: false,
-  deadAfterMs: 600_000,
+  deadAfterMs: defaultDeadAfterMs,
   observers: [],
 };
 

@@ -12,3 +12,9 @@ export function durationMs(text: string): number | undefined {
   const unitMs = unitsMs.get(unit);
   return unitMs === undefined ? undefined : Math.round(Number(amount) * unitMs);
 }
+
+/** Writes milliseconds in the largest unit that leaves a whole number, as in `100ms` or `10m`. */
+export function durationText(ms: number): string {
+  const [unit, unitMs] = [...unitsMs].findLast(([, each]) => ms % each === 0) ?? ['ms', 1];
+  return `${ms / unitMs}${unit}`;
+}

@@ -4,7 +4,7 @@
  */
 
 export type { ConfigFile } from './config-file.ts';
-export { durationMs } from './duration.ts';
+export { durationMs, durationText } from './duration.ts';
 export { hiddenVariable, markedVariables, withMarkedVariables } from './env-file-faults.ts';
 export { homePath, shellPath, tildeFolderWarning } from './home-path.ts';
 export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';

@@ -1,6 +1,21 @@
 // The settings of `holdfast serve` and `optionsFromEnv`. One row gives a setting its flag, variable, file key, type,
-// validation, help and place in holdfast.schema.json. `--help` loads this file, so it must not import values.
+// validation, help and place in holdfast.schema.json. `--help` loads this file, so its imports must stay small.
 
+import {
+  defaultAddress,
+  defaultCheckpointEntries,
+  defaultCloseTimeoutMs,
+  defaultDataFolder,
+  defaultElectionTimeoutMs,
+  defaultHeartbeatIntervalMs,
+  defaultHost,
+  defaultKeptEntries,
+  defaultKeptEvents,
+  defaultSessionTtlMs,
+  healthPortOffset,
+  uiPortOffset,
+} from '../defaults.ts';
+import { durationText } from './duration.ts';
 import type { SettingKind } from './setting-kinds.ts';
 
 export interface Setting {
@@ -24,7 +39,7 @@ export interface Setting {
 /** The name of a setting in a configuration file. `sessionTtl` is also `--session-ttl` and `HOLDFAST_SESSION_TTL`. */
 export type SettingKey = keyof typeof settingTable;
 
-/** In the order of `--help`. */
+/** In the order of `--help`. A computed text is a getter, because `isolatedDeclarations` needs its type. */
 export const settingTable = {
   nodeId: {
     group: 'This node',
@@ -37,9 +52,13 @@ export const settingTable = {
     group: 'This node',
     kind: 'hostAndPort',
     value: '<host:port>',
-    default: '127.0.0.1:7400',
+    get default(): string {
+      return defaultAddress;
+    },
     to: 'options',
-    help: 'address for other nodes and clients; default 127.0.0.1:7400',
+    get help(): string {
+      return `address for other nodes and clients; default ${this.default}`;
+    },
   },
   advertise: {
     group: 'This node',
@@ -53,7 +72,9 @@ export const settingTable = {
     kind: 'path',
     value: '<path>',
     to: 'options',
-    help: 'where the node keeps its data; default holdfast-data/<node id>',
+    get help(): string {
+      return `where the node keeps its data; default ${defaultDataFolder}/<node id>`;
+    },
   },
   // Its default is longer than a node needs to close, so that the next process can start before the former has ended.
   dataDirTimeout: {
@@ -62,7 +83,9 @@ export const settingTable = {
     value: '<duration>',
     default: '30s',
     to: 'options',
-    help: 'how long to wait for a data directory that is in use; default 30s',
+    get help(): string {
+      return `how long to wait for a data directory that is in use; default ${this.default}`;
+    },
   },
 
   members: {
@@ -176,7 +199,9 @@ export const settingTable = {
     kind: 'duration',
     value: '<duration>',
     to: 'options',
-    help: 'time limit for a graceful stop; default 5s, and up to 20s more with very many clients',
+    get help(): string {
+      return `time limit for a graceful stop; default ${durationText(defaultCloseTimeoutMs)}, and up to 20s more with very many clients`;
+    },
   },
 
   healthListen: {
@@ -184,14 +209,18 @@ export const settingTable = {
     kind: 'addressOrOff',
     value: '<host:port|off>',
     to: 'options',
-    help: 'address for HTTP /livez, /readyz and /metrics; default: the port of --listen + 1000',
+    get help(): string {
+      return `address for HTTP /livez, /readyz and /metrics; default: the port of --listen + ${healthPortOffset}`;
+    },
   },
   ui: {
     group: 'Monitoring',
     kind: 'addressOrSwitch',
     value: '[host:port]',
     to: 'serve',
-    help: 'serve the dashboard; default: on 127.0.0.1, at the port of --listen + 2000',
+    get help(): string {
+      return `serve the dashboard; default: on ${defaultHost}, at the port of --listen + ${uiPortOffset}`;
+    },
   },
   uiTokenFile: {
     group: 'Monitoring',
@@ -213,7 +242,9 @@ export const settingTable = {
     value: '<level>',
     default: 'info',
     to: 'serve',
-    help: 'default info; as JSON lines on stdout unless that is a terminal',
+    get help(): string {
+      return `default ${this.default}; as JSON lines on stdout unless that is a terminal`;
+    },
   },
   journal: {
     group: 'Monitoring',
@@ -228,42 +259,54 @@ export const settingTable = {
     kind: 'duration',
     value: '<duration>',
     to: 'options',
-    help: 'session TTL of locks that this process holds; default 10s',
+    get help(): string {
+      return `session TTL of locks that this process holds; default ${durationText(defaultSessionTtlMs)}`;
+    },
   },
   heartbeatInterval: {
     group: 'Tuning',
     kind: 'duration',
     value: '<duration>',
     to: 'options',
-    help: 'interval between heartbeats of the leader; default 100ms',
+    get help(): string {
+      return `interval between heartbeats of the leader; default ${durationText(defaultHeartbeatIntervalMs)}`;
+    },
   },
   electionTimeout: {
     group: 'Tuning',
     kind: 'duration',
     value: '<duration>',
     to: 'options',
-    help: 'time without heartbeats after which a new leader is elected; default 1s',
+    get help(): string {
+      return `time without heartbeats after which a new leader is elected; default ${durationText(defaultElectionTimeoutMs)}`;
+    },
   },
   checkpointEntries: {
     group: 'Tuning',
     kind: 'count',
     value: '<count>',
     to: 'limits',
-    help: 'number of log entries between two checkpoints of the table; default 8192',
+    get help(): string {
+      return `number of log entries between two checkpoints of the table; default ${defaultCheckpointEntries}`;
+    },
   },
   keptEntries: {
     group: 'Tuning',
     kind: 'count',
     value: '<count>',
     to: 'limits',
-    help: 'number of log entries kept for nodes that are behind; default 4096',
+    get help(): string {
+      return `number of log entries kept for nodes that are behind; default ${defaultKeptEntries}`;
+    },
   },
   keptEvents: {
     group: 'Tuning',
     kind: 'count',
     value: '<count>',
     to: 'limits',
-    help: 'number of events kept for watchers, 1024 to 1000000; default 32768',
+    get help(): string {
+      return `number of events kept for watchers, 1024 to 1000000; default ${defaultKeptEvents}`;
+    },
   },
 } as const;
 

@@ -1,9 +1,4 @@
-import {
-  type LockErrorInit,
-  type LockOutcome,
-  TimeoutError,
-  type TimeoutErrorInit,
-} from '../errors.ts';
+import { type LockErrorInit, type LockOutcome, TimeoutError, type TimeoutErrorInit } from '../errors.ts';
 import { errorFor } from './errors.ts';
 import type { Failure } from './failure.ts';
 

@@ -1,6 +1,7 @@
 import { type ChainOf, type CoreLimits, defaultCoreLimits } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { defaultTableLimits, type Founders, type LevelRange, type TableLimits } from '../commands/index.ts';
+import { defaultCheckpointEntries, defaultKeptEntries, defaultKeptEvents } from '../defaults.ts';
 import { defaultPageLimits, type Failure, type HostCheckup, type PageLimits } from '../gateway/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
 import type { PeerHandlers, PeerTransport } from '../transport/index.ts';
@@ -81,12 +82,12 @@ export const defaultNodeLimits: NodeLimits = {
   timeLimitsPerRead: 2_048,
   timeLimitsPerStep: 512,
   checkpointRows: 20_000,
-  checkpointEntries: 8_192,
+  checkpointEntries: defaultCheckpointEntries,
   checkpointCommands: 32_768,
   checkpointBytes: 16 * 1024 * 1024,
-  keptEntries: 4_096,
+  keptEntries: defaultKeptEntries,
   keptBytes: 64 * 1024 * 1024,
-  keptEvents: 32_768,
+  keptEvents: defaultKeptEvents,
   keptEventBytes: 16 * 1024 * 1024,
   snapshotChunkBytes: 256 * 1024,
   diskFreeBytesMin: 64 * 1024 * 1024,

@@ -9,7 +9,7 @@ import {
 } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { type Command, type Founders, knownLevels, type TableEvent } from '../commands/index.ts';
-import type { FailedSnapshots, Failure } from '../gateway/index.ts';
+import type { FailedSnapshots } from '../gateway/index.ts';
 import { invariant } from '../platform/index.ts';
 import type { Table, TableReader } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';

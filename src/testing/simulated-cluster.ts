@@ -1,6 +1,7 @@
 import { chainOf, MemoryDisk, MemoryStore, type Store } from '../../storage/index.ts';
 import { type Dial, RemoteGateway, type RemoteGatewayOptions } from '../client/index.ts';
 import { type Founders, knownLevels, type LevelRange } from '../commands/index.ts';
+import { defaultElectionTimeoutMs, defaultHeartbeatIntervalMs } from '../defaults.ts';
 import type { Failure } from '../gateway/index.ts';
 import {
   defaultNodeLimits,
@@ -23,9 +24,9 @@ import { VirtualTime } from './virtual-time.ts';
 
 /** Default timings of simulated nodes. */
 export const simulatedTimings: Timings = {
-  heartbeatIntervalMs: 100,
-  electionTimeoutMs: 1_000,
-  diskStallTimeoutMs: 1_000,
+  heartbeatIntervalMs: defaultHeartbeatIntervalMs,
+  electionTimeoutMs: defaultElectionTimeoutMs,
+  diskStallTimeoutMs: defaultElectionTimeoutMs,
 };
 
 /** Options of a simulated cluster. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isNodeId, servedLevel, ttlMsMax, ttlMsMin } from '../commands/index.ts';
+import { defaultSessionTtlMs } from '../defaults.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { Host, HostListener } from '../host/contract/index.ts';
 import { guardedLogger, type Logger, testLogger } from '../platform/index.ts';
@@ -85,7 +86,7 @@ const schema = z.strictObject({
   nodes: z.unknown().optional(),
   time: z.enum(['virtual', 'real'], 'must be "virtual" or "real"').default('virtual'),
   seed: z.int().min(0).max(0xffff_ffff).default(1),
-  sessionTtl: z.int().min(ttlMsMin).max(ttlMsMax).default(10_000),
+  sessionTtl: z.int().min(ttlMsMin).max(ttlMsMax).default(defaultSessionTtlMs),
   networkDelay: z.int().min(0).max(1_000).default(0),
   level: z.literal(servedLevel, `sessions run only at feature level ${servedLevel}: leave this option out`).optional(),
   logger: z.unknown().optional(),

@@ -2,6 +2,7 @@
 
 import { type LeaseTerm, LockHandle } from '../api/locks/index.ts';
 import { type HoldfastClient, type LockProvider, loadBackupFormat } from '../api/provider/index.ts';
+import { defaultReadyTimeoutMs } from '../defaults.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { systemClock, warnOfSurplus } from '../platform/index.ts';
@@ -16,9 +17,6 @@ import type { TimeControl } from './time-control.ts';
 
 /** Default time limit of `settle` and `until`, in milliseconds. */
 const defaultTimeoutMs = 60_000;
-
-/** Time limit for a started node to become ready, as in `Holdfast.open`. */
-const readyTimeoutMs = 30_000;
 
 /**
  * The condition or promise that a test waited for did not complete within its time limit.
@@ -351,8 +349,8 @@ export class TestCluster implements AsyncDisposable {
   async #start(nodeId: string): Promise<HoldfastNode> {
     const node = this.#hosts.start(nodeId);
     const runtime = this.#cluster.runtime(nodeId);
-    if (await this.#timeControl.until(() => runtime.isReady, readyTimeoutMs)) return node;
-    throw new NotReadyError(`node ${nodeId} is not ready after ${readyTimeoutMs} ms: is there a majority?`);
+    if (await this.#timeControl.until(() => runtime.isReady, defaultReadyTimeoutMs)) return node;
+    throw new NotReadyError(`node ${nodeId} is not ready after ${defaultReadyTimeoutMs} ms: is there a majority?`);
   }
 
   #assertOpen(): void {

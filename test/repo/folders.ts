@@ -46,8 +46,9 @@ const api = 'errors.ts commands platform gateway api/arguments.ts';
 /** Every folder imports only what is listed here: folders that come before it. */
 export const folders: readonly Folder[] = [
   folder('raft', { isPure: true }),
-  // Settings need only the second file.
-  folder('commands', { isPure: true, entries: ['index', 'node-id', 'codec'] }),
+  // Settings and help texts need only single files.
+  folder('commands', { isPure: true, entries: ['index', 'node-id', 'codec', 'dead-after'] }),
+  folder('defaults.ts', { isPure: true }),
   folder('error-identity.ts'),
   folder('error-parties.ts'),
   folder('errors.ts', { values: 'error-identity.ts error-parties.ts' }),
@@ -64,7 +65,7 @@ export const folders: readonly Folder[] = [
   folder('fencing', { values: 'errors.ts platform', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),
   folder('diagnosis', { isPure: true, values: 'gateway' }),
-  folder('backup', { values: 'errors.ts commands gateway table' }),
+  folder('backup', { values: 'defaults.ts errors.ts commands gateway table' }),
   folder('metrics', {
     values: 'errors.ts platform',
     types: 'commands',
@@ -73,7 +74,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('options.ts', { types: 'platform access' }),
   folder('config', {
-    values: 'errors.ts commands platform',
+    values: 'defaults.ts errors.ts commands platform',
     types: 'options.ts',
     packages: ['zod'],
     entries: ['index', 'env'],
@@ -82,27 +83,27 @@ export const folders: readonly Folder[] = [
   folder('session', { values: 'errors.ts commands platform gateway metrics' }),
   folder('thread', { values: 'errors.ts commands platform gateway metrics session' }),
   folder('node', {
-    values: 'raft commands table platform gateway metrics',
+    values: 'defaults.ts raft commands table platform gateway metrics',
     types: 'storage transport',
     packages: ['msgpackr'],
   }),
   folder('client', { values: 'commands platform gateway protocol transport session', types: 'metrics' }),
   folder('server', { values: 'commands platform gateway protocol access', types: 'transport' }),
   folder('settings.ts', {
-    values: 'errors.ts commands platform access transport node options.ts',
+    values: 'defaults.ts errors.ts commands platform access transport node options.ts',
     types: 'metrics storage',
     packages: ['zod'],
   }),
   folder('host/contract', { types: 'platform gateway metrics client' }),
   folder('api/arguments.ts', { values: 'errors.ts commands platform' }),
   folder('api/event-source.ts', { values: 'errors.ts platform' }),
-  folder('api/queries', { values: api, packages: ['zod'] }),
+  folder('api/queries', { values: `defaults.ts ${api}`, packages: ['zod'] }),
   folder('api/locks', { values: `${api} fencing metrics session api/event-source.ts api/queries` }),
-  folder('api/election', { values: `${api} session api/queries api/locks` }),
+  folder('api/election', { values: `defaults.ts ${api} session api/queries api/locks` }),
   folder('api/partitions', { values: `${api} session api/locks api/election`, types: 'api/queries' }),
   folder('api/single-flight', { values: `${api} session api/queries api/locks` }),
   folder('api/provider', {
-    values: `${api} backup metrics session host/contract api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
+    values: `defaults.ts ${api} backup metrics session host/contract api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
     types: 'client',
   }),
   folder('host/remote', {
@@ -112,7 +113,8 @@ export const folders: readonly Folder[] = [
     entries: ['index', 'client-host'],
   }),
   folder('host/embedded', {
-    values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts host/contract',
+    values:
+      'defaults.ts raft commands storage errors.ts platform transport gateway metrics node server settings.ts host/contract',
     packages: ['zod'],
   }),
   folder('host/shared', {
@@ -145,13 +147,13 @@ export const folders: readonly Folder[] = [
     types: 'access api/single-flight',
   }),
   folder('adapters', {
-    values: 'errors.ts platform options.ts api/arguments.ts api/locks api/provider holdfast.ts',
+    values: 'defaults.ts errors.ts platform options.ts api/arguments.ts api/locks api/provider holdfast.ts',
     types: 'api/election',
     packages: ['@nestjs/common', '@nestjs/core', 'rxjs', 'fastify', 'node-cron', 'croner'],
     entries: ['nestjs/index', 'fastify', 'express', 'fetch', 'node-cron', 'croner'],
   }),
   folder('testing', {
-    values: `raft storage ${api} transport node client server thread settings.ts api/locks api/provider host/contract host/remote host/embedded holdfast.ts`,
+    values: `defaults.ts raft storage ${api} transport node client server thread settings.ts api/locks api/provider host/contract host/remote host/embedded holdfast.ts`,
     packages: ['zod'],
     entries: ['public', 'index'],
   }),
@@ -167,7 +169,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded host/auto-join holdfast.ts dashboard sidecar',
+      'defaults.ts storage errors.ts commands platform gateway diagnosis backup config api/queries api/locks api/election api/partitions api/provider host/embedded host/auto-join holdfast.ts dashboard sidecar',
     types: 'options.ts',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
+import { defaultReadyTimeoutMs } from '../../defaults.ts';
 import { LockError, NotReadyError } from '../../errors.ts';
 import { openProvider, type ProviderOptions } from '../application/open-provider.ts';
 
@@ -8,8 +9,6 @@ const marginMs = 250;
 
 /** The share of the plugin's time for `readyTimeout`, whose error says more. The rest is for opening the store. */
 const readyShare = 0.9;
-
-const defaultReadyTimeoutMs = 30_000;
 
 /**
  * Opens a node or client within the time that Fastify gives a plugin, and closes it with the application, after

@@ -1,3 +1,4 @@
+import { defaultRetryDelayMs } from '../../defaults.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
 import { bindContext, type Clock, report, rethrow, whenAborted } from '../../platform/index.ts';
 import {
@@ -70,7 +71,6 @@ export interface ElectionContext extends LockContext {
   readonly ask: QueryCluster;
 }
 
-const retryDelayMsDefault = 1_000;
 const retryDelayMsMax = 3_600_000;
 
 /**
@@ -248,7 +248,7 @@ const known = ['value', 'lead', 'signal', 'again', 'retryDelay', 'onError', 'own
 
 const checkRunOptions = (options: RunOptions) => {
   checkKeys(options, known, 'run');
-  const { value = '', lead, signal, again = true, retryDelay = retryDelayMsDefault, onError, owner } = options;
+  const { value = '', lead, signal, again = true, retryDelay = defaultRetryDelayMs, onError, owner } = options;
   if (typeof lead !== 'function') throw wrongType('lead must be a function');
   checkWork(lead, 'lead');
   if (typeof again !== 'boolean') throw wrongType('again must be a boolean');

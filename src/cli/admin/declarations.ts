@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
-import { homePath } from '../../config/index.ts';
+import { defaultDeadAfterMs } from '../../commands/dead-after.ts';
+import { durationText, homePath } from '../../config/index.ts';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, addJson, count, durationOption, examples } from '../common/flags.ts';
 import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
@@ -81,9 +82,10 @@ function addMembersPolicy(members: Command): void {
     .option('--voters <auto|manual>', 'auto: 1 voter with up to 2 members, 3 with up to 4, then 5')
     .option('--replace-dead <on|off>', 'let a standby vote in place of a voter that is silent')
     .addOption(
-      new Option('--dead-after <duration>', 'how long a voter must be silent; at least 1m, default 10m').argParser(
-        durationFlag('--dead-after'),
-      ),
+      new Option(
+        '--dead-after <duration>',
+        `how long a voter must be silent; at least 1m, default ${durationText(defaultDeadAfterMs)}`,
+      ).argParser(durationFlag('--dead-after')),
     )
     .addHelpText(
       'after',

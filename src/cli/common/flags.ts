@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { defaultAddress } from '../../defaults.ts';
 import { printError } from '../output/output.ts';
 import { durationFlag } from './duration.ts';
-import { endpointsDefault } from './endpoints.ts';
 
 const connectTimeoutDefaultMs = 10_000;
 
@@ -11,7 +11,7 @@ export type End = (exitCode: number) => void;
 export function addClientFlags(command: Command, connectTimeoutMs: number = connectTimeoutDefaultMs): void {
   command
     .optionsGroup('Connection:')
-    .option('--endpoints <host:port,...>', `addresses of nodes (HOLDFAST_ENDPOINTS); default ${endpointsDefault}`)
+    .option('--endpoints <host:port,...>', `addresses of nodes (HOLDFAST_ENDPOINTS); default ${defaultAddress}`)
     .option('--insecure', 'allow unencrypted connections beyond loopback (HOLDFAST_INSECURE)')
     .option(
       '--tls-dir <path>',

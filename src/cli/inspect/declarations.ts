@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { defaultHost, defaultListLimit, defaultPort, uiPortOffset } from '../../defaults.ts';
 import type { ClientFlags } from '../common/connect.ts';
 import { addClientFlags, addJson, count, type End, examples } from '../common/flags.ts';
 import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
@@ -10,7 +11,7 @@ import type { WatchFlags } from './watch.ts';
 // Commands that show the state of a cluster, or end the holds of other processes.
 
 const statusTimeoutMs = 3_000;
-const uiListenDefault = '127.0.0.1:9400';
+const uiListenDefault = `${defaultHost}:${defaultPort + uiPortOffset}`;
 
 export function addStatus(root: Command, end: End): void {
   const command = root
@@ -62,7 +63,7 @@ export function addLocks(root: Command): void {
     .option('--waiting', 'only locks that others wait for, with the longest wait first')
     .option('--prefix <text>', 'only names with this prefix')
     .option('--after <name>', 'only names after this one, such as the last name of the previous page')
-    .option('--limit <count>', 'at most this many, 1 to 10000', count('--limit', 10_000), 1_000)
+    .option('--limit <count>', 'at most this many, 1 to 10000', count('--limit', 10_000), defaultListLimit)
     .option('--local', 'read the table of the connected node, without asking a quorum')
     .addHelpText(
       'after',

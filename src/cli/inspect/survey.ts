@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import { isLevelHeld, levelHold } from '../../commands/index.ts';
+import { defaultAddress } from '../../defaults.ts';
 import {
   type Answer,
   lossesWithinMs,
@@ -12,7 +13,7 @@ import {
 import { type Failure, failureBehind } from '../../gateway/index.ts';
 import { codeOf, formatAddress, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
-import { endpointsDefault, endpointsFrom } from '../common/endpoints.ts';
+import { endpointsFrom } from '../common/endpoints.ts';
 import { exitCodeFor, exitCodes, inPlainWords, messageFor } from '../output/exit-codes.ts';
 
 interface SurveyFlags extends ClientFlags {
@@ -42,7 +43,7 @@ export async function survey(flags: SurveyFlags): Promise<Observation> {
   return {
     answers,
     atUnusedAddresses: flags.isThorough === true ? await tryUnusedAddresses(answers, flags) : undefined,
-    defaultEndpoint: isDefault ? endpointsDefault : undefined,
+    defaultEndpoint: isDefault ? defaultAddress : undefined,
   };
 }
 

@@ -1,4 +1,6 @@
 import { type Command, Option } from 'commander';
+import { durationText } from '../../config/index.ts';
+import { defaultGraceMsMax, defaultRetryDelayMs, defaultSessionTtlMs } from '../../defaults.ts';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, count, durationOption, type End, examples } from '../common/flags.ts';
 import { warnOfIgnoredFlags } from '../common/ignored-flags.ts';
@@ -8,8 +10,7 @@ import { guardProgramFlags } from './program-flags.ts';
 
 // Commands that run a program under a lock, or as the leader of an election.
 
-const ttlDefaultMs = 10_000;
-const retryDelayMs = 1_000;
+const graceHelp = `from SIGTERM to SIGKILL; default a fifth of --ttl, at most ${durationText(defaultGraceMsMax)}`;
 
 /** The same limit as in the library, which is not loaded just for the help text. */
 const permitsMax = 2 ** 31 - 1;
@@ -30,12 +31,8 @@ export function addLock(root: Command, end: End): void {
     .option('--permits <count>', 'number of permits to hold; default 1', count('--permits', permitsMax))
     .option('--owner <text>', 'the owner for deadlock detection; a request that would cause a deadlock exits with 75')
     .option('--timeout <duration>', 'how long to wait for the lock; default: no limit', durationFlag('--timeout'))
-    .addOption(durationOption('--ttl', 'how long the lock outlives this process', ttlDefaultMs))
-    .option(
-      '--grace <duration>',
-      'from SIGTERM to SIGKILL; default a fifth of --ttl, at most 2s',
-      durationFlag('--grace'),
-    )
+    .addOption(durationOption('--ttl', 'how long the lock outlives this process', defaultSessionTtlMs))
+    .option('--grace <duration>', graceHelp, durationFlag('--grace'))
     .option('--quiet', 'on a terminal, do not report waiting for the lock or acquiring it')
     .option('--json', 'report acquired, released and lost locks as JSON lines on standard error')
     .usage('[options] <name...> -- <command...>')
@@ -84,13 +81,9 @@ export function addElect(root: Command, end: End): void {
     .option('--value <text>', 'a value that all participants see, such as the address of the leader; default: empty')
     .option('--once', 'exit after one term, with the exit code of the command')
     .option('--observe', 'only print the leader and each change, until interrupted')
-    .addOption(durationOption('--ttl', 'how long the leadership outlives this process', ttlDefaultMs))
-    .option(
-      '--grace <duration>',
-      'from SIGTERM to SIGKILL; default a fifth of --ttl, at most 2s',
-      durationFlag('--grace'),
-    )
-    .addOption(durationOption('--retry-delay', 'minimum time between two campaigns', retryDelayMs))
+    .addOption(durationOption('--ttl', 'how long the leadership outlives this process', defaultSessionTtlMs))
+    .option('--grace <duration>', graceHelp, durationFlag('--grace'))
+    .addOption(durationOption('--retry-delay', 'minimum time between two campaigns', defaultRetryDelayMs))
     .option('--quiet', 'on a terminal, do not report waiting for leadership or winning it')
     .option(
       '--json',

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { convertProcessSignalToExitCode } from 'node:util';
 import type { HoldfastClient } from '../../api/provider/index.ts';
+import { defaultGraceMsMax } from '../../defaults.ts';
 import { codeOf } from '../../platform/index.ts';
 import { clusterOutage } from '../common/cluster-outage.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
@@ -21,8 +22,6 @@ export interface LockFlags extends ClientFlags, KindFlags, ReportFlags {
   /** Milliseconds between SIGTERM and SIGKILL. Default: a fifth of the TTL, at most two seconds. */
   readonly grace?: number;
 }
-
-const graceMsMax = 2_000;
 
 /** Limit for the last requests of a client. They take a round trip to a healthy cluster, on a busy machine as well. */
 const closeTimeoutMs = 1_500;
@@ -65,7 +64,7 @@ export async function runUnderLock(
 
 /** Returns the milliseconds from SIGTERM to SIGKILL. */
 export function graceMsOf({ grace, ttl }: Pick<LockFlags, 'grace' | 'ttl'>): number {
-  const ms = grace ?? Math.min(graceMsMax, ttl / 5);
+  const ms = grace ?? Math.min(defaultGraceMsMax, ttl / 5);
   // With a longer time, a single late heartbeat could cause a SIGTERM right after the start.
   if (ms > ttl / 3) throw usageFailure(`--grace: expected at most a third of --ttl, ${ttl / 3} ms`);
   return ms;

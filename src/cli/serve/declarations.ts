@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
-import { flagName, logLevels, type SettingKey, settingKeys, settingOf } from '../../config/index.ts';
+import { durationText, flagName, logLevels, type SettingKey, settingKeys, settingOf } from '../../config/index.ts';
+import { defaultHost, defaultPort, healthPortOffset } from '../../defaults.ts';
 import { durationOption, type End, examples } from '../common/flags.ts';
 import { repeatedFlags } from '../common/ignored-flags.ts';
 import { warnOfMisspeltVariables } from '../common/misspelt-variables.ts';
@@ -40,7 +41,10 @@ export function addHealth(root: Command): void {
   root
     .command('health')
     .description("ask a node's health port or a sidecar, for container health checks")
-    .option('--address <host:port>', 'default: from HOLDFAST_HEALTH_LISTEN or HOLDFAST_LISTEN, else 127.0.0.1:8400')
+    .option(
+      '--address <host:port>',
+      `default: from HOLDFAST_HEALTH_LISTEN or HOLDFAST_LISTEN, else ${defaultHost}:${defaultPort + healthPortOffset}`,
+    )
     .addOption(
       new Option('--socket <path>', 'ask the sidecar at this socket instead (HOLDFAST_SOCKET)').conflicts([
         'address',
@@ -53,7 +57,13 @@ export function addHealth(root: Command): void {
         .conflicts('live')
         .implies({ timeout: canStopTimeoutMs }),
     )
-    .addOption(durationOption('--timeout', 'how long to wait for one answer; 10s with --can-stop', healthTimeoutMs))
+    .addOption(
+      durationOption(
+        '--timeout',
+        `how long to wait for one answer; ${durationText(canStopTimeoutMs)} with --can-stop`,
+        healthTimeoutMs,
+      ),
+    )
     .addOption(durationOption('--wait', 'how long to wait until the check passes', 0))
     .addHelpText(
       'after',

@@ -17,6 +17,7 @@ import {
   tlsOptions,
   unknownVariables,
 } from '../../config/index.ts';
+import { defaultDataFolder, defaultHost, healthPortOffset, uiPortOffset } from '../../defaults.ts';
 import type { HoldfastOptions, JoiningOptions, TlsOptions } from '../../options.ts';
 import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
 import { tlsNames } from '../common/tls-settings.ts';
@@ -103,7 +104,7 @@ export function serveWarnings(
 function completed(given: Settings): ServeSettings {
   const { listen } = given;
   const nodeId = nodeIdOf(given, asFlag) ?? 'a';
-  const dataDir = given.dataDir ?? `holdfast-data/${nodeId}`;
+  const dataDir = given.dataDir ?? `${defaultDataFolder}/${nodeId}`;
   return {
     ...given,
     nodeId,
@@ -124,11 +125,11 @@ function uiSettings(
     if (uiTokenFile === undefined && !uiOperate) return undefined;
     throw usageFailure('--ui-token-file, --ui-operate: expected --ui as well');
   }
-  const port = listen.port === 0 ? 0 : listen.port + 2_000;
+  const port = listen.port === 0 ? 0 : listen.port + uiPortOffset;
   if (ui === true && port > 65_535) {
-    throw usageFailure(`--ui: expected an address, as ${listen.port} + 2000 is not a valid port`);
+    throw usageFailure(`--ui: expected an address, as ${listen.port} + ${uiPortOffset} is not a valid port`);
   }
-  const at = ui === true ? { host: '127.0.0.1', port } : ui;
+  const at = ui === true ? { host: defaultHost, port } : ui;
   const isOwnFile = uiTokenFile === undefined;
   return {
     listen: formatAddress(at),
@@ -143,9 +144,11 @@ function uiSettings(
 function healthAddress(given: Settings['healthListen'], listen: Address): string | undefined {
   if (given === 'off' || given === false) return undefined;
   if (given !== undefined) return formatAddress(given);
-  // With port 0 the system chooses the port, so there is nothing to add 1,000 to.
-  const port = listen.port === 0 ? 0 : listen.port + 1_000;
+  // With port 0 the system chooses the port, so there is nothing to add to.
+  const port = listen.port === 0 ? 0 : listen.port + healthPortOffset;
   if (port > 65_535)
-    throw usageFailure(`--health-listen: expected an address, as ${listen.port} + 1000 is not a valid port`);
+    throw usageFailure(
+      `--health-listen: expected an address, as ${listen.port} + ${healthPortOffset} is not a valid port`,
+    );
   return formatAddress({ host: listen.host, port });
 }

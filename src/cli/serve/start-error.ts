@@ -1,3 +1,4 @@
+import { healthPortOffset } from '../../defaults.ts';
 import { codeOf } from '../../platform/index.ts';
 import { inTypedNames, type NameOf } from '../common/typed-names.ts';
 import { messageFor } from '../output/exit-codes.ts';
@@ -39,7 +40,7 @@ const isSystemError = (error: Error): error is NodeJS.ErrnoException => 'syscall
 
 /** Without an address of its own, the health port follows the port of `listen`. */
 const isDerived = (option: string, { listen, healthListen = '' }: ServeSettings): boolean =>
-  option === 'healthListen' && portOf(healthListen) === portOf(listen) + 1_000;
+  option === 'healthListen' && portOf(healthListen) === portOf(listen) + healthPortOffset;
 
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
 

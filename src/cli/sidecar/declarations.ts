@@ -1,4 +1,6 @@
 import type { Command } from 'commander';
+import { durationText } from '../../config/index.ts';
+import { defaultSessionTtlMs } from '../../defaults.ts';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, durationOption, examples } from '../common/flags.ts';
 import type { SidecarFlags } from './sidecar.ts';
@@ -14,7 +16,7 @@ export function addSidecar(root: Command): void {
     .option('--allow-group', 'let the group of the socket connect too')
     .option(
       '--ttl <duration>',
-      'how long the locks outlive this process (HOLDFAST_SESSION_TTL); default 10s',
+      `how long the locks outlive this process (HOLDFAST_SESSION_TTL); default ${durationText(defaultSessionTtlMs)}`,
       durationFlag('--ttl'),
     )
     .addOption(durationOption('--grace', 'how long holds can still be renewed after a stop signal', graceDefaultMs))

@@ -1,6 +1,7 @@
 // The starts that a node refuses, because they could grant a lock twice. Most concern a blank data directory.
 
 import { memberIdIn, realPathOf } from '../../../storage/index.ts';
+import { defaultAddress } from '../../defaults.ts';
 import { wrongType } from '../../errors.ts';
 import { formatAddress } from '../../platform/index.ts';
 import type { NodeSettings } from '../../settings.ts';
@@ -46,6 +47,6 @@ const noMembersForData = (settings: NodeSettings): string =>
   'Replicas must list each other, and never share a copy of a data directory: see "From one node to three" in docs/administration.md';
 
 function singleNode({ nodeId, listen, advertise }: NodeSettings): string {
-  const address = advertise ?? (listen === undefined ? '127.0.0.1:7400' : formatAddress(listen));
+  const address = advertise ?? (listen === undefined ? defaultAddress : formatAddress(listen));
   return `A single node lists itself, as in members: { ${JSON.stringify(nodeId)}: ${JSON.stringify(address)} }`;
 }

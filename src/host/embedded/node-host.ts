@@ -8,6 +8,7 @@ import {
   ThreadFiles,
 } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
+import { defaultNodeId } from '../../defaults.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import {
   errorFor,
@@ -210,7 +211,7 @@ export class NodeHost implements Host {
   static async start(settings: NodeSettings, lock: DirectoryLock, owner: NodeOwner): Promise<NodeHost> {
     const { nodeId, dataDirAsGiven: dataDir, listen, healthListen, journal, logger } = settings;
     const addresses = { listen: shown(listen), health: shown(healthListen) };
-    logger.info({ dataDir, ...addresses }, nodeId === 'node' ? 'the node starts' : `node ${nodeId} starts`);
+    logger.info({ dataDir, ...addresses }, nodeId === defaultNodeId ? 'the node starts' : `node ${nodeId} starts`);
     let host: NodeHost;
     let files: ThreadFiles | undefined;
     try {

@@ -1,3 +1,4 @@
+import { defaultSessionTtlMs } from '../../defaults.ts';
 import type { Clock, Logger } from '../../platform/index.ts';
 
 interface FormerClientsDeps {
@@ -7,8 +8,8 @@ interface FormerClientsDeps {
   readonly allowed: () => void;
 }
 
-/** How long a blank node waits after such a client has dialled, in milliseconds: the default TTL of a session. */
-const waitMs = 10_000;
+/** How long a blank node waits after such a client has dialled. */
+const waitMs = defaultSessionTtlMs;
 
 /** The node listens in so many steps. A blocked event loop hears nobody, and uses up only one of them. */
 const listeningSteps = 10;

@@ -7,7 +7,6 @@ import { grantedTo, nonce, openOn, TestClient, three } from '../client.ts';
 import { founded, ttlMax } from '../founded-cluster.ts';
 import { ask } from '../member-cluster.ts';
 
-
 /** A cluster of nodes that behave like release 0.9.0, at level 5 and frozen. A session at its leader holds the lock `kept`. */
 class EarlierCluster {
   readonly cluster: SimulatedCluster;
@@ -172,7 +171,8 @@ describe('a frozen cluster below the level of sessions', () => {
 
 describe('a release without the level of sessions', () => {
   const old = { min: firstLevel, max: servedLevel - 1 };
-  const step = 'runs a release of holdfast without feature level 7: stop all nodes and clients, and upgrade them together';
+  const step =
+    'runs a release of holdfast without feature level 7: stop all nodes and clients, and upgrade them together';
 
   function withOld(oldIds: readonly string[]): { cluster: SimulatedCluster; logged: string[] } {
     const cluster = new SimulatedCluster(three);
