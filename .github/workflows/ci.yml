@@ -17,18 +17,20 @@ jobs:
     container:
       image: node:26-bookworm
       options: --init --shm-size=1g
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The check clones the workspace, which belongs to another user.
+      - run: git config --global --add safe.directory "*"
       # It gets ruff, mypy and Python's database drivers, whose tests would be skipped without it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: .ci/run
-      - run: npm run mutants -- --check
+      - run: npm run check:release -- --only verify,ci
+      - if: always()
+        run: tail -n +1 .release/*/*.log

@@ -14,35 +14,39 @@ jobs:
   search:
     if: github.event.schedule != '47 2 * * 6'
     runs-on: ubuntu-latest
-    timeout-minutes: 140
+    timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       - run: sudo apt-get update && sudo apt-get install -y spin
-      - run: npm run search -- --minutes 120
+      - run: npm run check:release -- --only variants-long,variants-real,variants-heavy,search --minutes 120
+      - if: always()
+        run: tail -n +1 .release/*/*.log
 
   mutants:
     if: github.event.schedule != '17 2 * * *'
     runs-on: ubuntu-latest
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
-      - run: npm run mutants -- --simulator --jobs 4
+      - run: npm run check:release -- --only mutants
+      - if: always()
+        run: tail -n +1 .release/*/*.log
 
   # Users do not get our lock file.
   newest-dependencies:
@@ -50,15 +54,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - run: npm update --ignore-scripts
-      - run: npm ls
-      - run: npm test
-      - run: npx vitest run --project real
+      - run: npm run check:release -- --only newest-dependencies
+      - if: always()
+        run: tail -n +1 .release/*/*.log

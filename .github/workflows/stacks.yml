@@ -16,16 +16,18 @@ jobs:
     container:
       image: node:26-bookworm
       options: --init --shm-size=1g
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # The tests install MySQL, MongoDB and Python's drivers with it, and would be skipped without it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: mkdir /tmp/tools && .ci/install-tools /tmp/tools && echo /tmp/tools/usr/bin >> "$GITHUB_PATH"
-      - run: npm run test:stacks-nightly
-      - run: HOLDFAST_TEST_REPETITIONS=all npm run test:stacks
+      - run: npm run check:release -- --only stacks-nightly,variants-stacks
+      - if: always()
+        run: tail -n +1 .release/*/*.log

@@ -1,0 +1,4 @@
+import { checks } from './checks.ts';
+import { checkRelease } from './command.ts';
+
+process.exitCode = await checkRelease(checks);

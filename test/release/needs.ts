@@ -1,0 +1,31 @@
+import { spawnSync } from 'node:child_process';
+import { findProgram } from '../support/find-program.ts';
+import type { Need } from './check.ts';
+
+export const program =
+  (name: string): Need =>
+  () =>
+    findProgram(name) === undefined ? `the program ${name} is missing` : undefined;
+
+export const root: Need = () => (process.getuid?.() === 0 ? undefined : 'not run as root');
+
+export const kubernetesContext: Need = ({ context }) => (context ? undefined : 'no --context names a Kubernetes');
+
+export const containerEngine: Need = () => {
+  if (!succeeds('docker', 'info')) return 'no container engine answers `docker info`';
+  return succeeds('docker', 'compose', 'version') ? undefined : '`docker compose` is missing';
+};
+
+export const networkNamespaces: Need = () =>
+  succeeds('unshare', '--net', 'true') ? undefined : 'no network namespace can be made';
+
+export const glibcOfFuzzer: Need = ({ fuzzNode }) => {
+  const question = 'process.report.getReport().header.glibcVersionRuntime ?? ""';
+  // If that program does not start, the check must fail, and not be skipped.
+  const version = spawnSync(fuzzNode, ['-p', question], { encoding: 'utf8' }).stdout?.trim();
+  if (!version || version.localeCompare('2.38', 'en', { numeric: true }) >= 0) return undefined;
+  return `Jazzer.js needs glibc 2.38, not ${version}: see --fuzz-node`;
+};
+
+const succeeds = (name: string, ...args: readonly string[]): boolean =>
+  spawnSync(name, args, { stdio: 'ignore', timeout: 60_000 }).status === 0;
